@@ -20399,4 +20399,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 40d74c03af11c4dbe001102eb8f24e831df9eaa91e207c38b19569135ef323f9
+// Seal: 6c8254500312b71b6b207fbe963a43ab8cf9185065876e4e13f4152bb0b01842

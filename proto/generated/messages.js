@@ -27637,4 +27637,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 3f8247d3c1971936d01955f267913b6e021e3741ceef4d5aaf9b28d04eb2e7ff
+// Seal: cb904c9ccef694198fed6d6a955e8d155020c0b33bf9b5aee639d43a6309d7dd
