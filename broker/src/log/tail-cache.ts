@@ -177,7 +177,9 @@ export class TailCache {
     const count = end - this.#head
     let sizeBytes = 0
     for (let index = this.#head; index < end; index++) sizeBytes += this.#batches[index]!.length
-    this.#batches = this.#batches.slice(end)
+    // In place: a discarded array of the old generation would keep the batches alive until a full collection.
+    if (end === this.#batches.length) this.#batches.length = 0
+    else this.#batches.splice(0, end)
     this.#head = 0
     this.#writtenEnd = Math.max(0, this.#writtenEnd - end)
     if (count > 0) this.#budget.subtract(sizeBytes, count)

@@ -299,6 +299,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#earlyCampaign.tick(this.#node)
     this.#drain()
     this.#ticking = !this.#node.quiescent
+    if (!this.#ticking) this.#log.dropUnread()
     return this.#ticking
   }
 

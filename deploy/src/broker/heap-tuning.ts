@@ -8,6 +8,8 @@
  *   generation start a full collection, whatever the limit: three a second at 160 MB/s.
  * - The young generation may be 16 MB. At 2 MB it was collected 50 times a second, and more buffers outlived it.
  * - Scavenges run on one thread, as there is too little work to share.
+ * - Every object begins in the young generation. With a thousand busy partitions V8 would put entries and waiters into the old one at
+ *   once, where they keep their payloads alive until a full collection.
  *
  * Freed memory should be there for the next payload. glibc returns it to the kernel as soon as 128 KiB are free at the end of its heap,
  * and the kernel clears every page that is requested again: up to 70 page faults for each replicated MB. glibc raises this threshold to
@@ -51,6 +53,7 @@ interface TransferableBuffer extends ArrayBuffer {
 export function tuneHeapForBroker(): void {
   setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${YOUNG_GENERATION_MIB}`)
   setFlagsFromString('--no-parallel-scavenge')
+  setFlagsFromString('--no-allocation-site-pretenuring')
   setFlagsFromString('--external-memory-accounted-in-global-limit')
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`)
   keepFreedMemory()

@@ -176,7 +176,8 @@ export class UnstableLog<D> {
     const entries = this.#entries
     const dropped = entries[last]!
     if (last + 1 === entries.length) {
-      this.#entries = []
+      // In place: a discarded array of the old generation would keep the payloads alive until a full collection.
+      entries.length = 0
       this.#head = 0
       return
     }
