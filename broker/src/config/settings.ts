@@ -175,7 +175,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Bytes a second that the broker reads to check its segments for damage that nobody has met, over all partitions; 0 turns the check off. What is damaged is rebuilt from the other copies.',
   ),
   'log.scrub.interval.ms': integer({ default: 24 * HOUR_MS, min: 100 }).changeable(
-    'How long after the end of a check of a partition the next one is due. Those checked longest ago come first; after a start all are due. Where log.scrub.bytes.per.second does not suffice for that, it takes longer.',
+    'How long after the end of a check of a partition the next one is due. Those checked longest ago come first; after a start all are due that have records, and a new partition is due this long after it was made. Where log.scrub.bytes.per.second does not suffice for that, it takes longer.',
   ),
   'log.cleaner.backoff.ms': integer({ default: 15_000, min: 100, max: HOUR_MS }).describe(
     'How often it is looked for partitions of compacted topics that are due to be compacted (cleanup.policy). A partition whose compaction failed waits that long, and longer each time.',

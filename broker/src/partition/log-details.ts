@@ -63,9 +63,12 @@ export class ReplicaInspection {
   #leaderEpoch = 0
   /** When this replica learnt of its leader, ms since 1970. */
   leaderSinceMs = 0
+  /** When the replica was opened with an empty log, ms since 1970; null if it had batches. */
+  readonly foundEmptyMs: number | null
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts
+    this.foundEmptyMs = parts.log.sizeBytes === 0 ? parts.context.ticks.clock.nowMs() : null
   }
 
   onLeadership(): void {

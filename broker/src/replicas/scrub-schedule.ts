@@ -1,6 +1,6 @@
 /**
  * Chooses the replica to check next: the one whose last check ended longest ago, once its interval has passed. Replicas
- * that this process has not checked come first. Pure.
+ * that this process has not checked come first, unless it found them empty: that counts as a check. Pure.
  */
 
 import { current, type Live } from '../runtime/live.ts'
@@ -8,7 +8,14 @@ import { current, type Live } from '../runtime/live.ts'
 /** Also replicas that are closed by now. */
 const PLANNED_MAX = 1000
 
-export class ScrubSchedule<Replica extends object> {
+export interface ScheduledReplica {
+  readonly inspection: {
+    /** When the replica was opened with an empty log, ms since 1970; null if it had batches. */
+    readonly foundEmptyMs: number | null
+  }
+}
+
+export class ScrubSchedule<Replica extends ScheduledReplica> {
   readonly #intervalMs: Live<number>
   /** End of the last check. */
   readonly #endedMs = new WeakMap<Replica, number>()
@@ -38,7 +45,7 @@ export class ScrubSchedule<Replica extends object> {
   }
 
   #lastEndMs(replica: Replica): number {
-    return this.#endedMs.get(replica) ?? Number.NEGATIVE_INFINITY
+    return this.#endedMs.get(replica) ?? replica.inspection.foundEmptyMs ?? Number.NEGATIVE_INFINITY
   }
 
   ended(replica: Replica, nowMs: number): void {

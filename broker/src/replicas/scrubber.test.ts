@@ -9,6 +9,7 @@ import { Scrubber } from './scrubber.ts'
 
 /** A replica whose log takes this many pieces to check, each as large as the buffer. */
 class PiecedReplica {
+  readonly inspection = { foundEmptyMs: null }
   stepCount = 0
   readonly #pieces: number
 

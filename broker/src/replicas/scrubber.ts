@@ -8,9 +8,9 @@ import type { ScrubCursor, ScrubStep } from '../log/log-scrub.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { current, type Live } from '../runtime/live.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
-import { ScrubSchedule } from './scrub-schedule.ts'
+import { type ScheduledReplica, ScrubSchedule } from './scrub-schedule.ts'
 
-export interface ScrubbedReplica {
+export interface ScrubbedReplica extends ScheduledReplica {
   /** See Partition.scrub. */
   scrub(from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep>
 }
