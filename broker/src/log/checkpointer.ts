@@ -9,7 +9,7 @@
  * a crash in between the old checkpoint applies, and everything newer is untrusted. Every method runs in a step of the
  * writer loop and may be repeated after an error.
  */
-import { join, sep } from 'node:path'
+import { join } from 'node:path'
 import { invariant } from '@stratalog/proto'
 import {
   digestEpochs,
@@ -39,6 +39,7 @@ const RECOVERY_SLOT = Buffer.alloc(RECOVERY_SLOT_BYTES)
 export class Checkpointer {
   readonly snapshots: StateSnapshotFiles
   readonly #core: LogCore
+  #knownRecoveryPointPath: string | null = null
   #recoverySequence: number
   #generation: number
   #scan: ScanStart
@@ -81,9 +82,10 @@ export class Checkpointer {
     await this.write(this.#scan, segments, null)
   }
 
-  /** Needed after each flush, for which `join` is slow. */
+  /** Kept from the first flush on: a new string would be hashed anew for each look-up of the open file. */
   get #recoveryPointPath(): string {
-    return `${this.#core.directory}${sep}${RECOVERY_POINT_FILE}`
+    this.#knownRecoveryPointPath ??= join(this.#core.directory, RECOVERY_POINT_FILE)
+    return this.#knownRecoveryPointPath
   }
 
   get scanOffset(): number {

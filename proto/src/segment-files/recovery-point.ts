@@ -10,6 +10,7 @@
  * int64 each, and a CRC-32C of the whole slot up to there, which shows that they belong to it.
  */
 import { crc32c } from '../record-batch/crc32c.ts'
+import { writeInt64 } from '../record-batch/int64.ts'
 import type { EpochEntry } from './leader-epochs.ts'
 
 const SLOT_STRIDE_BYTES = 512
@@ -53,7 +54,7 @@ export function digestEpochs(entries: readonly EpochEntry[], from: number, end: 
   for (const entry of entries.slice(first)) {
     if (entry.startOffset >= end) break
     EPOCH.writeInt32BE(entry.epoch, 0)
-    EPOCH.writeBigInt64BE(BigInt(entry.startOffset), 4)
+    writeInt64(EPOCH, 4, entry.startOffset)
     digest = crc32c(EPOCH, 0, EPOCH_BYTES, digest)
   }
   return digest
@@ -68,14 +69,14 @@ export function digestEpochs(entries: readonly EpochEntry[], from: number, end: 
 export function encodeRecoveryPoint(slot: Buffer, sequence: number, point: RecoveryPoint): number {
   slot.writeInt32BE(MAGIC, 0)
   slot.writeInt32BE(VERSION, 4)
-  slot.writeBigInt64BE(BigInt(point.generation), 8)
-  slot.writeBigInt64BE(BigInt(sequence), 16)
-  slot.writeBigInt64BE(BigInt(point.flushedEndOffset), 24)
+  writeInt64(slot, 8, point.generation)
+  writeInt64(slot, 16, sequence)
+  writeInt64(slot, 24, point.flushedEndOffset)
   slot.writeUInt32BE(point.epochDigest, DIGEST_POSITION)
   const crc = crc32c(slot, 0, CRC_POSITION)
   slot.writeUInt32BE(crc, CRC_POSITION)
-  slot.writeBigInt64BE(BigInt(point.times?.firstAppendMs ?? NO_TIME), FIRST_APPEND_POSITION)
-  slot.writeBigInt64BE(BigInt(point.times?.newestMs ?? NO_TIME), NEWEST_POSITION)
+  writeInt64(slot, FIRST_APPEND_POSITION, point.times?.firstAppendMs ?? NO_TIME)
+  writeInt64(slot, NEWEST_POSITION, point.times?.newestMs ?? NO_TIME)
   slot.writeUInt32BE(crc32c(slot, CRC_POSITION, TIMES_CRC_POSITION, crc), TIMES_CRC_POSITION)
   return (sequence % SLOT_COUNT) * SLOT_STRIDE_BYTES
 }
