@@ -22,6 +22,9 @@ interface Entry {
   leases: number
   /** Closes with its last lease. */
   forgotten: boolean
+  /** Its neighbours in IdleFiles. */
+  older: Entry | null
+  newer: Entry | null
 }
 
 export interface FileLease {
@@ -33,8 +36,10 @@ export class OpenFileCache {
   readonly indexes: IndexCache
   readonly #fileSystem: FileSystem
   readonly #openFilesMax: number
-  /** By path, least recently used first. */
+  /** By path. */
   readonly #entries = new Map<string, Entry>()
+  /** Invariant: exactly the entries without a lease. */
+  readonly #idle = new IdleFiles()
   readonly #closing = new Set<Promise<void>>()
 
   constructor(options: OpenFileCacheOptions) {
@@ -52,11 +57,7 @@ export class OpenFileCache {
   async acquire(path: string, options: { create?: boolean } = {}): Promise<FileLease> {
     const known = this.#entries.get(path)
     const entry = known ?? this.#open(path, options.create ?? false)
-    if (known !== undefined) {
-      known.leases++
-      this.#entries.delete(path)
-      this.#entries.set(path, known)
-    }
+    if (known !== undefined && known.leases++ === 0) this.#idle.remove(known)
     try {
       const file = await entry.opening
       let released = false
@@ -93,7 +94,9 @@ export class OpenFileCache {
     if (entry === undefined) return
     this.#entries.delete(path)
     entry.forgotten = true
-    if (entry.leases === 0) this.#close(entry)
+    if (entry.leases > 0) return
+    this.#idle.remove(entry)
+    this.#close(entry)
   }
 
   /** As {@link forget}, for all files and indexes of a folder: another folder may take its name. */
@@ -104,7 +107,7 @@ export class OpenFileCache {
 
   /** Frees file handles for others. */
   closeIdle(): void {
-    for (const { path, leases } of [...this.#entries.values()]) if (leases === 0) this.forget(path)
+    this.#evict(0)
   }
 
   /** Closes unused files, and leased ones once released. */
@@ -114,7 +117,8 @@ export class OpenFileCache {
   }
 
   #open(path: string, create: boolean): Entry {
-    const entry: Entry = { path, opening: this.#fileSystem.open(path, { create }), leases: 1, forgotten: false }
+    const opening = this.#fileSystem.open(path, { create })
+    const entry: Entry = { path, opening, leases: 1, forgotten: false, older: null, newer: null }
     this.#entries.set(path, entry)
     this.#evict()
     return entry
@@ -123,17 +127,16 @@ export class OpenFileCache {
   #release(entry: Entry): void {
     entry.leases--
     if (entry.leases > 0) return
-    if (entry.forgotten) this.#close(entry)
-    else this.#evict()
+    if (entry.forgotten) {
+      this.#close(entry)
+      return
+    }
+    this.#idle.add(entry)
+    this.#evict()
   }
 
-  #evict(): void {
-    if (this.#entries.size <= this.#openFilesMax) return
-    for (const entry of this.#entries.values()) {
-      if (entry.leases > 0) continue
-      this.forget(entry.path)
-      if (this.#entries.size <= this.#openFilesMax) return
-    }
+  #evict(openCountMax: number = this.#openFilesMax): void {
+    while (this.#entries.size > openCountMax && this.#idle.oldest !== null) this.forget(this.#idle.oldest.path)
   }
 
   #close(entry: Entry): void {
@@ -143,6 +146,29 @@ export class OpenFileCache {
       .catch(() => undefined)
       .finally(() => this.#closing.delete(closed))
     this.#closing.add(closed)
+  }
+}
+
+/** Files without a lease, least recently used first. Linked, as the first of a Map is found only behind all that were deleted. */
+class IdleFiles {
+  oldest: Entry | null = null
+  #newest: Entry | null = null
+
+  add(entry: Entry): void {
+    entry.older = this.#newest
+    if (this.#newest === null) this.oldest = entry
+    else this.#newest.newer = entry
+    this.#newest = entry
+  }
+
+  remove(entry: Entry): void {
+    const { older, newer } = entry
+    if (older === null) this.oldest = newer
+    else older.newer = newer
+    if (newer === null) this.#newest = older
+    else newer.older = older
+    entry.older = null
+    entry.newer = null
   }
 }
 
