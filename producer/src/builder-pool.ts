@@ -6,16 +6,22 @@
  * collections far more often than objects do.
  *
  * Invariant: nobody else refers to a slab that is returned; the caller makes sure of that.
- * Bound: at most BUILDERS_MAX idle builders. Their slabs, and the idle slabs, are at most IDLE_BYTES_MAX each. Idle
- * slabs are dropped one by one with each small batch, and when they have become too small.
+ * Bound: at most BUILDERS_MAX idle builders, whose slabs are at most IDLE_BYTES_MAX. So are the idle slabs, or BUSY_BYTES_MAX
+ * while batches are outstanding. Idle slabs are dropped one by one with each small batch, and when they have become too small.
  */
 import { type CompressionName, RecordBatchBuilder } from '@stratalog/proto/records'
 
 const BUILDERS_MAX = 16
 const IDLE_BYTES_MAX = 8 * 1024 * 1024
+/** Hundreds of batches may be acknowledged before the next one is begun. */
+const BUSY_BYTES_MAX = 32 * 1024 * 1024
 const SMALL_BYTES = 16 * 1024
 /** Sizes of new slabs are multiples of this, so that a slab fits other batches of about its size. */
-const SLAB_STEP_BYTES = 64 * 1024
+const SLAB_STEP_BYTES = 32 * 1024
+/** What each large batch leaves of the expected size, unless it is larger itself: sizes vary, and to outgrow a slab costs a copy. */
+const EXPECTED_SHARE = 0.99
+/** A slab is used again if it has this share of the expected size. */
+const FITTING_SHARE = 0.75
 
 export class BuilderPool {
   readonly #codec: CompressionName
@@ -23,7 +29,7 @@ export class BuilderPool {
   readonly #idle: RecordBatchBuilder[] = []
   readonly #slabs: Buffer[] = []
   #slabBytes = 0
-  /** Size of recent large batches; halved by every small one. */
+  /** Size of the largest recent batches; halved by every small one. */
   #expectedBytes = SMALL_BYTES
   readonly #takeSlab = (bytesMin: number): Buffer | null => this.#reuse(bytesMin)
 
@@ -42,7 +48,7 @@ export class BuilderPool {
       new RecordBatchBuilder({
         codec: this.#codec,
         compressionLevel: this.#compressionLevel,
-        initialBytes: this.#expectedBytes,
+        initialBytes: this.#newSlabBytes,
         takeSlab: this.#takeSlab,
       })
     )
@@ -52,13 +58,13 @@ export class BuilderPool {
     const small = builder.sizeBytes <= SMALL_BYTES
     if (small) {
       this.#expectedBytes = Math.max(SMALL_BYTES, this.#expectedBytes >> 1)
-      this.#slabBytes -= this.#slabs.pop()?.length ?? 0
+      this.#popSlab()
     } else {
-      this.#expectedBytes = Math.ceil(builder.sizeBytes / SLAB_STEP_BYTES) * SLAB_STEP_BYTES
+      this.#expectedBytes = Math.max(builder.sizeBytes, Math.floor(this.#expectedBytes * EXPECTED_SHARE))
       if (!this.compresses) return
     }
     const count = this.#idle.length + 1
-    if (count > BUILDERS_MAX || count * this.#expectedBytes > IDLE_BYTES_MAX) return
+    if (count > BUILDERS_MAX || count * this.#newSlabBytes > IDLE_BYTES_MAX) return
     builder.reset()
     this.#idle.push(builder)
   }
@@ -66,19 +72,36 @@ export class BuilderPool {
   recycle(batch: Buffer): void {
     const { buffer } = batch
     const bytes = buffer.byteLength
-    if (this.compresses || bytes <= SMALL_BYTES || bytes < this.#expectedBytes) return
-    if (this.#slabBytes + bytes > IDLE_BYTES_MAX) return
+    if (this.compresses || !this.#fits(bytes) || this.#slabBytes + bytes > BUSY_BYTES_MAX) return
     this.#slabBytes += bytes
     this.#slabs.push(Buffer.from(buffer))
   }
 
+  /** No batch is outstanding. */
+  shrink(): void {
+    while (this.#slabBytes > IDLE_BYTES_MAX) this.#popSlab()
+  }
+
+  get #newSlabBytes(): number {
+    if (this.#expectedBytes <= SMALL_BYTES) return SMALL_BYTES
+    return Math.ceil(this.#expectedBytes / SLAB_STEP_BYTES) * SLAB_STEP_BYTES
+  }
+
+  #fits(slabBytes: number): boolean {
+    return slabBytes > SMALL_BYTES && slabBytes >= this.#expectedBytes * FITTING_SHARE
+  }
+
   #reuse(bytesMin: number): Buffer | null {
-    const neededBytes = Math.max(bytesMin, this.#expectedBytes)
-    if (neededBytes <= SMALL_BYTES) return null
-    for (let slab = this.#slabs.pop(); slab !== undefined; slab = this.#slabs.pop()) {
-      this.#slabBytes -= slab.length
-      if (slab.length >= neededBytes) return slab
-    }
-    return null
+    if (Math.max(bytesMin, this.#expectedBytes) <= SMALL_BYTES) return null
+    let slab = this.#popSlab()
+    while (slab !== null && !this.#fits(slab.length)) slab = this.#popSlab()
+    // One batch that is larger than the others does not cost all of them their slabs.
+    return slab !== null && slab.length >= bytesMin ? slab : null
+  }
+
+  #popSlab(): Buffer | null {
+    const slab = this.#slabs.pop() ?? null
+    this.#slabBytes -= slab?.length ?? 0
+    return slab
   }
 }

@@ -141,6 +141,7 @@ export class RecordAccumulator implements SenderQueues {
 
   #settled(batch: ProducerBatch): void {
     this.#outstanding.delete(batch)
+    if (this.#outstanding.size === 0) this.#pool.shrink()
     if (this.#settleWaiters.length === 0) return
     const [oldest] = this.#outstanding
     const isDue = ({ ordinalEnd }: SettleWaiter): boolean => oldest === undefined || ordinalEnd <= oldest.ordinal
