@@ -18,6 +18,7 @@ import {
   type WriteListeners,
 } from '@stratalog/client'
 import { fromErrorDetail, invariant, StratalogError, stratalog } from '@stratalog/proto'
+import { BatchLimit } from './batch-limit.ts'
 import type { AcksName, ProducerConfig } from './config.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 import type { ProducerBatch } from './producer-batch.ts'
@@ -28,6 +29,13 @@ import type { ProduceStream, SenderPort } from './sender-port.ts'
 export interface AwaitedBatch {
   readonly queue: PartitionQueue
   readonly batch: ProducerBatch
+}
+
+interface SentBatch extends AwaitedBatch {
+  readonly frame: FrameLease
+  readonly sizeBytes: number
+  /** See BatchLimit. */
+  readonly round: number
 }
 
 export interface LeaderStreamEvents {
@@ -69,14 +77,17 @@ const NO_ACK: BatchAck = { baseOffset: -1, leaderEpoch: 0, logAppendTimeMs: -1, 
 
 export class LeaderStream {
   readonly broker: BrokerAddress
+  /** It has lost the leadership of a partition while it was silent, and has not answered since: it may have lost all. */
+  isDeposed = false
   readonly #port: SenderPort
   readonly #options: Pick<ProducerConfig, 'acks' | 'requestTimeoutMs'>
   readonly #events: LeaderStreamEvents
   /** Batches without an answer, by correlation id. */
-  readonly #awaited = new Map<number, AwaitedBatch & { readonly frame: FrameLease; readonly sizeBytes: number }>()
+  readonly #awaited = new Map<number, SentBatch>()
   /** Of the batches in `#awaited`. */
   #awaitedBytes = 0
   readonly #window = new SendWindow()
+  readonly #limit = new BatchLimit()
   #stream: ProduceStream | null = null
   #room = true
   #nextCorrelationId = 1
@@ -164,13 +175,16 @@ export class LeaderStream {
   }
 
   hasRoom(nowMs: number): boolean {
-    return this.#room && this.#window.hasRoom(this.#messageBytes) && nowMs >= this.retryAtMs
+    return (
+      this.#room && this.#window.hasRoom(this.#messageBytes) && this.#limit.hasRoom(nowMs) && nowMs >= this.retryAtMs
+    )
   }
 
   /** Adds a stamped and encoded batch to the message; writes the message when it is large enough. */
   add(queue: PartitionQueue, batch: ProducerBatch, bytes: Buffer, topicId: Uint8Array): void {
     const correlationId = this.#nextCorrelationId++
-    this.#awaited.set(correlationId, { queue, batch, frame: this.#frame, sizeBytes: bytes.length })
+    const round = this.#limit.sent(batch.sentAtMs)
+    this.#awaited.set(correlationId, { queue, batch, frame: this.#frame, sizeBytes: bytes.length, round })
     this.#awaitedBytes += bytes.length
     const { topic, partition } = batch
     this.#batches.push({ correlationId, topic, partition, topicId, recordBatch: bytes })
@@ -239,6 +253,7 @@ export class LeaderStream {
       onMessage: (message) => {
         if (this.#stream !== stream) return
         this.#lastAnswerMs = this.#port.now()
+        this.isDeposed = false
         if (message.throttleMs) this.#throttledUntilMs = this.#lastAnswerMs + message.throttleMs
         for (const ack of message.acks ?? []) this.#onAnswer(ack)
       },
@@ -284,7 +299,9 @@ export class LeaderStream {
 
   /** The batch is answered, or will not be. */
   #settle(correlationId: number): void {
-    this.#awaitedBytes -= this.#awaited.get(correlationId)?.sizeBytes ?? 0
+    const { sizeBytes, round } = this.#awaited.get(correlationId)!
+    this.#awaitedBytes -= sizeBytes
+    this.#limit.settled(round)
     this.#awaited.delete(correlationId)
   }
 
@@ -303,6 +320,7 @@ export class LeaderStream {
     this.#throttledUntilMs = 0
     this.#awaited.clear()
     this.#awaitedBytes = 0
+    this.#limit.clear()
     this.#window.abandonAll()
     this.#onFinished?.()
     this.#onFinished = null

@@ -103,7 +103,11 @@ export class PartitionQueue {
 
   /** When the oldest record was given to the producer, ms since 1970; infinity when there is none. */
   get oldestMs(): number {
-    return this.#all()[0]?.createdMs ?? Infinity
+    let oldestMs = this.open?.createdMs ?? Infinity
+    for (const { createdMs } of this.#resend) oldestMs = Math.min(oldestMs, createdMs)
+    for (const { createdMs } of this.#inFlight) oldestMs = Math.min(oldestMs, createdMs)
+    for (const { createdMs } of this.#ready) oldestMs = Math.min(oldestMs, createdMs)
+    return oldestMs
   }
 
   get identityToRenew(): ProducerIdentity | null {
@@ -242,6 +246,7 @@ export class PartitionQueue {
   expire(nowMs: number): boolean {
     const { topic, partition } = this
     const limitMs = this.#options.deliveryTimeoutMs
+    if (nowMs - this.oldestMs < limitMs) return false
     const expired = this.#all().filter((batch) => nowMs - batch.createdMs >= limitMs)
     for (const batch of expired) {
       const { attemptCount, lastError } = batch
@@ -254,8 +259,8 @@ export class PartitionQueue {
       const code = isRefused ? 'QUEUE_FULL' : 'DELIVERY_TIMED_OUT'
       this.failBatch(batch, new StratalogError(code, text, { topic, partition, cause }))
     }
-    if (expired.length > 0) this.#maybeResume(nowMs)
-    return expired.length > 0
+    this.#maybeResume(nowMs)
+    return true
   }
 
   failAll(error: StratalogError): void {

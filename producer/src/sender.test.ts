@@ -1,17 +1,22 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { BrokerAddress } from '@stratalog/client'
 import { BuilderPool } from './builder-pool.ts'
 import { DrainRate } from './drain-rate.ts'
 import { RecordAccumulator } from './record-accumulator.ts'
-import { Sender } from './sender.ts'
+import { Sender, type WaitingCallers } from './sender.ts'
 import type { ProduceHandlers, ProduceStream } from './sender-port.ts'
 
 const BROKER = { brokerId: 1, host: 'none', port: 1 }
 const ignore = (): void => {}
 
-/** A sender with one broker, whose answers the test gives. */
+/** A sender whose answers the test gives. */
 class Bench {
   nowMs = 0
+  waiting: WaitingCallers = null
+  /** Has taken over from BROKER, which a lookup shows for the partitions that it asks for; null = lookups get no answer. */
+  successor: BrokerAddress | null = null
+  readonly #lookedUp = new Set<number>()
   readonly doubts: number[] = []
   /** By message: partition and number of records of each batch. */
   readonly sent: [partition: number, recordCount: number][][] = []
@@ -28,7 +33,7 @@ class Bench {
     const events = { sealed: ignore, acknowledged: ignore, failed: ignore }
     const accumulator = new RecordAccumulator(pool, { ...options, random: () => 0 }, events)
     this.#accumulator = accumulator
-    const rest = { drainRate: new DrainRate(60_000), idempotence: null, waiting: () => null, refused: ignore }
+    const rest = { drainRate: new DrainRate(60_000), idempotence: null, waiting: () => this.waiting, refused: ignore }
     this.sender = new Sender({
       ...{ accumulator, pool, ...rest },
       config: { acks: 'all', requestTimeoutMs: 30_000 },
@@ -42,8 +47,15 @@ class Bench {
           return () => this.#timers.delete(timer)
         },
         random: () => 0,
-        leaderOf: () => ({ kind: 'leader', broker: BROKER, leaderEpoch: 1, topicId: Buffer.alloc(16) }),
-        refresh: () => new Promise(ignore),
+        leaderOf: (_topic, partition) => {
+          const [broker, leaderEpoch] = this.#lookedUp.has(partition) ? [this.successor!, 2] : [BROKER, 1]
+          return { kind: 'leader', broker, leaderEpoch, topicId: Buffer.alloc(16) }
+        },
+        refresh: (_topic, partitions) => {
+          if (this.successor === null) return new Promise(ignore)
+          for (const partition of partitions) this.#lookedUp.add(partition)
+          return Promise.resolve(null)
+        },
         nextLeader: () => Promise.resolve(false),
         doubt: () => this.doubts.push(this.nowMs),
         applyLeader: () => false,
@@ -65,6 +77,14 @@ class Bench {
     const record = { key: null, keyLength: -1, value: Buffer.from('x'), valueLength: 1, timestamp: nowMs }
     this.#accumulator.append(this.#accumulator.queue('t', partition), record, 100, 1000, nowMs)
     this.sender.wake()
+  }
+
+  get sentCount(): number {
+    return this.sent.flat().length
+  }
+
+  get lookedUpCount(): number {
+    return this.#lookedUp.size
   }
 
   /** Answers the batches that were sent first. */
@@ -115,5 +135,47 @@ test('a busy broker is given the batches that have waited longest, which have gr
     bench.sent.slice(1).flat(),
     Array.from({ length: 100 }, (_, index) => [100 + index, 4]),
   )
+  bench.sender.close()
+})
+
+test('an answer makes room for the batch of another partition, without a timer', () => {
+  const bench = new Bench()
+  for (let partition = 0; partition < 200; partition++) bench.append(partition)
+  while (bench.nowMs < 100) bench.pass()
+  assert.equal(bench.sentCount, 100)
+  bench.answer(100)
+  bench.pass()
+  assert.equal(bench.sentCount, 200)
+  bench.sender.close()
+})
+
+for (const waiting of [null, 'for-all'] as const) {
+  test(`a slow broker is not flooded with batches, and none waits for ever (callers wait: ${waiting})`, () => {
+    const bench = new Bench()
+    bench.waiting = waiting
+    for (let partition = 0; partition < 1000; partition++) bench.append(partition)
+    while (bench.nowMs < 2900) bench.pass()
+    assert.equal(bench.sentCount, 400)
+    while (bench.nowMs < 3500) bench.pass()
+    assert.equal(bench.sentCount, 800)
+    while (bench.nowMs < 7000) bench.pass()
+    assert.equal(bench.sentCount, 1000)
+    bench.sender.close()
+  })
+}
+
+test('when a silent broker has lost one partition, the leaders of all that wait for it are looked up', async () => {
+  const bench = new Bench()
+  bench.successor = { brokerId: 2, host: 'none', port: 2 }
+  // An answer shows that the line is fast: silence is then noticed after 400 ms.
+  for (let partition = 0; partition < 100; partition++) bench.append(partition)
+  bench.pass()
+  bench.answer(100)
+  for (let partition = 0; partition < 3000; partition++) bench.append(partition)
+  while (bench.nowMs < 1200) {
+    bench.pass()
+    await Promise.resolve()
+  }
+  assert.equal(bench.lookedUpCount, 3000)
   bench.sender.close()
 })

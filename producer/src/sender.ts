@@ -153,6 +153,7 @@ export class Sender {
     const leader = this.#options.port.leaderOf(queue.topic, queue.partition)
     const stream = leader.kind === 'leader' ? this.#streamTo(leader.broker) : null
     if (leader.kind === 'leader' && queue.noteLeader(leader.leaderEpoch)) stream?.resetBackoff()
+    if (stream?.isDeposed) this.#lookups.request(queue)
     if (stream !== null) queue.batchBound = stream.batchBound
     // Who wants all sent adds nothing to it.
     const growthMs = waiting === 'for-all' ? 0 : (stream?.growthMs(nowMs) ?? 0)
@@ -314,15 +315,17 @@ export class Sender {
         if (leader.kind !== 'leader' || formatAddress(leader.broker) === broker) continue
         const error = new StratalogError('NETWORK_EXCEPTION', `broker ${broker} is silent and leads no more`)
         logger.warn({ broker, topic, partition: queue.partition }, 'a silent broker lost its leadership')
+        stream.isDeposed = true
         this.#onLost(stream.abandon(queue), error)
       }
     }
   }
 
+  /** A batch of the queue is not in flight any more: its next one may follow, or one of any partition that waits for the broker. */
   #continue(queue: PartitionQueue): void {
-    if (!queue.hasUnsent) return
-    this.#options.accumulator.active.add(queue)
-    this.wake()
+    const { active } = this.#options.accumulator
+    if (queue.hasUnsent) active.add(queue)
+    if (active.size > 0) this.wake()
   }
 
   /** Sets the timer for whatever is due by time alone: linger, backoff, and the tick. */
