@@ -190,7 +190,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Files of partitions kept open, at most half of what the process may open (ulimit -n). Two for each partition that is written to are worth having: with fewer, each batch opens and closes them.',
   ),
   'flush.concurrency.max': integer({ default: 16, min: 1, max: 128 }).describe(
-    'Flushes to disk under way at one time over all partitions. Each takes a thread of the pool (UV_THREADPOOL_SIZE). Where 24 more wait, on ext4 and XFS, they share one sync of the file system.',
+    'Flushes to disk under way at one time over all partitions. Each takes a thread of the pool (UV_THREADPOOL_SIZE). Where 24 more wait, on ext4 and XFS, they share one sync of the file system, and so do all flushes of the next half second.',
   ),
   'index.cache.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
     'Index files of old segments kept in memory, over all partitions.',

@@ -70,6 +70,29 @@ test('many that wait share one sync, and those that come while it runs share the
   assert.equal(own.length, 1)
 })
 
+test('for half a second after many have shared a sync, the few of one turn share one too', async () => {
+  const { clock, own, shared, outcomes, request } = open(1)
+  for (const name of names(SHARED_COUNT_MIN + 1)) request(name)
+  own[0]!.end()
+  shared[0]!.end()
+  await nextTurn()
+  outcomes.length = 0
+  await clock.advance(400)
+  for (const name of names(3)) request(name)
+  await nextTurn()
+  assert.deepEqual([own.length, shared.length], [1, 2])
+  request('during')
+  shared[1]!.end()
+  await nextTurn()
+  assert.deepEqual(outcomes, names(3))
+  await clock.advance(100)
+  shared[2]!.end()
+  await nextTurn()
+  assert.equal(outcomes.at(-1), 'during')
+  request('later')
+  assert.deepEqual([own.length, shared.length], [2, 3])
+})
+
 test('a shared sync that fails fails all that wait for it, and nobody shares for a while', async () => {
   const { clock, own, shared, outcomes, request } = open(1)
   for (const name of names(SHARED_COUNT_MIN + 1)) request(name)

@@ -33,8 +33,8 @@ type Outcome = 'done' | 'not-done' | { readonly error: unknown }
 
 /** With fewer waiting, syncs of their own are faster. */
 export const SHARED_COUNT_MIN = 24
-/** So many that have come during a shared sync share the next one: more are on their way. */
-const CONTINUED_COUNT_MIN = 8
+/** For so long after that many shared a sync, all requests share one: they come in bursts, whose first would each get its own. */
+const BUSY_MS = 500
 /** Other programs may have written much to the same file system. */
 const SHARED_MS_MAX = 3000
 /** Until syncs are shared again, after one that took too long, failed, or could not be done. */
@@ -50,6 +50,10 @@ export class SyncQueue {
   #isSyncingAll = false
   /** Nothing is shared before, by the monotonic clock. */
   #pausedUntilMs = 0
+  /** Everything is shared before, by the monotonic clock. */
+  #busyUntilMs = 0
+  /** The next shared sync begins behind the microtasks that are queued: the other batches of a frame come with them. */
+  #isGathering = false
 
   constructor(options: SyncQueueOptions) {
     this.#options = options
@@ -63,17 +67,26 @@ export class SyncQueue {
     })
   }
 
-  #next(sharedCountMin: number = this.#options.sharedCountMin ?? SHARED_COUNT_MIN): void {
-    if (this.#isSharing) return
-    if (this.#waiting.length >= sharedCountMin && this.#mayShare()) {
-      void this.#share()
-      return
-    }
-    while (this.#ownCount < this.#options.ownCountMax && this.#waiting.length > 0) this.#begin(this.#waiting.shift()!)
+  #next(): void {
+    if (this.#isSharing || this.#isGathering || this.#waiting.length === 0) return
+    const { clock, ownCountMax } = this.#options
+    const nowMs = clock.monotonicMs()
+    const mayShare = !this.#isSyncingAll && nowMs >= this.#pausedUntilMs
+    if (mayShare && this.#areMany(this.#waiting)) void this.#share()
+    else if (mayShare && nowMs < this.#busyUntilMs) this.#gather()
+    else while (this.#ownCount < ownCountMax && this.#waiting.length > 0) this.#begin(this.#waiting.shift()!)
   }
 
-  #mayShare(): boolean {
-    return !this.#isSyncingAll && this.#options.clock.monotonicMs() >= this.#pausedUntilMs
+  #areMany(requests: readonly Request[]): boolean {
+    return requests.length >= (this.#options.sharedCountMin ?? SHARED_COUNT_MIN)
+  }
+
+  #gather(): void {
+    this.#isGathering = true
+    queueMicrotask(() => {
+      this.#isGathering = false
+      void this.#share()
+    })
   }
 
   #begin({ sync, resolve, reject }: Request): void {
@@ -100,11 +113,13 @@ export class SyncQueue {
     this.#waiting = []
     const outcome = await this.#syncAll()
     this.#isSharing = false
-    if (outcome !== 'done') this.#pausedUntilMs = this.#options.clock.monotonicMs() + PAUSE_MS
+    const nowMs = this.#options.clock.monotonicMs()
+    if (outcome !== 'done') this.#pausedUntilMs = nowMs + PAUSE_MS
+    else if (this.#areMany(requests)) this.#busyUntilMs = nowMs + BUSY_MS
     if (outcome === 'done') for (const { resolve } of requests) resolve()
     else if (outcome === 'not-done') this.#waiting = [...requests, ...this.#waiting]
     else for (const { reject } of requests) reject(outcome.error)
-    this.#next(Math.min(CONTINUED_COUNT_MIN, this.#options.sharedCountMin ?? SHARED_COUNT_MIN))
+    this.#next()
   }
 
   #syncAll(): Promise<Outcome> {
