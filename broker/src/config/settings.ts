@@ -196,7 +196,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Index files of old segments kept in memory, over all partitions.',
   ),
   'tail.cache.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
-    'Newest batches kept in memory for readers at the end of their partitions, over all partitions.',
+    'Newest batches kept in memory for readers at the end of their partitions, over all partitions. An idle partition that nobody reads keeps none.',
   ),
   'replication.catch.up.bytes.per.second': integer({ default: 100 * MIB, min: 0 }).changeable(
     'Bytes a second that a broker reads back from its disk for replicas that lag behind, over all partitions; 0 for no limit. What is still in memory is not counted.',
