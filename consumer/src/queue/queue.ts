@@ -59,6 +59,8 @@ export interface PeekedJob<T> extends Pick<Job<T>, 'id' | 'value' | 'key' | 'hea
 const DEAD_SUFFIX = '.dead'
 const ADDED_HEADERS = /^stratalog\.dead-letter\./
 const RETRIED_AT_ONCE = 100
+/** For jobs that were counted a moment ago: the coordinator may still be reading them, or somebody else has taken them. */
+const COUNTED_WAIT_MS = 2000
 const JOIN_POLL_MS = { first: 20, max: 1000 }
 
 /** @param client stays open when the queue is closed; or options for a client of its own. Errors: INVALID_CONFIG. */
@@ -338,7 +340,7 @@ export class DeadLetterQueue<T> {
     let count = 0
     try {
       for (let left = await this.count(); left > 0; ) {
-        const jobs = await this.#queue.take({ count: Math.min(left, RETRIED_AT_ONCE), waitMs: 0 })
+        const jobs = await this.#queue.take({ count: Math.min(left, RETRIED_AT_ONCE), waitMs: COUNTED_WAIT_MS })
         if (jobs.length === 0) break
         const records = jobs.map(({ key, value, headers }) => ({
           ...{ topic: this.#source.name, key, value },

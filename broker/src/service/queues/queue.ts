@@ -50,6 +50,9 @@ const READ_COUNT_MAX = 1000
 const READ_WAIT_MS = 25_000
 const RETRY_PAUSE_MS = 200
 const BURY_WAIT_MS = 1000
+/** A wait is extended by so much at most, in steps, until the queue has looked for jobs: one of 0 ms gets those that are there. */
+const LOOK_MS_MAX = 2000
+const LOOK_STEP_MS = 5
 
 export class Queue {
   readonly #options: QueueOptions
@@ -75,6 +78,10 @@ export class Queue {
   #isGathering = false
   /** Whoever only looks at the queue leaves no trace. */
   #hasBegun = false
+  /** The first read of the topic, which does not wait for jobs, is over. */
+  #hasRead = false
+  /** Jobs are handed out when a majority has confirmed this coordinator. */
+  #awaitsLead = false
   #beginning: Promise<void> | null = null
   #lastUsedMs: number
 
@@ -216,8 +223,15 @@ export class Queue {
       if (!isAnswered) this.#dispatch.withdraw(claim)
       answerOnce([])
     }
+    const endAfter = (delayMs: number, extendedMs: number): void => {
+      cancelTimer = this.#options.clock.schedule(delayMs, () => {
+        const hasLooked = this.#hasRead && !this.#awaitsLead
+        if (hasLooked || this.isClosed || extendedMs >= LOOK_MS_MAX) end()
+        else endAfter(LOOK_STEP_MS, extendedMs + LOOK_STEP_MS)
+      })
+    }
     this.#run()
-    if (!isAnswered) cancelTimer = this.#options.clock.schedule(waitMs, end)
+    if (!isAnswered) endAfter(waitMs, 0)
     return end
   }
 
@@ -316,7 +330,9 @@ export class Queue {
   }
 
   #run(): void {
-    if (this.isClosed || !this.#hasBegun || this.#isGathering || !this.#lead.isCertain()) return
+    if (this.isClosed || !this.#hasBegun || this.#isGathering) return
+    this.#awaitsLead = !this.#lead.isCertain()
+    if (this.#awaitsLead) return
     const { dead, missing } = this.#dispatch.run(this.#time.nowMs())
     for (const job of dead) this.#burials.begin(job)
     const { active, groupId } = this.#options
@@ -370,8 +386,9 @@ export class Queue {
     const partitions = [...this.#ledgers.keys()].filter(isNeeded)
     if (partitions.length === 0) return
     for (const partition of partitions) this.#reading.add(partition)
-    const limits = { count: READ_COUNT_MAX, waitMs: READ_WAIT_MS }
+    const limits = { count: READ_COUNT_MAX, waitMs: this.#hasRead ? READ_WAIT_MS : 0 }
     const answers = await this.#reader.read(partitions, this.#positions, limits)
+    this.#hasRead = true
     const failed = partitions.filter((partition, place) => !this.#take(partition, answers[place]!))
     for (const partition of partitions) if (!failed.includes(partition)) this.#reading.delete(partition)
     this.#run()
