@@ -294,7 +294,7 @@ class TransactionRun implements AsyncDisposable {
     await this.#noneOpen('the end of all clients', 0)
     await run.attempt('reading the committed offsets', () => this.#noteGroupOffsets())
     // The last thing in each partition is then a value: what is behind it would not be read.
-    await this.#commitEverywhere('the end of all clients')
+    await run.attempt('the last transaction', () => this.#commitBehindAll())
     run.log('final reads')
     await run.attempt('final reads', async () => {
       const timeoutMs = this.#options.healthTimeoutMs
@@ -302,6 +302,32 @@ class TransactionRun implements AsyncDisposable {
       await (await run.startClient('final', job)).done
     })
     await run.attempt('the end of the reader', () => reader.stop())
+  }
+
+  /**
+   * Commits a transaction, and waits until readers get to it. One of a killed client may hold them up although it is in no list: a new
+   * coordinator learns of it only when its partitions ask again.
+   */
+  async #commitBehindAll(): Promise<void> {
+    const before = await this.#ends()
+    await this.#commitEverywhere('the end of all clients')
+    const untilMs = performance.now() + STUCK_MS
+    for (;;) {
+      const ends = await this.#ends()
+      const held = PARTITIONS.filter(({ number }) => ends[number]!.visibleEnd <= before[number]!.highWatermark)
+      if (held.length === 0) return
+      if (performance.now() > untilMs)
+        throw new Error(`readers still wait after ${STUCK_MS} ms: ${JSON.stringify(held)}`)
+      await sleep(LOOK_EVERY_MS)
+    }
+  }
+
+  /** In the order of PARTITIONS. */
+  async #ends(): Promise<readonly { readonly visibleEnd: number; readonly highWatermark: number }[]> {
+    const queries = PARTITIONS.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
+    const ends = await this.#run.cluster.client.admin.listOffsets(queries, { timeoutMs: STUCK_MS })
+    for (const { error } of ends) if (error !== null) throw error
+    return ends
   }
 
   /** Waits until each partition that was left to be copied has gone on, or is copied: the whole rest may take minutes. */
