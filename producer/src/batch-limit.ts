@@ -2,7 +2,7 @@
  * Limits the batches in flight to one broker by their number. Pure: time comes in as a number.
  *
  * Each batch that waits at a broker keeps a Raft group awake. With thousands, their heartbeats take most of its time.
- * Batches count only in the round in which they were sent, so that partitions that do not answer delay the others by a round at most.
+ * Batches count only in the round in which they were sent, so that partitions that do not answer cannot hold up the others for ever.
  */
 
 const ROUND_COUNT_MAX = 400
