@@ -44,7 +44,7 @@ export class SyncQueue {
   readonly #options: SyncQueueOptions
   #waiting: Request[] = []
   #ownCount = 0
-  /** Requests that arrive while a shared sync runs wait for the next one. */
+  /** A shared sync runs or is about to: requests that arrive wait for the next one that begins. */
   #isSharing = false
   /** A shared sync has not ended yet, also one that nobody waits for any more. */
   #isSyncingAll = false
@@ -52,8 +52,6 @@ export class SyncQueue {
   #pausedUntilMs = 0
   /** Everything is shared before, by the monotonic clock. */
   #busyUntilMs = 0
-  /** The next shared sync begins behind the microtasks that are queued: the other batches of a frame come with them. */
-  #isGathering = false
 
   constructor(options: SyncQueueOptions) {
     this.#options = options
@@ -68,7 +66,7 @@ export class SyncQueue {
   }
 
   #next(): void {
-    if (this.#isSharing || this.#isGathering || this.#waiting.length === 0) return
+    if (this.#isSharing || this.#waiting.length === 0) return
     const { clock, ownCountMax } = this.#options
     const nowMs = clock.monotonicMs()
     const mayShare = !this.#isSyncingAll && nowMs >= this.#pausedUntilMs
@@ -81,12 +79,10 @@ export class SyncQueue {
     return requests.length >= (this.#options.sharedCountMin ?? SHARED_COUNT_MIN)
   }
 
+  /** Shares a sync behind the microtasks that are queued: the other batches of a frame come with them. */
   #gather(): void {
-    this.#isGathering = true
-    queueMicrotask(() => {
-      this.#isGathering = false
-      void this.#share()
-    })
+    this.#isSharing = true
+    queueMicrotask(() => void this.#share())
   }
 
   #begin({ sync, resolve, reject }: Request): void {
