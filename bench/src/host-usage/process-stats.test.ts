@@ -1,6 +1,8 @@
-import { deepEqual, ok } from 'node:assert/strict'
+import { deepEqual, equal, ok } from 'node:assert/strict'
+import { spawn } from 'node:child_process'
 import { test } from 'node:test'
-import { parseProcessStats, readProcessStats } from './process-stats.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isProcessStopped, parseProcessStats, readProcessStats } from './process-stats.ts'
 
 test('reads CPU time and memory whatever the name of the command', () => {
   const stat = '77 (a) b (c) S 1 77 77 0 -1 4194304 100 0 0 0 150 50 0 0 20 0 11 0 5000 1000 200'
@@ -12,4 +14,14 @@ test('knows this process, and says of one that is gone that it knows nothing', (
   if (process.platform !== 'linux') return t.skip('needs /proc')
   ok(readProcessStats(process.pid).rssBytes > 1024 * 1024)
   ok(Number.isNaN(readProcessStats(2 ** 22 + 1).cpuSeconds))
+})
+
+test('tells a stopped process from one that runs and one that is gone', { timeout: 30_000 }, async (t) => {
+  if (process.platform !== 'linux') return t.skip('needs /proc')
+  const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' })
+  t.after(() => child.kill('SIGKILL'))
+  equal(isProcessStopped(child.pid!), false)
+  child.kill('SIGSTOP')
+  while (isProcessStopped(child.pid!) !== true) await sleep(1, undefined, { signal: t.signal })
+  equal(isProcessStopped(2 ** 22 + 1), null)
 })

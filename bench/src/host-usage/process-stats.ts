@@ -1,4 +1,4 @@
-/** CPU time and memory of a process, from /proc (Linux only). */
+/** CPU time, memory and state of a process, from /proc (Linux only). */
 import { readFileSync } from 'node:fs'
 
 /** NaN where /proc does not exist or the process has ended. */
@@ -10,6 +10,7 @@ export interface ProcessStats {
 }
 
 const CLOCK_TICKS_PER_SECOND = 100
+const STATE_FIELD = 0
 const UTIME_FIELD = 11
 const STIME_FIELD = 12
 
@@ -21,14 +22,27 @@ export function readProcessStats(pid: number): ProcessStats {
   }
 }
 
+/** Whether a signal has stopped it. Null where /proc does not exist or the process has ended. */
+export function isProcessStopped(pid: number): boolean | null {
+  try {
+    return fieldsOf(readFileSync(`/proc/${pid}/stat`, 'utf8'))[STATE_FIELD] === 'T'
+  } catch {
+    return null
+  }
+}
+
 export function parseProcessStats(stat: string, status: string): ProcessStats {
-  // The second field is the command in brackets, which may contain spaces and brackets: fields are counted after it.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  const fields = fieldsOf(stat)
   return {
     cpuSeconds: (Number(fields[UTIME_FIELD]) + Number(fields[STIME_FIELD])) / CLOCK_TICKS_PER_SECOND,
     rssBytes: bytesOf(status, 'VmRSS'),
     peakRssBytes: bytesOf(status, 'VmHWM'),
   }
+}
+
+/** The second field is the command in brackets, which may contain spaces and brackets: fields are counted after it. */
+function fieldsOf(stat: string): readonly string[] {
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
 }
 
 function bytesOf(status: string, name: string): number {

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isProcessStopped } from '../../host-usage/process-stats.ts'
 import type { ClientJob, ClientMessage, ClientOrder } from './job.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
@@ -60,16 +61,20 @@ export class ClientProcess {
     return client
   }
 
-  /** Errors: its failure; it does not end. */
+  /** Errors: its failure; it does not end, and is killed. */
   async stop(): Promise<Readonly<Record<string, number>>> {
     this.#order('stop')
     const late = new AbortController()
     const isLate = sleep(STOP_MS, undefined, { signal: late.signal }).then(() => {
-      throw new Error(`${this.name} has not ended ${STOP_MS} ms after it was asked to`)
+      const state = isProcessStopped(this.#child.pid!) ? ': it is paused' : ''
+      throw new Error(`${this.name} has not ended ${STOP_MS} ms after it was asked to${state}`)
     })
     isLate.catch(() => {})
     try {
       return await Promise.race([this.done, isLate])
+    } catch (error) {
+      await this.kill()
+      throw error
     } finally {
       late.abort()
     }
@@ -77,11 +82,14 @@ export class ClientProcess {
 
   /** Pauses the client while it commits its next transaction; resolves when it is paused. Errors: it commits none. */
   async pauseAtCommit(): Promise<void> {
-    const pausing = once(this.#child, 'message', { signal: AbortSignal.timeout(COMMIT_MS) })
+    const signal = AbortSignal.timeout(COMMIT_MS)
+    const pausing = once(this.#child, 'message', { signal })
     this.#order('pause-at-commit')
     await pausing.catch((error: unknown) => {
       throw new Error(`${this.name} has committed no transaction for ${COMMIT_MS} ms`, { cause: error })
     })
+    // It says so before it stops itself. A SIGCONT in between would be lost, and it would stay paused for ever.
+    while (isProcessStopped(this.#child.pid!) === false) await sleep(1, undefined, { signal })
   }
 
   pause(): void {
