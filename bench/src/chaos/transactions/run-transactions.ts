@@ -4,7 +4,7 @@
  *
  * ```
  *  fault ─> heal ─> a transaction over all partitions is committed, none is left over ─> next fault ...
- *        ─> writers end ─> copies go on ─> copiers end ─> a last transaction ─> final reads ─> check
+ *        ─> writers end ─> copies go on ─> copiers end ─> two last transactions ─> final reads ─> check
  * ```
  */
 import { join } from 'node:path'
@@ -292,8 +292,9 @@ class TransactionRun implements AsyncDisposable {
     await this.#copiesGoOn()
     for (const copier of this.#copiers) await run.attempt(`the end of ${copier.name}`, () => copier.stop())
     await this.#noneOpen('the end of all clients', 0)
+    await run.attempt('a transaction behind those of the clients', () => this.#commitBehindAll())
     await run.attempt('reading the committed offsets', () => this.#noteGroupOffsets())
-    // The last thing in each partition is then a value: what is behind it would not be read.
+    // The last thing in each partition is then a value: the marker of an abort behind it would count for the end, and not be read.
     await run.attempt('the last transaction', () => this.#commitBehindAll())
     run.log('final reads')
     await run.attempt('final reads', async () => {
