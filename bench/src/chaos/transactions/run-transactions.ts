@@ -218,13 +218,26 @@ class TransactionRun implements AsyncDisposable {
   /** The coordinator of some transaction, or of a group that copies. */
   async #findCoordinator(): Promise<void> {
     const { client, brokers } = this.#run.cluster
-    const { coordinatorId } = await client.call(TransactionsService.init, { count: 1 })
+    const coordinatorId = await this.#transactionCoordinatorId()
     const { group } = pick(this.#random, COPIES)
     const address = formatAddress(await client.groups.findCoordinator(group, {}))
     const isOfGroup = this.#random() < 0.5
     this.#coordinator = brokers.find(({ brokerId, options }) => {
       return isOfGroup ? options.address === address : brokerId === coordinatorId
     })!
+  }
+
+  /** Asks again as a producer does: leaders go back to their preferred brokers also in a healthy cluster. */
+  async #transactionCoordinatorId(): Promise<number> {
+    const untilMs = performance.now() + STUCK_MS
+    for (;;) {
+      try {
+        return (await this.#run.cluster.client.call(TransactionsService.init, { count: 1 })).coordinatorId
+      } catch (error) {
+        if (!isStratalogError(error) || !error.retriable || performance.now() > untilMs) throw error
+      }
+      await sleep(LOOK_EVERY_MS)
+    }
   }
 
   /** Waits until nothing is left of a fault, and commits a transaction, which must succeed. */
