@@ -11,6 +11,7 @@ import { hush } from './quiescence.ts'
 import type { Raft } from './raft.ts'
 import { broadcastAppend, broadcastHeartbeat } from './replication.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts'
+import { successionTicks } from './succession.ts'
 
 /** How an election comes about: ask first, campaign, or campaign because the leader said so. */
 export type CampaignKind = 'pre-vote' | 'vote' | 'transfer'
@@ -184,5 +185,16 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
       if (!raft.readyAtOnce) broadcastAppend(raft)
       else if (!hush(raft, raft.tracker.members)) broadcastHeartbeat(raft)
     }
+  } else if (raft.role === 'candidate' && !message.granted) {
+    standInOrderIfSplit(raft)
   }
+}
+
+/** When only lost voters could still decide the election, the next one does not wait for a random timeout. */
+function standInOrderIfSplit<D>(raft: Raft<D>): void {
+  const { tracker, confState, id } = raft
+  const silent = tracker.ids.filter((other) => other !== id && isVoter(confState, other) && !tracker.votes.has(other))
+  if (silent.length === 0 || !silent.every((other) => tracker.isLost(other)) || !raft.promotable()) return
+  const waitTicks = successionTicks(raft.group, confState, silent[0]!, id) + raft.priorityTicks()
+  raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + waitTicks)
 }

@@ -7,8 +7,8 @@
  * to be elected. A voter that refuses one of them for lack of entries waits no longer. The hash of the group's id
  * varies the order, so that the groups of a lost node get different leaders.
  *
- * Safety does not depend on it: voters with different configurations may stand together, and after an election without
- * a winner timeouts are random again.
+ * Safety does not depend on it: voters with different configurations may stand together. Those that split the votes
+ * between them stand in this order again.
  */
 import type { ConfState } from './conf-change.ts'
 import type { GroupId, NodeId } from './ids.ts'

@@ -333,3 +333,19 @@ test('an election waits until the shell allows it', () => {
   group.tickAll(40)
   assert.notEqual(group.leader(), null)
 })
+
+test('two voters that stand at the same moment without the third one do not wait for an election timeout', () => {
+  const group = new MemoryGroup({ voters: [1, 2, 3] })
+  group.elect(1)
+  const { term } = group.at(1).node
+  group.isolate(1)
+  for (const id of [2, 3]) {
+    group.at(id).node.peerLost(1)
+    group.at(id).node.standNow()
+  }
+  group.settle()
+  const leaders = () => [2, 3].filter((id) => group.at(id).node.isLeader)
+  assert.deepEqual([leaders(), group.at(2).node.term, group.at(3).node.term], [[], term + 1, term + 1])
+  group.tickAll(1)
+  assert.equal(leaders().length, 1)
+})
