@@ -12,8 +12,10 @@ import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
 import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
 import { canAcceptRecords } from '../replication/room.ts'
 import { InOrder } from '../runtime/in-order.ts'
+import type { Listeners } from '../runtime/listeners.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
 import { type BatchRules, type CheckedBatch, checkClientBatch } from './batch-check.ts'
+import { ELECTION_WAIT_MS, ElectionWait } from './election-wait.ts'
 import { NO_TIMEOUT, OffsetWaiters, type ProduceCallback } from './offset-waiters.ts'
 import { refusalError } from './partition-errors.ts'
 import type { PartitionContext, ReplicaParts } from './partition-types.ts'
@@ -35,9 +37,12 @@ export class AppendPath implements Tickable {
    * from other clients.
    */
   readonly #checked = { trusted: new InOrder(), foreign: new InOrder() }
+  readonly #election: ElectionWait
 
-  constructor(parts: ReplicaParts, config: PartitionConfig) {
+  /** @param changes of the replica. */
+  constructor(parts: ReplicaParts, changes: Listeners, config: PartitionConfig) {
     this.#parts = parts
+    this.#election = new ElectionWait(parts, changes)
     this.#config = config
     this.#rules = rulesOf(config, parts.context)
     const { ticks, traffic } = parts.context
@@ -64,12 +69,17 @@ export class AppendPath implements Tickable {
    * REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.
    */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
-    const { isEncoderTrusted = false } = options
-    const checked = this.#parts.errors.current() ?? checkClientBatch(batch, this.#rules, this.#parts, isEncoderTrusted)
+    const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
+    const election = awaitsElection && timeoutMs > ELECTION_WAIT_MS ? this.#election.over() : null
+    const checked = election?.then(() => this.#check(batch, isEncoderTrusted)) ?? this.#check(batch, isEncoderTrusted)
     this.#checked[isEncoderTrusted ? 'trusted' : 'foreign'].pass(checked, (header) => {
       const refusal = this.#append(batch, header, options, done)
       if (refusal !== null) this.#refuse(refusal, options, done)
     })
+  }
+
+  #check(batch: Buffer, isEncoderTrusted: boolean): CheckedBatch | Promise<CheckedBatch> {
+    return this.#parts.errors.current() ?? checkClientBatch(batch, this.#rules, this.#parts, isEncoderTrusted)
   }
 
   #refuse(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {

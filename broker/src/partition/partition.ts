@@ -153,7 +153,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** See AppendPath.produce. */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
-    this.#appendPath ??= new AppendPath(this.#parts, this.#config)
+    this.#appendPath ??= new AppendPath(this.#parts, this.#listeners, this.#config)
     this.#appendPath.produce(batch, options, done)
   }
 

@@ -13,6 +13,11 @@ export interface ProduceOptions {
   readonly timeoutMs: number
   /** The records were encoded by this project's own code and need not be read; see batch-check.ts. Default false. */
   readonly isEncoderTrusted?: boolean
+  /**
+   * Whether the batch may wait for a leader, see election-wait.ts. Not for one that holds only under the leadership in which it was
+   * made or checked. Default false.
+   */
+  readonly awaitsElection?: boolean
 }
 
 /** A batch that was written, as durably as `durability` says. */

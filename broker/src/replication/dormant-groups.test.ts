@@ -27,3 +27,18 @@ test('a broker with few groups leaves none for later', () => {
   const dormant = new DormantGroups(new TickLoop(new ManualClock(), 100), () => 100, 100)
   assert.equal(dormant.add({ isPreferred: true, wakeUp: () => undefined }), false)
 })
+
+test('groups that clients wake take the turns of the others', async () => {
+  const clock = new ManualClock()
+  const dormant = new DormantGroups(new TickLoop(clock, 100), () => 100, 0)
+  const woken: number[] = []
+  const groups = Array.from({ length: 100 }, (_, i): DormantGroup => {
+    return { isPreferred: false, wakeUp: () => woken.push(i) }
+  })
+  for (const group of groups) dormant.add(group)
+  for (const group of [...groups.slice(80), groups[99]!]) dormant.wanted(group)
+  await clock.advance(100, turn)
+  assert.deepEqual([woken.length, Math.min(...woken)], [20, 80])
+  await clock.advance(100, turn)
+  assert.equal(woken.length, 30)
+})

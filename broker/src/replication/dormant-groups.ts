@@ -5,7 +5,7 @@
  * at once would take the processors for many seconds, and the partitions in use would wait among those that nobody has touched for
  * days. So a broker with very many leaves its idle groups alone: a request of a client begins the election of that partition, a message
  * of a leader or candidate ends the wait as well, and the others follow at a pace that costs little. Those go first of which this
- * broker has the preferred replica.
+ * broker has the preferred replica. None has its turn while clients wake many: it would stand against the replica that they ask.
  */
 import type { Tickable, TickLoop } from '../runtime/tick-loop.ts'
 
@@ -27,6 +27,8 @@ export class DormantGroups implements Tickable {
   readonly #awakeCountMax: number
   readonly #preferred = new Set<DormantGroup>()
   readonly #others = new Set<DormantGroup>()
+  /** Groups that clients have woken since the last tick. */
+  #wantedCount = 0
 
   /** @param groupCount groups of the broker, those that are not open yet among them. */
   constructor(ticks: TickLoop, groupCount: () => number, awakeCountMax: number = AWAKE_COUNT_MAX) {
@@ -35,9 +37,14 @@ export class DormantGroups implements Tickable {
     this.#awakeCountMax = awakeCountMax
   }
 
-  /** @returns whether it is dormant now: not on a broker with few groups. */
+  /** Not on a broker with few groups. */
+  get isUsed(): boolean {
+    return this.#groupCount() > this.#awakeCountMax
+  }
+
+  /** @returns whether it is dormant now. */
   add(group: DormantGroup): boolean {
-    if (this.#groupCount() <= this.#awakeCountMax) return false
+    if (!this.isUsed) return false
     if (group.isPreferred) this.#preferred.add(group)
     else this.#others.add(group)
     this.#ticks.add(this)
@@ -53,8 +60,17 @@ export class DormantGroups implements Tickable {
     return this.#preferred.delete(group) || this.#others.delete(group)
   }
 
+  /** A client needs the group: if it is dormant, it wakes. */
+  wanted(group: DormantGroup): void {
+    if (!this.remove(group)) return
+    this.#wantedCount++
+    group.wakeUp()
+  }
+
   tick(): boolean {
-    for (let i = 0; i < TURNS_PER_TICK; i++) {
+    const turnCount = TURNS_PER_TICK - this.#wantedCount
+    this.#wantedCount = 0
+    for (let i = 0; i < turnCount; i++) {
       const [next] = this.#preferred.size > 0 ? this.#preferred : this.#others
       if (next === undefined) return false
       this.remove(next)

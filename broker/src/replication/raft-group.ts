@@ -175,7 +175,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
 
   /** A client needs the partition. */
   wanted(): void {
-    if (this.#context.dormant?.remove(this)) this.wakeUp()
+    this.#context.dormant?.wanted(this)
   }
 
   wakeUp(): void {

@@ -15,6 +15,7 @@ import { Partition } from '../partition/partition.ts'
 import type { LostReplica, PartitionContext, PartitionSpec } from '../partition/partition-types.ts'
 import type { Acks, ProduceOutcome } from '../partition/produce-outcome.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
+import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
 import { entriesIn } from '../replication/entry-codec.ts'
 import { FlushedEndRecorder } from '../replication/flushed-end-recorder.ts'
@@ -52,6 +53,8 @@ export interface ReplicaSetOptions {
   readonly tailBytes?: number
   /** Limit for reading back, per broker; 0 for none. */
   readonly catchUpBytesPerSecond?: number
+  /** See DormantGroups. Default: no group is ever dormant. */
+  readonly awakeGroupsMax?: number
   /** Chance that a message is lost. */
   readonly lossRate?: number
   /** Chance that a message is held back for a round, and overtaken. */
@@ -367,6 +370,8 @@ export class ReplicaSet {
 
   async #environment(host: ReplicaHost, send: (message: Message<Buffer>) => void): Promise<PartitionContext> {
     const { fileSystem, store, brokerId, lost } = host
+    const { awakeGroupsMax } = this.#options
+    const ticks = new TickLoop(this.clock, TICK_MS)
     const silent = (): void => undefined
     return {
       brokerId: toBrokerId(brokerId),
@@ -377,8 +382,8 @@ export class ReplicaSet {
       groupStates: await RaftGroupStateStore.open(store),
       groups: new RaftGroupTable(this.clock),
       elections: new ElectionLimiter(),
-      dormant: null,
-      ticks: new TickLoop(this.clock, TICK_MS),
+      dormant: awakeGroupsMax === undefined ? null : new DormantGroups(ticks, () => 1, awakeGroupsMax),
+      ticks,
       flushedEnds: new FlushedEndRecorder(this.clock),
       meters: new RaftMeters(this.clock),
       room: this.#options.room ?? AMPLE_ROOM,

@@ -67,6 +67,7 @@ export class ProduceStreamHandler {
       acks: acksOf(acks),
       timeoutMs: this.#appender.timeoutMs(timeoutMs),
       isEncoderTrusted: recordEncoder === stratalog.v1.RecordEncoder.RECORD_ENCODER_STRATALOG,
+      awaitsElection: true,
     }
     for (const batch of batches) this.#append(batch as ProduceBatch, options)
     this.#heedQuota()

@@ -118,7 +118,8 @@ export class ProducerLane {
           respond({ kind: 'error', error: place })
           return
         }
-        place.produce(Buffer.from(pending.bytes), { acks: 'all', timeoutMs: TIMEOUT_MS }, (outcome) => {
+        const options = { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true } as const
+        place.produce(Buffer.from(pending.bytes), options, (outcome) => {
           if (outcome.kind === 'ok') observer.acknowledged(current!.brokerId, place, outcome, pending.bytes)
           respond(outcome)
         })

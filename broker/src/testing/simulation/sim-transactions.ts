@@ -244,7 +244,7 @@ export class SimTransactions {
         return
       }
       const { brokerId } = world.current!
-      place.produce(Buffer.from(bytes), { acks: 'all', timeoutMs: TIMEOUT_MS }, (outcome) => {
+      place.produce(Buffer.from(bytes), { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true }, (outcome) => {
         if (outcome.kind === 'ok') observer.acknowledged(brokerId, place, outcome, bytes)
         respond(outcome)
       })

@@ -130,7 +130,7 @@ class AppendedRequest {
     else {
       const { transactionalId } = request
       const refusal = refusalOf(records, this.#version, transactionalId)
-      const options = { acks: this.#acks, timeoutMs: this.#timeoutMs }
+      const options = { acks: this.#acks, timeoutMs: this.#timeoutMs, awaitsElection: transactionalId === null }
       if (refusal !== null) done(refusal)
       else {
         const batch = ownedBatch(records!, this.#batchBytes)

@@ -1,0 +1,64 @@
+/** Batches for a partition that has lost its leader while it was idle, on brokers that elect the next one only when asked. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { clientBatch } from '../testing/client-batches.ts'
+import { ReplicaSet } from '../testing/replica-set.ts'
+import { ELECTION_WAIT_MS } from './election-wait.ts'
+import type { ProduceOptions } from './produce-outcome.ts'
+
+const WAITING: ProduceOptions = { acks: 'all', timeoutMs: 30_000, awaitsElection: true }
+
+/** Broker 1 has led, and is gone with the others named. */
+async function orphaned(...others: readonly number[]) {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], awakeGroupsMax: 0 })
+  await set.elected([1])
+  await set.produce(clientBatch('a'))
+  await set.run(3000)
+  for (const brokerId of [1, ...others]) set.crash(brokerId, null)
+  const answers: (number | string)[] = []
+  const send = (options: ProduceOptions): void => {
+    set.at(2).produce(clientBatch('a'), options, (outcome) => {
+      answers.push(outcome.kind === 'ok' ? outcome.baseOffset : outcome.error.code)
+    })
+  }
+  return { set, answers, send }
+}
+
+test('batches that begin an election are written after it, in their order', async () => {
+  const { set, answers, send } = await orphaned()
+  assert.equal(set.at(2).inspection.isDormant, true)
+  for (let i = 0; i < 3; i++) send(WAITING)
+  await set.until(() => answers.length === 3, 'answers', ELECTION_WAIT_MS)
+  // The new leader's own entry is at 1.
+  assert.deepEqual(answers, [2, 3, 4])
+  await set.close()
+})
+
+test('without a majority they are refused when the wait is over', async () => {
+  const { set, answers, send } = await orphaned(3)
+  send(WAITING)
+  await set.run(ELECTION_WAIT_MS / 2)
+  assert.equal(answers.length, 0)
+  await set.run(ELECTION_WAIT_MS)
+  assert.match(String(answers), /^(LEADER_NOT_AVAILABLE|NOT_LEADER_OR_FOLLOWER)$/)
+  await set.close()
+})
+
+test('a batch that may not wait, or has less time than the wait takes, is refused at once', async () => {
+  const { set, answers, send } = await orphaned()
+  send({ ...WAITING, awaitsElection: false })
+  send({ ...WAITING, timeoutMs: ELECTION_WAIT_MS })
+  assert.deepEqual(
+    answers.map((answer) => typeof answer),
+    ['string', 'string'],
+  )
+  await set.close()
+})
+
+test('a replica that stops ends the wait', async () => {
+  const { set, answers, send } = await orphaned(3)
+  send(WAITING)
+  await set.stop(2)
+  assert.deepEqual(answers, ['SHUTTING_DOWN'])
+  await set.close()
+})
