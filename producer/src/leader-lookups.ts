@@ -4,7 +4,8 @@
  * Only one lookup of a topic runs at a time. Lookups in a row are spaced more and more, until a batch of each partition
  * concerned was acknowledged. Between them a broker is asked to answer as soon as the partition has another leader, so that the gap
  * after an election is short; brokers of release 0.1.0 cannot do that, and are asked again and again. Lookups that fail are spaced by the
- * port.
+ * port. A lookup names only the partitions that were requested since they were last named: thousands may wait for their turn at a
+ * leader that is known.
  */
 import { leaderBackoffDelayMs } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
@@ -14,6 +15,8 @@ import type { SenderPort } from './sender-port.ts'
 interface TopicLookups {
   /** Answered lookups of each partition since it first needed one. */
   readonly counts: Map<PartitionQueue, number>
+  /** Those of them for the next lookup. */
+  readonly wanted: Set<PartitionQueue>
   running: boolean
 }
 
@@ -32,14 +35,17 @@ export class LeaderLookups {
   request(queue: PartitionQueue): void {
     let lookups = this.#topics.get(queue.topic)
     if (lookups === undefined) {
-      lookups = { counts: new Map(), running: false }
+      lookups = { counts: new Map(), wanted: new Set(), running: false }
       this.#topics.set(queue.topic, lookups)
     }
-    const { counts } = lookups
+    const { counts, wanted } = lookups
     if (!counts.has(queue)) counts.set(queue, 0)
+    wanted.add(queue)
     if (lookups.running) return
     lookups.running = true
-    const delayMs = leaderBackoffDelayMs(Math.min(...counts.values()), this.#port.random)
+    let countMin = Infinity
+    for (const each of wanted) countMin = Math.min(countMin, counts.get(each)!)
+    const delayMs = leaderBackoffDelayMs(countMin, this.#port.random)
     if (delayMs === 0) void this.#lookUp(queue.topic, lookups)
     else this.#awaitLeader(queue, lookups, delayMs)
   }
@@ -53,6 +59,7 @@ export class LeaderLookups {
     const lookups = this.#topics.get(queue.topic)
     if (lookups === undefined) return
     lookups.counts.delete(queue)
+    lookups.wanted.delete(queue)
     if (lookups.counts.size === 0 && !lookups.running) this.#topics.delete(queue.topic)
   }
 
@@ -63,26 +70,30 @@ export class LeaderLookups {
       isOver = true
       void this.#lookUp(topic, lookups)
     })
-    void this.#port.nextLeader(topic, partition, delayMs, partitionsOf(lookups)).then((hasLeader) => {
+    const asked = [...lookups.wanted]
+    void this.#port.nextLeader(topic, partition, delayMs, partitionsOf(asked)).then((hasLeader) => {
       if (!hasLeader || isOver) return
       cancel()
-      this.#finish(topic, lookups, null)
+      this.#finish(topic, lookups, asked, null)
     })
   }
 
   async #lookUp(topic: string, lookups: TopicLookups): Promise<void> {
-    this.#finish(topic, lookups, await this.#port.refresh(topic, partitionsOf(lookups)))
+    const asked = [...lookups.wanted]
+    this.#finish(topic, lookups, asked, await this.#port.refresh(topic, partitionsOf(asked)))
   }
 
-  #finish(topic: string, lookups: TopicLookups, error: StratalogError | null): void {
-    const { counts } = lookups
+  #finish(topic: string, lookups: TopicLookups, asked: readonly PartitionQueue[], error: StratalogError | null): void {
+    const { counts, wanted } = lookups
     lookups.running = false
-    if (error === null) for (const [queue, count] of counts) counts.set(queue, count + 1)
+    for (const queue of error === null ? asked : []) {
+      if (wanted.delete(queue)) counts.set(queue, counts.get(queue)! + 1)
+    }
     if (counts.size === 0) this.#topics.delete(topic)
     this.#onDone(topic, error)
   }
 }
 
-function partitionsOf({ counts }: TopicLookups): number[] {
-  return Array.from(counts.keys(), ({ partition }) => partition)
+function partitionsOf(queues: readonly PartitionQueue[]): number[] {
+  return queues.map(({ partition }) => partition)
 }

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
+import { LeaderLookups } from './leader-lookups.ts'
+import type { PartitionQueue } from './partition-queue.ts'
+import type { SenderPort } from './sender-port.ts'
+
+function lookupsOf(partitionCount: number) {
+  const asked: (readonly number[])[] = []
+  const port: Pick<SenderPort, 'random' | 'after' | 'refresh' | 'nextLeader'> = {
+    random: () => 0,
+    after: () => () => {},
+    refresh: async (_topic, partitions) => {
+      asked.push(partitions)
+      return null
+    },
+    nextLeader: async (_topic, _partition, _maxMs, partitions) => {
+      asked.push(partitions)
+      return true
+    },
+  }
+  const queues = Array.from({ length: partitionCount }, (_, partition) => ({ topic: 't', partition }) as PartitionQueue)
+  return { lookups: new LeaderLookups(port as SenderPort, () => {}), queues, asked }
+}
+
+test('a lookup names the partitions that need one, not those that wait at a leader that is known by now', async () => {
+  const { lookups, queues, asked } = lookupsOf(4)
+  for (const queue of queues) lookups.request(queue)
+  await turn()
+  for (const partition of [1, 2]) {
+    lookups.request(queues[partition]!)
+    await turn()
+  }
+  assert.deepEqual(asked, [[0], [1, 2, 3], [2]])
+})
