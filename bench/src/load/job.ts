@@ -15,6 +15,7 @@ export interface LoadJob {
     | 'paced-produce'
     | 'timed-consume'
     | 'probe'
+    | 'sweep'
     | 'audit'
     | 'bare-write'
     | 'floor'
@@ -61,8 +62,10 @@ export interface LoadJob {
   readonly isSynced?: boolean
   /** Paced-produce and probe: records a second. */
   readonly ratePerSecond?: number
-  /** Probe: a file that is created when every partition has a record; the schedule begins then. */
+  /** Probe and sweep: a file that is created when every partition has a record; the probe's schedule begins then. */
   readonly readyPath?: string
+  /** Sweep: a file that it waits for then, with a JSON list of the partitions to write first. */
+  readonly orderPath?: string
   /** For loads of a work queue. */
   readonly workQueue?: {
     /** Null for a system that has a program of its own for them. */
@@ -113,4 +116,14 @@ export interface LoadResult {
   readonly writtenCount?: number
   readonly outage?: Outage
   readonly audit?: Audit
+  readonly sweep?: SweepTimes
+}
+
+/** Moments are ns of the machine's monotonic clock. */
+export interface SweepTimes {
+  /** Until every partition had its first record of the load. */
+  readonly firstPassSeconds: number
+  /** When the partitions of the order had their second one. */
+  readonly namedAtNs: number
+  readonly allAtNs: number
 }

@@ -11,6 +11,7 @@ import { pacedProduceLoad } from './paced-produce-load.ts'
 import { probeLoad } from './probe-load.ts'
 import { produceLoad } from './produce-load.ts'
 import { queueLoad } from './queue-load.ts'
+import { sweepLoad } from './sweep-load.ts'
 import { transactionLoad } from './transaction-load.ts'
 
 // A load process does nothing but move payloads, whatever the client.
@@ -67,6 +68,8 @@ async function loadOf(job: LoadJob, meter: Meter): Promise<Findings> {
       return { latencies: await timedConsumeLoad(job, await client(), target, meter) }
     case 'probe':
       return { outage: await probeLoad(job, await client(), target) }
+    case 'sweep':
+      return { sweep: await sweepLoad(job, await client(), target) }
     case 'audit':
       return { audit: await auditLoad(job, await client(), target) }
     case 'queue-put':

@@ -48,7 +48,8 @@ export async function probeLoad(job: LoadJob, client: Client, target: ClientTarg
   return watch.outage()
 }
 
-async function untilAcknowledged(writer: Writer, record: Parameters<Writer['send']>[0]): Promise<void> {
+/** Throws the last error after three minutes. */
+export async function untilAcknowledged(writer: Writer, record: Parameters<Writer['send']>[0]): Promise<void> {
   const deadlineMs = performance.now() + DEADLINE_MS
   for (;;) {
     try {

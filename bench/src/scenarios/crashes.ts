@@ -1,9 +1,10 @@
 /** Crashes of servers, and a topic that is written before, during and after them. */
 import { existsSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Audit } from '../load/arrival-count.ts'
+import type { LoadResult, SweepTimes } from '../load/job.ts'
 import type { Outage } from '../load/outage-watch.ts'
 import { type CrashableSystem, isCrashable, type RunningSystem, type SystemLoad } from '../systems/system.ts'
 
@@ -48,26 +49,29 @@ export class CrashedTopic {
     ratePerSecond: number,
     crash: () => Promise<Result>,
   ): Promise<{ readonly outage: Outage; readonly crashed: Result }> {
-    const { partitionCount, directory } = this.#load
-    const recordCount = partitionCount + Math.ceil((ratePerSecond * (LEAD_MS + TAIL_MS)) / MS_PER_SECOND)
-    const readyPath = join(directory, 'probe-is-ready')
-    await rm(readyPath, { force: true })
-    let isOver = false
-    const probe = { ...this.#load, firstRecord: this.#take(recordCount), recordCount, ratePerSecond, readyPath }
-    const probing = this.system.load({ ...probe, kind: 'probe' }).finally(() => {
-      isOver = true
-    })
-    const crashing = async (): Promise<Result> => {
-      while (!existsSync(readyPath)) {
-        if (isOver) throw new RangeError('this scenario needs clients that can write record by record')
-        await sleep(POLL_MS)
-      }
+    const recordCount = this.#load.partitionCount + Math.ceil((ratePerSecond * (LEAD_MS + TAIL_MS)) / MS_PER_SECOND)
+    const [result, crashed] = await this.#beside({ kind: 'probe', recordCount, ratePerSecond }, async () => {
       await sleep(LEAD_MS)
       return await crash()
-    }
-    const [result, crashed] = await Promise.all([probing, crashing()])
+    })
     if (result?.outage === undefined) throw new Error('the probe found nothing')
     return { outage: result.outage, crashed }
+  }
+
+  /**
+   * Runs a sweep. Throws when the client has none.
+   * @param between called when every partition has a record; returns the partitions that are written first then.
+   */
+  async sweep(between: () => Promise<readonly number[]>): Promise<SweepTimes> {
+    const { partitionCount, directory } = this.#load
+    const orderPath = join(directory, 'sweep-order')
+    await rm(orderPath, { force: true })
+    const [result] = await this.#beside({ kind: 'sweep', recordCount: 2 * partitionCount, orderPath }, async () => {
+      await writeFile(`${orderPath}.new`, JSON.stringify(await between()))
+      await rename(`${orderPath}.new`, orderPath)
+    })
+    if (result?.sweep === undefined) throw new Error('the sweep found nothing')
+    return result.sweep
   }
 
   /** Reads everything back. Undefined when the client has no such load. */
@@ -75,6 +79,28 @@ export class CrashedTopic {
     // The last record of each partition, by which the reader knows that it has seen all others.
     await this.write(this.#load.partitionCount)
     return (await this.system.load({ ...this.#load, kind: 'audit', recordCount: this.#next }))?.audit
+  }
+
+  /** Runs a load, and `action` as soon as it has written to every partition. */
+  async #beside<Result>(
+    load: Pick<SystemLoad, 'kind' | 'recordCount' | 'ratePerSecond' | 'orderPath'>,
+    action: () => Promise<Result>,
+  ): Promise<[LoadResult | null, Result]> {
+    const readyPath = join(this.#load.directory, 'load-is-ready')
+    await rm(readyPath, { force: true })
+    let isOver = false
+    const whole = { ...this.#load, ...load, firstRecord: this.#take(load.recordCount), readyPath }
+    const loading = this.system.load(whole).finally(() => {
+      isOver = true
+    })
+    const acting = async (): Promise<Result> => {
+      while (!existsSync(readyPath)) {
+        if (isOver) throw new RangeError('this scenario needs clients that can write record by record')
+        await sleep(POLL_MS)
+      }
+      return await action()
+    }
+    return await Promise.all([loading, acting()])
   }
 
   #take(recordCount: number): number {

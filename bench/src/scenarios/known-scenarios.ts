@@ -14,6 +14,7 @@ import { replayScenario } from './replay.ts'
 import { restartScenario } from './restart.ts'
 import type { Scenario } from './scenario.ts'
 import { soakScenario } from './soak.ts'
+import { takeOverScenario } from './take-over.ts'
 import { throughputScenario } from './throughput.ts'
 import { transactionsScenario } from './transactions.ts'
 
@@ -32,6 +33,7 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   replay: replayScenario,
   restart: restartScenario,
   soak: soakScenario,
+  'take-over': takeOverScenario,
   throughput: throughputScenario,
   transactions: transactionsScenario,
 }

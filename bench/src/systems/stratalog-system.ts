@@ -54,6 +54,7 @@ class StratalogSystem implements CrashableSystem {
   readonly settings: Readonly<Record<string, string>>
   readonly partitions: PartitionAdmin = {
     deleteTopic: (name) => deleteTopic(this.cluster.bootstrap, name),
+    leadersOf: (topic) => this.#leadersOf(topic),
   }
   readonly #options: StartOptions
   readonly #partitionCounts = new Map<string, number>()
@@ -89,11 +90,15 @@ class StratalogSystem implements CrashableSystem {
   }
 
   async leaderOf(topic: string): Promise<string> {
+    const [leader = null] = await this.#leadersOf(topic)
+    if (leader === null) throw new Error(`partition 0 of ${topic} has no leader`)
+    return leader
+  }
+
+  async #leadersOf(topic: string): Promise<readonly (string | null)[]> {
     await using client = createClient({ bootstrap: this.cluster.bootstrap })
     const [described] = await client.admin.describeTopics([topic])
-    const leaderId = described?.partitions[0]?.leaderId ?? null
-    if (leaderId === null) throw new Error(`partition 0 of ${topic} has no leader`)
-    return nameOf(leaderId)
+    return (described?.partitions ?? []).map(({ leaderId }) => (leaderId === null ? null : nameOf(leaderId)))
   }
 
   kill(process: string): Promise<void> {

@@ -94,6 +94,8 @@ export interface CrashableSystem extends RunningSystem {
 
 export interface PartitionAdmin {
   deleteTopic(name: string): Promise<void>
+  /** Names of the servers that lead the topic's partitions, in their order; null = none does. */
+  leadersOf(topic: string): Promise<readonly (string | null)[]>
 }
 
 export function isCrashable(system: RunningSystem): system is CrashableSystem {

@@ -64,9 +64,14 @@ export class KafkaAdmin {
 
   /** Node that leads partition 0. */
   async leaderOf(topic: string): Promise<number> {
-    const leader = (await this.#partitionsOf(topic))[0]?.leader ?? NO_LEADER
-    if (leader === NO_LEADER) throw new Error(`partition 0 of ${topic} has no leader`)
+    const [leader = null] = await this.leadersOf(topic)
+    if (leader === null) throw new Error(`partition 0 of ${topic} has no leader`)
     return leader
+  }
+
+  /** By partition; null = it has none. */
+  async leadersOf(topic: string): Promise<readonly (number | null)[]> {
+    return (await this.#partitionsOf(topic)).map(({ leader }) => (leader === NO_LEADER ? null : leader))
   }
 
   async deleteTopic(topic: string): Promise<void> {

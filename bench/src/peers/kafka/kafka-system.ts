@@ -60,6 +60,7 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
     untilReplicated: (topic) => admin.waitForReplicas(topic),
     partitions: {
       deleteTopic: (topic) => admin.deleteTopic(topic),
+      leadersOf: async (topic) => (await admin.leadersOf(topic)).map((id) => (id === null ? null : nameOf(id))),
     },
     load: async (load, signal) => {
       const target = { address, directory, serverPids: servers.pids(), nodeFlags, signal }

@@ -1,0 +1,42 @@
+/**
+ * Writes one record to every partition, twice: first to connect and find the leaders, then when it is told, with some partitions
+ * before all others. A write that fails is repeated until it is acknowledged.
+ */
+import { existsSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Client, ClientTarget } from '../clients/client.ts'
+import type { LoadJob, SweepTimes } from './job.ts'
+import { nowNs } from './pacer.ts'
+import { makePayloadPool } from './payload.ts'
+import { untilAcknowledged } from './probe-load.ts'
+
+const POLL_MS = 5
+const NS_PER_SECOND = 1e9
+
+/** Throws when a record is not acknowledged within three minutes. */
+export async function sweepLoad(job: LoadJob, client: Client, target: ClientTarget): Promise<SweepTimes> {
+  const { partitionCount, firstRecord = 0, readyPath, orderPath } = job
+  if (readyPath === undefined || orderPath === undefined) throw new RangeError('a sweep needs readyPath and orderPath')
+  const pool = await makePayloadPool(job.valueBytes)
+  await using writer = await client.openWriter(target)
+  /** @returns when the last one was acknowledged, ns. */
+  const write = async (partitions: readonly number[], first: number): Promise<number> => {
+    const recordOf = (partition: number) => ({
+      partition,
+      key: null,
+      value: Buffer.from(pool.value(first + partition)),
+    })
+    await Promise.all(partitions.map((partition) => untilAcknowledged(writer, recordOf(partition))))
+    return nowNs()
+  }
+  const all = Array.from({ length: partitionCount }, (_, partition) => partition)
+  const startNs = nowNs()
+  const firstPassSeconds = ((await write(all, firstRecord)) - startNs) / NS_PER_SECOND
+  await writeFile(readyPath, '')
+  while (!existsSync(orderPath)) await sleep(POLL_MS)
+  const named = new Set(JSON.parse(await readFile(orderPath, 'utf8')) as readonly number[])
+  const namedAtNs = await write([...named], firstRecord + partitionCount)
+  const others = all.filter((partition) => !named.has(partition))
+  return { firstPassSeconds, namedAtNs, allAtNs: await write(others, firstRecord + partitionCount) }
+}
