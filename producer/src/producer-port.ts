@@ -1,6 +1,7 @@
 /** The sender's port on a real client: clock and timers of the process, the metadata cache, gRPC streams. */
 import { type BrokerAddress, type Client, missingPartition } from '@stratalog/client'
-import { asStratalogError, ProduceService, type StratalogError } from '@stratalog/proto'
+import { asStratalogError, type StratalogError } from '@stratalog/proto'
+import { MovingStream } from './moving-stream.ts'
 import type { KnownLeader, ProduceHandlers, ProduceStream, SenderPort } from './sender-port.ts'
 import { SteadyTime } from './steady-time.ts'
 
@@ -83,7 +84,7 @@ export class ProducerPort implements SenderPort {
 
   openStream(broker: BrokerAddress, handlers: ProduceHandlers): ProduceStream {
     try {
-      return this.#client.openStream(ProduceService.produceStream, broker, 'produce', handlers)
+      return new MovingStream(this.#client, broker, handlers)
     } catch (error) {
       this.soon(() => handlers.onEnd(asStratalogError(error)))
       return { write: () => false, end: () => {}, close: () => {} }

@@ -14443,6 +14443,12 @@ export namespace stratalog {
             /** ProduceRequest recordEncoder. */
             recordEncoder: stratalog.v1.RecordEncoder;
 
+            /** ProduceRequest wantsDataConnection. */
+            wantsDataConnection: boolean;
+
+            /** ProduceRequest dataMoves. */
+            dataMoves: boolean;
+
             /**
              * Creates a new ProduceRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -14486,6 +14492,12 @@ export namespace stratalog {
 
                 /** ProduceRequest recordEncoder */
                 recordEncoder?: (stratalog.v1.RecordEncoder|null);
+
+                /** ProduceRequest wantsDataConnection */
+                wantsDataConnection?: (boolean|null);
+
+                /** ProduceRequest dataMoves */
+                dataMoves?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -14619,6 +14631,12 @@ export namespace stratalog {
             /** ProduceResponse throttleMs. */
             throttleMs: number;
 
+            /** ProduceResponse dataTicket. */
+            dataTicket: Uint8Array;
+
+            /** ProduceResponse dataReady. */
+            dataReady: boolean;
+
             /**
              * Creates a new ProduceResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -14656,6 +14674,12 @@ export namespace stratalog {
 
                 /** ProduceResponse throttleMs */
                 throttleMs?: (number|null);
+
+                /** ProduceResponse dataTicket */
+                dataTicket?: (Uint8Array|null);
+
+                /** ProduceResponse dataReady */
+                dataReady?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -20399,4 +20423,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 6c8254500312b71b6b207fbe963a43ab8cf9185065876e4e13f4152bb0b01842
+// Seal: a0e4fa347a4df8e3fa324b57c06c92f9bca8c3e5cc9d1c7b0f22436c2cef226b

@@ -19678,6 +19678,8 @@ ProduceRequest.prototype.acks = 0;
 ProduceRequest.prototype.timeoutMs = 0;
 ProduceRequest.prototype.batches = $util.emptyArray;
 ProduceRequest.prototype.recordEncoder = 0;
+ProduceRequest.prototype.wantsDataConnection = false;
+ProduceRequest.prototype.dataMoves = false;
 ProduceRequest.create = function(properties) {
 return new ProduceRequest(properties);
 };
@@ -19697,6 +19699,10 @@ for (let i = 0; i < message.batches.length; ++i)
 $root.stratalog.v1.ProduceBatch.encode(message.batches[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
 if (message.recordEncoder != null && $Object.hasOwnProperty.call(message, "recordEncoder") && message.recordEncoder !== 0)
 writer.uint32(/* id 4, wireType 0 =*/32).int32(message.recordEncoder);
+if (message.wantsDataConnection != null && $Object.hasOwnProperty.call(message, "wantsDataConnection") && message.wantsDataConnection !== false)
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.wantsDataConnection);
+if (message.dataMoves != null && $Object.hasOwnProperty.call(message, "dataMoves") && message.dataMoves !== false)
+writer.uint32(/* id 6, wireType 0 =*/48).bool(message.dataMoves);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -19762,6 +19768,24 @@ if (value = reader.int32())
 message.recordEncoder = value;
 else
 delete message.recordEncoder;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.wantsDataConnection = value;
+else
+delete message.wantsDataConnection;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.dataMoves = value;
+else
+delete message.dataMoves;
 continue;
 }
 }
@@ -19925,6 +19949,8 @@ this[keys[i]] = properties[keys[i]];
 };
 ProduceResponse.prototype.acks = $util.emptyArray;
 ProduceResponse.prototype.throttleMs = 0;
+ProduceResponse.prototype.dataTicket = $util.newBuffer([]);
+ProduceResponse.prototype.dataReady = false;
 ProduceResponse.create = function(properties) {
 return new ProduceResponse(properties);
 };
@@ -19940,6 +19966,10 @@ for (let i = 0; i < message.acks.length; ++i)
 $root.stratalog.v1.ProduceAck.encode(message.acks[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
 if (message.throttleMs != null && $Object.hasOwnProperty.call(message, "throttleMs") && message.throttleMs !== 0)
 writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.throttleMs);
+if (message.dataTicket != null && $Object.hasOwnProperty.call(message, "dataTicket") && message.dataTicket.length)
+writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.dataTicket);
+if (message.dataReady != null && $Object.hasOwnProperty.call(message, "dataReady") && message.dataReady !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.dataReady);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -19987,6 +20017,24 @@ if (value = reader.uint32())
 message.throttleMs = value;
 else
 delete message.throttleMs;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.dataTicket = value;
+else
+delete message.dataTicket;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.dataReady = value;
+else
+delete message.dataReady;
 continue;
 }
 }
@@ -27637,4 +27685,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: cb904c9ccef694198fed6d6a955e8d155020c0b33bf9b5aee639d43a6309d7dd
+// Seal: 55c4e1ee108b81ee9c4bd5d0c0a17efba00d2aa284b51ce25966357b0b535228

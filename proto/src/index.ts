@@ -20,7 +20,14 @@ export { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from './line-rate.ts'
 export { murmur2, partitionForKey } from './murmur2.ts'
 export { nearestName } from './nearest-name.ts'
 export { type Advice, checkOptions, type OptionNames, unknownOption } from './option-names.ts'
-export { DATA_CONNECTION_START, DATA_TICKET_BYTES, DataFrameReader, dataFrame } from './rpc/data-frames.ts'
+export {
+  DATA_CONNECTION_START,
+  DATA_LENGTH_BYTES,
+  DATA_TICKET_BYTES,
+  DataFrameReader,
+  dataFrame,
+  produceFrame,
+} from './rpc/data-frames.ts'
 export {
   decodeStatusDetails,
   type ErrorDetailProperties,

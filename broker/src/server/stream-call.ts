@@ -34,3 +34,9 @@ export interface StreamCall<In, Out> extends OutboundStream<Out> {
   pause(): void
   resume(): void
 }
+
+/** A call whose messages may also come another way. */
+export interface EncodedStreamCall<In, Out> extends StreamCall<In, Out> {
+  /** Passes an encoded message to the listener, within the same limits and with the same errors as one of the call itself. */
+  receive(bytes: Buffer): void
+}

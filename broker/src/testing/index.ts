@@ -23,6 +23,7 @@ export { basicLogin, type HttpAnswer, type HttpRequest, requestHttp } from './ht
 export { KafkaWireClient } from './kafka-wire-client.ts'
 export { openLogins } from './logins.ts'
 export { LossyFileSystem, type PowerLossReport } from './lossy-file-system.ts'
+export { startBrokerBehindHost } from './middle-host.ts'
 export { KAFKA_ROWS } from './rights/kafka-rows.ts'
 export {
   expectedRefusal,

@@ -1,5 +1,7 @@
 /** A connection to a cluster, made when first used. The producers and consumers of a process should share one. */
+
 import { tracingChannel } from 'node:diagnostics_channel'
+import type { Socket } from 'node:net'
 import {
   AdminService,
   checkOptions,
@@ -25,7 +27,7 @@ import { BrokerStream, type StreamHandlers } from './broker-stream.ts'
 import { type CloseOptions, closeTimeoutOf } from './closing-time.ts'
 import type { Purpose } from './connection.ts'
 import { ConnectionPool } from './connection-pool.ts'
-import { DataConnection, type DataHandlers } from './data-connection.ts'
+import { connectData, DataConnection, type DataHandlers } from './data-connection.ts'
 import { GroupCaller } from './group-call.ts'
 import { type DescribeOptions, type MetadataAnswer, MetadataCache } from './metadata-cache.ts'
 import { Notices } from './notices.ts'
@@ -188,6 +190,11 @@ export class Client implements AsyncDisposable, RpcCaller {
   /** Opens the data connection for which a broker has given a ticket on a fetch stream; the caller closes it. */
   openData(broker: BrokerAddress, ticket: Uint8Array, handlers: DataHandlers): DataConnection {
     return new DataConnection(broker, ticket, this.options, handlers)
+  }
+
+  /** The same for a produce stream, whose owner writes to the socket. */
+  openDataSocket(broker: BrokerAddress, ticket: Uint8Array): Socket {
+    return connectData(broker, ticket, this.options)
   }
 
   /**

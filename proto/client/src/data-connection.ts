@@ -1,9 +1,9 @@
 /**
- * The data connection of one fetch stream, which takes over its responses; see `wants_data_connection` in fetch.proto.
+ * Data connections, and that of one fetch stream, which takes over its responses; see `wants_data_connection` in fetch.proto.
  *
  * Invariant: what comes before {@link DataConnection.begin} waits for it, as the stream may still bring earlier responses.
  */
-import { connect, type Socket } from 'node:net'
+import { connect, type OnReadOpts, type Socket } from 'node:net'
 import {
   DATA_CONNECTION_START,
   DataFrameReader,
@@ -23,6 +23,24 @@ export interface DataHandlers {
   readonly onEnd: (error: StratalogError | null) => void
 }
 
+/** Connects and shows the ticket. The socket closes after an error. */
+export function connectData(
+  { host, port }: BrokerAddress,
+  ticket: Uint8Array,
+  { tls, connectTimeoutMs }: Pick<ResolvedClientOptions, 'tls' | 'connectTimeoutMs'>,
+  onread?: OnReadOpts,
+): Socket {
+  const address = { host, port, noDelay: true, ...(onread && { onread }) }
+  const socket = tls === null ? connect(address) : tls.connect(address)
+  socket.setTimeout(connectTimeoutMs, () => socket.destroy(new Error('no connection in time')))
+  socket.once(tls === null ? 'connect' : 'secureConnect', () => {
+    socket.setTimeout(0)
+    socket.write(Buffer.concat([Buffer.from(DATA_CONNECTION_START), ticket]))
+  })
+  socket.on('error', () => socket.destroy())
+  return socket
+}
+
 export class DataConnection {
   readonly #socket: Socket
   readonly #handlers: DataHandlers
@@ -31,14 +49,13 @@ export class DataConnection {
   #isOver = false
 
   constructor(
-    { host, port }: BrokerAddress,
+    broker: BrokerAddress,
     ticket: Uint8Array,
     options: Pick<ResolvedClientOptions, 'tls' | 'connectTimeoutMs' | 'receiveMessageBytesMax'>,
     handlers: DataHandlers,
   ) {
-    const { tls, connectTimeoutMs, receiveMessageBytesMax } = options
     this.#handlers = handlers
-    const reader = new DataFrameReader(receiveMessageBytesMax, (response) => this.#onResponse(response))
+    const reader = new DataFrameReader(options.receiveMessageBytesMax, (response) => this.#onResponse(response))
     const onRead = (count: number): boolean => {
       try {
         reader.placed(count)
@@ -48,15 +65,8 @@ export class DataConnection {
       }
       return true
     }
-    const address = { host, port, noDelay: true, onread: { buffer: () => reader.place(), callback: onRead } }
-    const socket = tls === null ? connect(address) : tls.connect(address)
+    const socket = connectData(broker, ticket, options, { buffer: () => reader.place(), callback: onRead })
     this.#socket = socket
-    const broker = { host, port, brokerId: null }
-    socket.setTimeout(connectTimeoutMs, () => this.#end(unreachable(broker, new Error('no connection in time'))))
-    socket.once(tls === null ? 'connect' : 'secureConnect', () => {
-      socket.setTimeout(0)
-      socket.write(Buffer.concat([Buffer.from(DATA_CONNECTION_START), ticket]))
-    })
     socket.on('error', (error) => this.#end(unreachable(broker, error)))
     socket.on('end', () => this.#end(null))
     socket.on('close', () => this.#end(new StratalogError('NETWORK_EXCEPTION')))

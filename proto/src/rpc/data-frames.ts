@@ -1,22 +1,24 @@
 /**
- * What a data connection carries: the responses of one fetch stream, with their record batches beside the messages.
+ * What a data connection carries: the responses of one fetch stream, with their record batches beside the messages, or the requests
+ * of one produce stream.
  *
  * ```
  *  `data/1\n` ticket ─►            ◄─ length (4 bytes) | FetchResponse | batches of its first data | of its second | ...
+ *  `data/1\n` ticket | length (4 bytes) | ProduceRequest | length | ProduceRequest | ... ─►
  * ```
- * Batches are neither copied nor joined on their way: the broker writes them from where it has read them, and the client's socket
- * reads them to where they stay.
+ * Batches are neither copied nor joined on their way: they are written from where they are, and read to where they stay.
  */
 import { stratalog } from '../../generated/messages.js'
 import { StratalogError } from '../stratalog-error.ts'
+import { gatherProduceRequest } from './payload-codec.ts'
 
 type FetchResponse = stratalog.v1.FetchResponse.$Properties
 type FetchData = stratalog.v1.FetchData.$Properties
 
 export const DATA_CONNECTION_START = 'data/1\n'
 export const DATA_TICKET_BYTES = 16
+export const DATA_LENGTH_BYTES = 4
 
-const LENGTH_BYTES = 4
 /** Of a message without its batches. */
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024
 /** What is left of the batches, from which on it is read right into them. */
@@ -32,10 +34,18 @@ export function dataFrame({ data }: FetchResponse): Uint8Array[] {
     return { ...head, recordBytes: recordBatches.length }
   })
   const message = stratalog.v1.FetchResponse.encode({ data: heads }).finish()
-  const head = Buffer.allocUnsafe(LENGTH_BYTES + message.length)
+  const head = Buffer.allocUnsafe(DATA_LENGTH_BYTES + message.length)
   head.writeUInt32BE(message.length)
-  head.set(message, LENGTH_BYTES)
+  head.set(message, DATA_LENGTH_BYTES)
   return [head, ...batches]
+}
+
+/** The pieces of a request's frame; the batches are not copied. */
+export function produceFrame(request: stratalog.v1.ProduceRequest.$Properties): Uint8Array[] {
+  const { pieces, length } = gatherProduceRequest(request)
+  const head = Buffer.allocUnsafe(DATA_LENGTH_BYTES)
+  head.writeUInt32BE(length)
+  return [head, ...pieces]
 }
 
 function decodeMessage(bytes: Buffer): stratalog.v1.FetchResponse {
@@ -54,7 +64,7 @@ export class DataFrameReader {
   readonly #shared = Buffer.allocUnsafeSlow(SHARED_BYTES)
   #isDirect = false
   /** What is being read: a length, a message, or batches. */
-  #part: Buffer = Buffer.allocUnsafe(LENGTH_BYTES)
+  #part: Buffer = Buffer.allocUnsafe(DATA_LENGTH_BYTES)
   #filledBytes = 0
   /** Its message is read; null before. */
   #response: { readonly data: FetchData[] } | null = null
@@ -116,7 +126,7 @@ export class DataFrameReader {
     }
     this.#response = null
     this.#isLength = true
-    this.#read(LENGTH_BYTES, LENGTH_BYTES)
+    this.#read(DATA_LENGTH_BYTES, DATA_LENGTH_BYTES)
     this.#onResponse(response)
   }
 

@@ -7,11 +7,11 @@
  * connection.
  */
 export class GatheredMessage {
-  readonly #pieces: readonly Uint8Array[]
+  readonly pieces: readonly Uint8Array[]
   readonly length: number
 
   constructor(pieces: readonly Uint8Array[]) {
-    this.#pieces = pieces
+    this.pieces = pieces
     let length = 0
     for (const piece of pieces) length += piece.length
     this.length = length
@@ -24,7 +24,7 @@ export class GatheredMessage {
   /** Like `Buffer.copy`; returns the bytes written. */
   copy(target: Uint8Array, start = 0): number {
     let position = start
-    for (const piece of this.#pieces) {
+    for (const piece of this.pieces) {
       target.set(piece, position)
       position += piece.length
     }

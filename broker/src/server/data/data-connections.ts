@@ -1,8 +1,9 @@
 /**
- * Data connections: each carries the answers of one fetch stream outside HTTP/2, for half of the processor time.
+ * Data connections: each carries the answers of one fetch stream, or the requests of one produce stream, outside HTTP/2, for less
+ * processor time.
  *
- * A client gets a ticket on its stream, connects to the same port and shows it. So nobody logs in here, and whoever has no ticket has
- * nothing to read.
+ * A client gets a ticket on its stream, connects to the same port and shows it. So nobody logs in here, and whoever has no ticket
+ * neither reads nor writes.
  */
 import { randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
@@ -25,7 +26,7 @@ const TICKET_MS = 10_000
 const START_BYTES = DATA_CONNECTION_START.length + DATA_TICKET_BYTES
 
 export class DataConnections implements ProtocolServer, ConnectionServer {
-  /** Its clients say nothing after the start. Their streams end them. */
+  /** Its clients may be silent for long. Their streams end them. */
   readonly hasPings: boolean = false
   /** For what is read to be written there. */
   readonly pool: BufferPool
@@ -71,8 +72,6 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
       }
       expected.forget()
       connection.newcomer?.loggedIn()
-      // Nothing more is said, but the end must be noticed.
-      socket.on('data', () => socket.destroy())
       expected.onSocket(socket)
     }
     socket.on('readable', look)

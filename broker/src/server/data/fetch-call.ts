@@ -126,6 +126,8 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     }
     this.#call.write({ dataMoves: true }, NOTICE_BYTES)
     this.#socket = socket
+    // Nothing more is said, but the end must be noticed.
+    socket.on('data', () => socket.destroy())
     socket.once('close', () => {
       if (!this.#isOver && !this.#isEnding)
         this.fail(new StratalogError('NETWORK_EXCEPTION', 'the data connection of this stream was lost'))

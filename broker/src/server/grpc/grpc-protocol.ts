@@ -10,6 +10,7 @@ import type { ClientServices } from '../../service/client-services.ts'
 import type { ProtocolServer } from '../broker-server.ts'
 import type { DataConnections } from '../data/data-connections.ts'
 import { FetchCall } from '../data/fetch-call.ts'
+import { ProduceCall } from '../data/produce-call.ts'
 import { bindAdmin } from './admin.ts'
 import { bindBalance } from './balance.ts'
 import { bindFetchCalls } from './fetch-calls.ts'
@@ -118,13 +119,15 @@ export class GrpcProtocol implements ProtocolServer {
     const { server, config, services, dataConnections, nowMs } = this.#options
     const { produce, fetch } = services
     const { settings } = config
+    const bytesMax = settings['limits.message.bytes.max']
     server.bidirectional(
       ProduceService.produceStream,
       (call) => {
         assertServing()
-        this.#produceStreams.add(call, new ProduceStreamHandler(call, produce))
+        const movable = new ProduceCall(call, dataConnections, bytesMax)
+        this.#produceStreams.add(call, new ProduceStreamHandler(movable, produce))
       },
-      { bytesMax: settings['limits.message.bytes.max'], fieldCountMax: BATCHES_PER_MESSAGE_MAX, depth: 1 },
+      { bytesMax, fieldCountMax: BATCHES_PER_MESSAGE_MAX, depth: 1 },
     )
     const options = {
       creditBytesMax: settings['limits.fetch.credit.bytes.max'],

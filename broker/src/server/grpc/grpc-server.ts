@@ -28,7 +28,7 @@ import type { LoginApi } from '../../service/login-api.ts'
 import type { ClientConnection, RequestContext } from '../../service/request-context.ts'
 import type { ClientPort } from '../port/client-port.ts'
 import type { ConnectionEnds } from '../port/port-connection.ts'
-import type { OutboundStream, StreamCall } from '../stream-call.ts'
+import type { EncodedStreamCall, OutboundStream } from '../stream-call.ts'
 import { CallContext } from './call-context.ts'
 import { CallLogins } from './call-logins.ts'
 import { statusOf } from './call-status.ts'
@@ -179,15 +179,16 @@ export class GrpcServer {
   /** Binds a method with streams both ways. The handler sets its listeners before it returns. @param limits of one message. */
   bidirectional<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
-    handler: (call: StreamCall<RequestOut, ResponseIn>) => void,
+    handler: (call: EncodedStreamCall<RequestOut, ResponseIn>) => void,
     limits: RequestLimits = CONTROL_REQUEST,
   ): void {
     const meter = this.#meterOf(method.path)
     meter.openStreamCount = 0
+    const messages = { decode: tolerant(method, limits), check: wellFormed<RequestOut> }
     const handle = (duplex: ServerDuplexStream<RequestOut, ResponseIn>) => {
       const guard: Guard = (work) => this.#guarded(call, method.path, work)
       const connection = this.#connectionOf(duplex)
-      const call = new GrpcStreamCall<RequestOut, ResponseIn>(duplex, connection, guard, meter, wellFormed)
+      const call = new GrpcStreamCall<RequestOut, ResponseIn>(duplex, connection, guard, meter, messages)
       this.#count(call, meter)
       this.#logins.begin(method.path, call, duplex, () => guard(() => handler(call)))
     }

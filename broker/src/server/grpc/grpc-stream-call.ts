@@ -8,7 +8,7 @@ import type { ServerDuplexStream, ServerWritableStream } from '@grpc/grpc-js'
 import { invariant, type StratalogError } from '@stratalog/proto'
 import type { CallMeter } from '../../runtime/call-meter.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
-import type { OutboundStream, StreamCall } from '../stream-call.ts'
+import type { EncodedStreamCall, OutboundStream } from '../stream-call.ts'
 import { CallContext } from './call-context.ts'
 import { statusOf } from './call-status.ts'
 import { errorForClient } from './error-for-client.ts'
@@ -97,28 +97,40 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
   }
 }
 
-export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements StreamCall<In, Out> {
-  readonly #duplex: ServerDuplexStream<In, Out>
-  readonly #check: (message: unknown) => In
+export interface IncomingMessages<In> {
+  /** As the call's own messages were decoded. */
+  readonly decode: (bytes: Buffer) => unknown
+  /** Gives a decoded message back, or throws the error that the call ends with. */
+  readonly check: (message: unknown) => In
+}
 
-  /** @param check gives each message back, or throws the error that the call ends with. */
+export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements EncodedStreamCall<In, Out> {
+  readonly #duplex: ServerDuplexStream<In, Out>
+  readonly #messages: IncomingMessages<In>
+  #take: (message: unknown) => void = () => {}
+
   constructor(
     call: ServerDuplexStream<In, Out>,
     connection: ClientConnection,
     guard: Guard,
     meter: CallMeter,
-    check: (message: unknown) => In,
+    messages: IncomingMessages<In>,
   ) {
     super(call as ServerDuplexStream<unknown, Out>, connection, guard, meter)
     this.#duplex = call
-    this.#check = check
+    this.#messages = messages
     readNothingAhead(call)
   }
 
   onMessage(listener: (message: In) => void): void {
-    this.#duplex.on('data', (message: In) => {
-      if (!this.isEnding) this.guard(() => listener(this.#check(message)))
-    })
+    this.#take = (message) => {
+      if (!this.isEnding) this.guard(() => listener(this.#messages.check(message)))
+    }
+    this.#duplex.on('data', this.#take)
+  }
+
+  receive(bytes: Buffer): void {
+    this.#take(this.#messages.decode(bytes))
   }
 
   onHalfClose(listener: () => void): void {

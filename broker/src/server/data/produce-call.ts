@@ -1,0 +1,150 @@
+/**
+ * A produce stream whose requests may move to a data connection.
+ *
+ * ```
+ *  client: wants one ─► ticket ─► (connects, shows it) ─► `data_ready` ─► client: `data_moves`, then all requests on the connection
+ * ```
+ * Answers go on the stream as before. When the data connection ends, for whatever reason, the client will send nothing more.
+ * Invariant: requests are passed on in the order in which they were sent: those of the connection wait for `data_moves`.
+ * Bound: while they wait the socket is not read beyond the read that has brought the first of them.
+ */
+import type { Socket } from 'node:net'
+import { StratalogError, type stratalog } from '@stratalog/proto'
+import { readSocket } from '../../runtime/socket-reads.ts'
+import type { RequestContext } from '../../service/request-context.ts'
+import type { EncodedStreamCall, StreamCall } from '../stream-call.ts'
+import type { DataConnections } from './data-connections.ts'
+import { MessageReader } from './message-reader.ts'
+
+type ProduceRequest = stratalog.v1.ProduceRequest
+type ProduceResponse = stratalog.v1.ProduceResponse.$Properties
+
+/** Notices are not counted: whoever writes and counts answers does not know of them. */
+const NOTICE_BYTES = 0
+
+export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> {
+  readonly context: RequestContext
+  readonly #call: EncodedStreamCall<ProduceRequest, ProduceResponse>
+  readonly #connections: Pick<DataConnections, 'expect'>
+  readonly #messageBytesMax: number
+  readonly #waiting: Buffer[] = []
+  #socket: Socket | null = null
+  #onHalfClose: () => void = () => {}
+  #hasAsked = false
+  #hasMoved = false
+  #isPaused = false
+  /** Nothing more is taken from a data connection. */
+  #isOver = false
+
+  constructor(
+    call: EncodedStreamCall<ProduceRequest, ProduceResponse>,
+    connections: Pick<DataConnections, 'expect'>,
+    messageBytesMax: number,
+  ) {
+    this.context = call.context
+    this.#call = call
+    this.#connections = connections
+    this.#messageBytesMax = messageBytesMax
+    call.onHalfClose(() => this.#halfClose())
+    call.onClose(() => this.#dropSocket())
+  }
+
+  get unflushedBytes(): number {
+    return this.#call.unflushedBytes
+  }
+
+  onMessage(listener: (message: ProduceRequest) => void): void {
+    this.#call.onMessage((request) => {
+      if (request.wantsDataConnection && !this.#hasAsked) this.#offer()
+      if (!request.dataMoves || request.batches.length > 0) listener(request)
+      if (request.dataMoves) this.#move()
+    })
+  }
+
+  onHalfClose(listener: () => void): void {
+    this.#onHalfClose = listener
+  }
+
+  pause(): void {
+    this.#isPaused = true
+    this.#call.pause()
+  }
+
+  resume(): void {
+    this.#isPaused = false
+    this.#call.resume()
+    // Not at once: the caller may be in the middle of answering a batch.
+    if (this.#hasMoved) process.nextTick(() => this.#passOn())
+  }
+
+  write(message: ProduceResponse, bytes: number): void {
+    this.#call.write(message, bytes)
+  }
+
+  onFlush(listener: (bytes: number) => void): void {
+    this.#call.onFlush(listener)
+  }
+
+  onClose(listener: () => void): void {
+    this.#call.onClose(listener)
+  }
+
+  end(): void {
+    this.#call.end()
+  }
+
+  fail(error: StratalogError): void {
+    this.#call.fail(error)
+  }
+
+  #offer(): void {
+    this.#hasAsked = true
+    const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#take(socket))
+    this.#call.write({ dataTicket }, NOTICE_BYTES)
+  }
+
+  #take(socket: Socket): void {
+    if (this.#isOver) {
+      socket.destroy()
+      return
+    }
+    this.#socket = socket
+    const onMessage = (message: Buffer): void => {
+      this.#waiting.push(message)
+      this.#passOn()
+    }
+    readSocket(socket, new MessageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
+    socket.once('close', () => this.#passOn())
+    this.#call.write({ dataReady: true }, NOTICE_BYTES)
+  }
+
+  #move(): void {
+    if (this.#socket === null || this.#hasMoved) {
+      throw new StratalogError('INVALID_REQUEST', 'data_moves must follow data_ready, and come once')
+    }
+    this.#hasMoved = true
+    this.#passOn()
+  }
+
+  #passOn(): void {
+    const socket = this.#socket!
+    const waiting = this.#waiting
+    const mayPass = (): boolean => this.#hasMoved && !this.#isPaused && !this.#isOver
+    while (waiting.length > 0 && mayPass()) this.#call.receive(waiting.shift()!)
+    if (waiting.length > 0 || this.#isPaused) socket.pause()
+    else if (!socket.destroyed) socket.resume()
+    else if (this.#hasMoved) this.#halfClose()
+  }
+
+  #halfClose(): void {
+    if (this.#isOver) return
+    this.#dropSocket()
+    this.#onHalfClose()
+  }
+
+  #dropSocket(): void {
+    this.#isOver = true
+    this.#waiting.length = 0
+    this.#socket?.destroy()
+  }
+}

@@ -1,0 +1,67 @@
+/** Bulk data outside HTTP/2: over TCP and TLS, and where a host on the way lets only gRPC pass. */
+import assert from 'node:assert/strict'
+import { describe, it } from 'node:test'
+import {
+  CertificateFolder,
+  newAuthority,
+  newServerCertificate,
+  startBrokerBehindHost,
+  startTestBroker,
+} from '@stratalog/broker/testing'
+import { type ClientOptions, createClient } from '@stratalog/client'
+import { createProducer } from '../index.ts'
+import { readBack } from './read-back.ts'
+
+const MIB = 1024 * 1024
+const VALUE_BYTES = 64 * 1024
+const ROUND_COUNT = 128
+const DEADLINE_MS = 60_000
+
+function numberedValue(index: number): Buffer {
+  return Buffer.alloc(VALUE_BYTES, `${index},`)
+}
+
+/** Writes until it is enough, and compares what the log has with what was written. */
+async function writeUntil(options: ClientOptions, isEnough: (writtenBytes: number) => boolean): Promise<void> {
+  await using client = createClient(options)
+  await client.admin.createTopic({ name: 'bulk', partitionCount: 1, replicationFactor: 1 })
+  await using producer = createProducer(client)
+  const untilMs = performance.now() + DEADLINE_MS
+  let count = 0
+  for (; !isEnough(count * VALUE_BYTES); count += ROUND_COUNT) {
+    assert.ok(performance.now() < untilMs, `not enough after ${count} records`)
+    const round = Array.from({ length: ROUND_COUNT }, (_, index) => numberedValue(count + index))
+    await Promise.all(round.map((value) => producer.send({ topic: 'bulk', value })))
+  }
+  const records = await readBack(client, 'bulk', 0)
+  assert.equal(records.length, count)
+  for (const { offset, value } of records) assert.ok(numberedValue(offset).equals(value!), `record ${offset}`)
+}
+
+describe('bulk data', () => {
+  it('moves to a data connection', async () => {
+    await using host = await startBrokerBehindHost('pass')
+    await writeUntil({ bootstrap: host.bootstrap }, () => host.dataBytes() > 16 * MIB)
+    assert.equal(host.connectionCount(), 1)
+  })
+
+  it('stays on the stream where data connections are refused', async () => {
+    await using host = await startBrokerBehindHost('refuse')
+    await writeUntil({ bootstrap: host.bootstrap }, (bytes) => host.connectionCount() > 0 && bytes > 16 * MIB)
+    assert.equal(host.connectionCount(), 1)
+  })
+
+  it('is written once and in order where data connections are cut', async () => {
+    await using host = await startBrokerBehindHost('cut')
+    await writeUntil({ bootstrap: host.bootstrap }, () => host.connectionCount() > 2)
+  })
+
+  it('arrives whole over TLS', async () => {
+    using folder = new CertificateFolder()
+    const authority = newAuthority()
+    const { certificate: cert, key } = newServerCertificate(authority)
+    folder.write({ cert, key, ca: authority.certificate })
+    await using broker = await startTestBroker({ settings: { tls: 'required', ...folder.settings } })
+    await writeUntil({ bootstrap: broker.bootstrap, tls: { ca: authority.certificate } }, (bytes) => bytes > 24 * MIB)
+  })
+})
