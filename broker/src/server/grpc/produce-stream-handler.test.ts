@@ -85,8 +85,8 @@ test('batches go to the partition with their options; answers of one turn share 
   assert.deepEqual(
     produced.map(({ options }) => options),
     [
-      { acks: 'all', timeoutMs: 60_000, isEncoderTrusted: false },
-      { acks: 'leader', timeoutMs: 30_000, isEncoderTrusted: true },
+      { acks: 'all', timeoutMs: 60_000, isEncoderTrusted: false, awaitsElection: true },
+      { acks: 'leader', timeoutMs: 30_000, isEncoderTrusted: true, awaitsElection: true },
     ],
   )
   for (const { done } of produced) done(OK)
