@@ -6,7 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Audit } from '../load/arrival-count.ts'
 import type { LoadResult, SweepTimes } from '../load/job.ts'
 import type { Outage } from '../load/outage-watch.ts'
-import { type CrashableSystem, isCrashable, type RunningSystem, type SystemLoad } from '../systems/system.ts'
+import {
+  type CrashableSystem,
+  isCrashable,
+  type PartitionAdmin,
+  type RunningSystem,
+  type SystemLoad,
+} from '../systems/system.ts'
 
 /** For systems that do not report when a restarted server has caught up. */
 const CATCH_UP_MS = 10_000
@@ -20,6 +26,11 @@ const MS_PER_SECOND = 1000
 export function crashable(system: RunningSystem): CrashableSystem {
   if (!isCrashable(system)) throw new RangeError('this scenario needs contenders whose servers can be killed')
   return system
+}
+
+export function partitionsOf({ partitions }: CrashableSystem): PartitionAdmin {
+  if (partitions === undefined) throw new RangeError('this scenario needs contenders with partitions')
+  return partitions
 }
 
 export class CrashedTopic {

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { nowNs } from '../load/pacer.ts'
-import { CrashedTopic, crashable } from './crashes.ts'
+import { CrashedTopic, crashable, partitionsOf } from './crashes.ts'
 import { watchIdle } from './idle-servers.ts'
 import { count, defineScenario, MS_PER_SECOND, NS_PER_MS } from './scenario.ts'
 import { inTurns, type TurnSample } from './turns.ts'
@@ -27,8 +27,7 @@ const USED_RECORDS_PER_SECOND = 2000
 export const partitionsScenario = defineScenario(parametersSchema, (parameters, context) =>
   inTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
     const system = crashable(running)
-    const { partitions } = system
-    if (partitions === undefined) throw new RangeError('this scenario needs contenders with partitions')
+    const partitions = partitionsOf(system)
     const partitionCount = Math.max(1, Math.round(parameters.partitionCount * context.scale))
     const idle = async (): Promise<TurnSample['figures']> => {
       await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { nowNs } from '../load/pacer.ts'
-import { CrashedTopic, crashable } from './crashes.ts'
+import { CrashedTopic, crashable, partitionsOf } from './crashes.ts'
 import { count, defineScenario, MS_PER_SECOND, NS_PER_MS } from './scenario.ts'
 import { inTurns, type TurnSample } from './turns.ts'
 
@@ -21,8 +21,7 @@ const VALUE_BYTES = 100
 export const takeOverScenario = defineScenario(parametersSchema, (parameters, context) =>
   inTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
     const system = crashable(running)
-    const { partitions } = system
-    if (partitions === undefined) throw new RangeError('this scenario needs contenders with partitions')
+    const partitions = partitionsOf(system)
     const partitionCount = Math.max(1, Math.round(parameters.partitionCount * context.scale))
     await system.createTopic({ name: TOPIC, partitionCount })
     const topic = new CrashedTopic(system, { topic: TOPIC, partitionCount, directory, valueBytes: VALUE_BYTES })
@@ -30,7 +29,8 @@ export const takeOverScenario = defineScenario(parametersSchema, (parameters, co
       let atNs = 0
       const { firstPassSeconds, namedAtNs, allAtNs } = await topic.sweep(async () => {
         const leaders = await partitions.leadersOf(TOPIC)
-        const server = await system.leaderOf(TOPIC)
+        const [server = null] = leaders
+        if (server === null) throw new Error(`partition 0 of ${TOPIC} has no leader`)
         const led = leaders.flatMap((leader, partition) => (leader === server ? [partition] : []))
         await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
         context.onProgress(`  ${cell}: ${server} leads ${led.length} of ${partitionCount} partitions`)
