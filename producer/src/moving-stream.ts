@@ -12,7 +12,7 @@ import {
   WRITE_BUFFER_BYTES_MAX,
   type WriteListeners,
 } from '@stratalog/client'
-import { ProduceService, produceFrame, stratalog } from '@stratalog/proto'
+import { ProduceService, produceFrame, stratalog, writeFrame } from '@stratalog/proto'
 import type { ProduceHandlers, ProduceStream } from './sender-port.ts'
 
 type ProduceRequest = stratalog.v1.ProduceRequest.$Properties
@@ -108,11 +108,7 @@ export class MovingStream implements ProduceStream {
   /** The socket reads the batches where they are: they must not change before the broker has answered them. */
   #writeData(socket: Socket, message: ProduceRequest): boolean {
     if (socket.destroyed) return false
-    const pieces = produceFrame(message)
-    socket.cork()
-    for (const piece of pieces.slice(0, -1)) socket.write(piece)
-    socket.write(pieces.at(-1)!, () => this.#onWritten(socket))
-    socket.uncork()
+    writeFrame(socket, produceFrame(message), () => this.#onWritten(socket))
     if (socket.writableLength >= WRITE_BUFFER_BYTES_MAX) this.#isFull = true
     return !this.#isFull
   }

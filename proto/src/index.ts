@@ -27,6 +27,7 @@ export {
   DataFrameReader,
   dataFrame,
   produceFrame,
+  writeFrame,
 } from './rpc/data-frames.ts'
 export {
   decodeStatusDetails,
@@ -39,6 +40,7 @@ export {
 } from './rpc/error-detail.ts'
 export { GatheredMessage } from './rpc/gathered-message.ts'
 export { defineMethod, type RpcMethod } from './rpc/method.ts'
+export { PartReader } from './rpc/part-reader.ts'
 export * from './rpc/services.ts'
 export * from './scram-verifier.ts'
 export { shortText } from './short-text.ts'

@@ -2,13 +2,12 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { DATA_CONNECTION_START } from '@stratalog/proto'
-import { startTestBroker, type TestBroker } from './test-broker.ts'
+import { startTestBroker } from './test-broker.ts'
 
 export type DataTreatment = 'pass' | 'refuse' | 'cut'
 
 export interface BrokerBehindHost extends AsyncDisposable {
   readonly bootstrap: string
-  readonly broker: TestBroker
   /** Data connections that clients have opened. */
   readonly connectionCount: () => number
   /** What has passed on them, both ways. */
@@ -50,7 +49,6 @@ export async function startBrokerBehindHost(treatment: DataTreatment): Promise<B
   const broker = await startTestBroker({ settings: { advertised: bootstrap } })
   return {
     bootstrap,
-    broker,
     connectionCount: () => connectionCount,
     dataBytes: () => dataBytes,
     [Symbol.asyncDispose]: async () => {

@@ -8,8 +8,10 @@
  * ```
  * Batches are neither copied nor joined on their way: they are written from where they are, and read to where they stay.
  */
+import type { Writable } from 'node:stream'
 import { stratalog } from '../../generated/messages.js'
 import { StratalogError } from '../stratalog-error.ts'
+import { PartReader } from './part-reader.ts'
 import { gatherProduceRequest } from './payload-codec.ts'
 
 type FetchResponse = stratalog.v1.FetchResponse.$Properties
@@ -21,9 +23,6 @@ export const DATA_LENGTH_BYTES = 4
 
 /** Of a message without its batches. */
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024
-/** What is left of the batches, from which on it is read right into them. */
-const DIRECT_BYTES_MIN = 16 * 1024
-const SHARED_BYTES = 64 * 1024
 
 /** The pieces of a frame; the batches are not copied. */
 export function dataFrame({ data }: FetchResponse): Uint8Array[] {
@@ -48,6 +47,18 @@ export function produceFrame(request: stratalog.v1.ProduceRequest.$Properties): 
   return [head, ...pieces]
 }
 
+/** Writes the pieces of a frame together. @param onWritten called when the socket has taken the last one, or has failed. */
+export function writeFrame(
+  socket: Writable,
+  pieces: readonly Uint8Array[],
+  onWritten: (error?: Error | null) => void,
+): void {
+  socket.cork()
+  for (const piece of pieces.slice(0, -1)) socket.write(piece)
+  socket.write(pieces.at(-1)!, onWritten)
+  socket.uncork()
+}
+
 function decodeMessage(bytes: Buffer): stratalog.v1.FetchResponse {
   try {
     return stratalog.v1.FetchResponse.decode(bytes)
@@ -60,12 +71,8 @@ function decodeMessage(bytes: Buffer): stratalog.v1.FetchResponse {
 export class DataFrameReader {
   readonly #batchBytesMax: number
   readonly #onResponse: (response: FetchResponse) => void
-  /** For all that is not read right into its place. */
-  readonly #shared = Buffer.allocUnsafeSlow(SHARED_BYTES)
-  #isDirect = false
-  /** What is being read: a length, a message, or batches. */
-  #part: Buffer = Buffer.allocUnsafe(DATA_LENGTH_BYTES)
-  #filledBytes = 0
+  /** Each is a length, a message, or batches. */
+  readonly #parts = new PartReader(DATA_LENGTH_BYTES, (part) => this.#onPart(part))
   /** Its message is read; null before. */
   #response: { readonly data: FetchData[] } | null = null
   #isLength = true
@@ -78,66 +85,42 @@ export class DataFrameReader {
     this.#onResponse = onResponse
   }
 
-  /** Where the next bytes are to be read to. */
+  /** See PartReader, as for the next two. */
   place(): Buffer {
-    this.#isDirect = this.#response !== null && this.#part.length - this.#filledBytes >= DIRECT_BYTES_MIN
-    return this.#isDirect ? this.#part.subarray(this.#filledBytes) : this.#shared
+    return this.#parts.place()
   }
 
-  /** @param count of the bytes that are in the last {@link place}. */
   placed(count: number): void {
-    if (this.#isDirect) this.#filled(count)
-    else this.push(this.#shared.subarray(0, count))
+    this.#parts.placed(count)
   }
 
-  /** Takes bytes that were read elsewhere. */
   push(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
-      const count = Math.min(bytes.length - at, this.#part.length - this.#filledBytes)
-      this.#part.set(bytes.subarray(at, at + count), this.#filledBytes)
-      at += count
-      this.#filled(count)
-    }
+    this.#parts.push(bytes)
   }
 
-  #filled(count: number): void {
-    this.#filledBytes += count
-    if (this.#filledBytes < this.#part.length) return
-    const part = this.#part
+  /** @returns the size of the next part. */
+  #onPart(part: Buffer): number {
     if (this.#response !== null) {
       this.#response.data[this.#place++]!.recordBatches = part
-      this.#readBatches(this.#response)
     } else if (this.#isLength) {
       this.#isLength = false
-      this.#read(part.readUInt32BE(), MESSAGE_BYTES_MAX)
+      return checkedSize(part.readUInt32BE(), MESSAGE_BYTES_MAX)
     } else {
       this.#response = decodeMessage(part)
       this.#place = 0
-      this.#readBatches(this.#response)
     }
-  }
-
-  #readBatches(response: { readonly data: FetchData[] }): void {
+    const response = this.#response
     const { data } = response
     while (this.#place < data.length && !data[this.#place]!.recordBytes) this.#place++
-    if (this.#place < data.length) {
-      this.#read(data[this.#place]!.recordBytes!, this.#batchBytesMax)
-      return
-    }
+    if (this.#place < data.length) return checkedSize(data[this.#place]!.recordBytes!, this.#batchBytesMax)
     this.#response = null
     this.#isLength = true
-    this.#read(DATA_LENGTH_BYTES, DATA_LENGTH_BYTES)
     this.#onResponse(response)
+    return DATA_LENGTH_BYTES
   }
+}
 
-  #read(bytes: number, bytesMax: number): void {
-    if (bytes === 0 || bytes > bytesMax) {
-      throw new StratalogError(
-        'CORRUPT_MESSAGE',
-        `a part of ${bytes} bytes on a data connection; it has 1 to ${bytesMax}`,
-      )
-    }
-    this.#part = bytes >= DIRECT_BYTES_MIN ? Buffer.allocUnsafeSlow(bytes) : Buffer.allocUnsafe(bytes)
-    this.#filledBytes = 0
-  }
+function checkedSize(bytes: number, bytesMax: number): number {
+  if (bytes > 0 && bytes <= bytesMax) return bytes
+  throw new StratalogError('CORRUPT_MESSAGE', `a part of ${bytes} bytes on a data connection; it has 1 to ${bytesMax}`)
 }

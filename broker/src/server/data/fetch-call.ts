@@ -7,7 +7,7 @@
  * The client's requests come on the stream as before. The stream and its data connection end together.
  */
 import type { Socket } from 'node:net'
-import { dataFrame, StratalogError, type stratalog } from '@stratalog/proto'
+import { dataFrame, StratalogError, type stratalog, writeFrame } from '@stratalog/proto'
 import { PooledMemory } from '../../runtime/buffer-pool.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import { endConnection } from '../port/end-connection.ts'
@@ -65,15 +65,11 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     }
     if (this.#isOver) return
     this.#unflushedBytes += bytes
-    const pieces = dataFrame(message)
-    socket.cork()
-    for (const piece of pieces.slice(0, -1)) socket.write(piece)
-    socket.write(pieces.at(-1)!, (error) => {
+    writeFrame(socket, dataFrame(message), (error) => {
       // After an error the socket may still read from them.
       if (!error) for (const memory of memories) memory.release()
       this.#flushed(bytes)
     })
-    socket.uncork()
   }
 
   onFlush(listener: (bytes: number) => void): void {

@@ -14,7 +14,7 @@ import { readSocket } from '../../runtime/socket-reads.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { EncodedStreamCall, StreamCall } from '../stream-call.ts'
 import type { DataConnections } from './data-connections.ts'
-import { MessageReader } from './message-reader.ts'
+import { messageReader } from './message-reader.ts'
 
 type ProduceRequest = stratalog.v1.ProduceRequest
 type ProduceResponse = stratalog.v1.ProduceResponse.$Properties
@@ -113,7 +113,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
       this.#waiting.push(message)
       this.#passOn()
     }
-    readSocket(socket, new MessageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
+    readSocket(socket, messageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
     socket.once('close', () => this.#passOn())
     this.#call.write({ dataReady: true }, NOTICE_BYTES)
   }
