@@ -20423,4 +20423,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: a0e4fa347a4df8e3fa324b57c06c92f9bca8c3e5cc9d1c7b0f22436c2cef226b
+// Seal: f8c6c728bdd89f76cbbc1fd2a2d9696384178bf0857869f9d4dce813e38ed837

@@ -27685,4 +27685,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 55c4e1ee108b81ee9c4bd5d0c0a17efba00d2aa284b51ce25966357b0b535228
+// Seal: 6abefc8fc56df02544a11afe1f7be0f92716918451423b9204a8c77ec4a1989b

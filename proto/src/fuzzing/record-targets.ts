@@ -110,7 +110,11 @@ function codecTarget(name: string, codec: () => BlockCodec, other: () => BlockCo
 /** See the file's header. */
 export const recordTargets: readonly FuzzTarget[] = [
   { name: 'records/batch', samples: sampleBatches, parse: parseBatch, isRefusal, repair: repairBatch },
-  codecTarget('lz4', lz4Codec),
+  codecTarget(
+    'lz4',
+    () => lz4Codec,
+    () => jsLz4Codec,
+  ),
   codecTarget('lz4-js', () => jsLz4Codec, nativeLz4Codec),
   codecTarget('snappy', snappyCodec),
   codecTarget('snappy-js', () => jsSnappyCodec, nativeSnappyCodec),

@@ -7,7 +7,7 @@ import type { BlockCodec } from './block-codec.ts'
 import type { CompressionName } from './codec.ts'
 import { compress, compressSync, decompress, decompressSync, nativeSupport } from './compression.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
-import { jsLz4Codec, nativeLz4Codec as loadLz4Codec } from './lz4-codec.ts'
+import { jsLz4Codec, nativeLz4Codec as loadLz4Codec, lz4Codec } from './lz4-codec.ts'
 import { parseLz4Frame } from './lz4-frame.ts'
 import { jsSnappyCodec, nativeSnappyCodec as loadSnappyCodec } from './snappy-codec.ts'
 import { gzipCodec, zstdCodec as loadZstdCodec } from './zlib-codecs.ts'
@@ -23,6 +23,7 @@ const implementations: [string, BlockCodec | null][] = [
   ['snappy native', nativeSnappyCodec],
   ['lz4 js', jsLz4Codec],
   ['lz4 native', nativeLz4Codec],
+  ['lz4 wasm', lz4Codec],
 ]
 const LIMIT = 1 << 20
 

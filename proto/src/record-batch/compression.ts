@@ -17,7 +17,7 @@ export const DECOMPRESSED_BYTES_MAX: number = 256 * 1024 * 1024
 const CODECS: { readonly [Name in Exclude<CompressionName, 'none'>]: () => BlockCodec } = {
   gzip: () => gzipCodec,
   snappy: snappyCodec,
-  lz4: lz4Codec,
+  lz4: () => lz4Codec,
   zstd: zstdCodec,
 }
 

@@ -6,7 +6,7 @@
  * where the native package keeps the memory of a block for each thread, so their blocks are small.
  *
  * The frame's structure is always read here first (lz4-frame.ts); native code only expands single blocks. Its own frame
- * functions are five times slower.
+ * functions are five times slower. What is expanded on the calling thread goes to WebAssembly first, which is faster still.
  */
 import {
   AT_ONCE_BYTES_MAX,
@@ -28,6 +28,7 @@ import {
   type Lz4FrameBlock,
   parseLz4Frame,
 } from './lz4-frame.ts'
+import { wasmLz4 } from './lz4-wasm.ts'
 import { loadNative, onFirstCall } from './native-module.ts'
 
 /** Expects and returns blocks with their uncompressed size (uint32, little endian) in front. */
@@ -54,7 +55,22 @@ export const nativeLz4Codec: () => BlockCodec | null = onFirstCall(() => {
   return native === null ? null : lz4CodecOf(LZ4_BLOCK_BYTES_MAX, nativeBlocks(native))
 })
 
-export const lz4Codec = (): BlockCodec => nativeLz4Codec() ?? jsLz4Codec
+const generalCodec = (): BlockCodec => nativeLz4Codec() ?? jsLz4Codec
+
+/** What WebAssembly does not expand is left to the others, which also say what is wrong with it. */
+export const lz4Codec: BlockCodec = {
+  compressSync: (input, level) => generalCodec().compressSync(input, level),
+  compress: (input, level) => generalCodec().compress(input, level),
+  decompressSync: (input, maxBytes) => expandInWasm(input, maxBytes) ?? generalCodec().decompressSync(input, maxBytes),
+  decompress: async (input, maxBytes) => expandInWasm(input, maxBytes) ?? generalCodec().decompress(input, maxBytes),
+}
+
+function expandInWasm(input: Buffer, maxBytes: number): Buffer | null {
+  const frame = parseLz4Frame(input)
+  if (frame.outputBytesMax > EXPAND_BLOCKS_AT_ONCE_BYTES_MAX) return null
+  const output = wasmLz4()?.expand(input, frame, maxBytes) ?? null
+  return output === null ? null : checkLz4Content(output, frame)
+}
 
 /** @param wholeBytesMax sections up to this size are one block. */
 function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): BlockCodec {

@@ -1,0 +1,61 @@
+/**
+ * Expands LZ4 frames in WebAssembly (lz4-expand.wat): the frame is copied into its memory, and the output out of it.
+ *
+ * The native package copies its output as well, and checks the bounds of each copy, which the sandbox makes needless.
+ * Bound: 8 MiB for each thread that expands, of which only as much is resident as its largest frame needed.
+ */
+import { LZ4_EXPAND_WASM } from '../generated/lz4-expand.ts'
+import type { Lz4Frame } from './lz4-frame.ts'
+import { onFirstCall } from './native-module.ts'
+
+/** What lz4-expand.wat exports. */
+interface Exports {
+  readonly memory: { readonly buffer: ArrayBuffer }
+  expand(at: number, end: number, to: number, history: number, limit: number): number
+}
+
+/** Node has none with `--jitless`. */
+declare const WebAssembly: {
+  readonly Module: new (bytes: Uint8Array) => object
+  readonly Instance: new (module: object) => { readonly exports: Exports }
+}
+
+/** So far its copies run past their ends. */
+const OVERRUN_BYTES = 64
+
+export class WasmLz4 {
+  readonly #expand: Exports['expand']
+  readonly #memory: Buffer
+
+  constructor() {
+    const { exports } = new WebAssembly.Instance(new WebAssembly.Module(Buffer.from(LZ4_EXPAND_WASM, 'base64')))
+    this.#expand = exports.expand
+    this.#memory = Buffer.from(exports.memory.buffer)
+  }
+
+  /** Null if the frame is too large for the memory, has a malformed block, or holds more than `maxBytes`. */
+  expand(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer | null {
+    const memory = this.#memory
+    const outputStart = input.length
+    const outputLimit = outputStart + Math.min(frame.outputBytesMax, maxBytes)
+    if (outputLimit + OVERRUN_BYTES > memory.length) return null
+    memory.set(input)
+    let to = outputStart
+    for (const { start, end, compressed, sizeMax } of frame.blocks) {
+      const limit = Math.min(outputLimit, to + sizeMax)
+      if (compressed) to = this.#expand(start, end, to, frame.linked ? outputStart : to, limit)
+      else to = end - start > limit - to ? -1 : to + input.copy(memory, to, start, end)
+      if (to === -1) return null
+    }
+    return Buffer.from(memory.subarray(outputStart, to))
+  }
+}
+
+/** Null where there is no WebAssembly, no vector instructions, or no address space for its memory (`ulimit -v`). */
+export const wasmLz4: () => WasmLz4 | null = onFirstCall(() => {
+  try {
+    return new WasmLz4()
+  } catch {
+    return null
+  }
+})
