@@ -49,7 +49,7 @@ import type { LocalChannel } from './server/grpc/local-channel.ts'
 import { lateClientNotices } from './server/port/late-clients.ts'
 import type { ClientSettings } from './service/client-services.ts'
 import { DataDirectory } from './storage/data-directory.ts'
-import type { FileSystem } from './storage/file-system.ts'
+import type { DropPages, FileSystem } from './storage/file-system.ts'
 import { newIncarnation } from './storage/incarnations.ts'
 import { type BrokerDirectory, MemoryDirectory } from './storage/memory-directory.ts'
 import { NodeFileSystem } from './storage/node-file-system.ts'
@@ -62,6 +62,8 @@ export interface BrokerDependencies {
   readonly fileSystem?: FileSystem
   /** Calls `syncfs` of the C library. Without it every file is synced by itself, which costs more with hundreds of busy partitions. */
   readonly syncFileSystem?: SyncFileSystem
+  /** Calls `posix_fadvise` of the C library. Without it `follower.cache.drop` has no effect. */
+  readonly dropPages?: DropPages
   readonly clock?: Clock
   /** Draws from [0, 1): election timeouts. */
   readonly random?: () => number
@@ -398,13 +400,14 @@ async function startCore(
 function openFileSystem(
   folder: string,
   { settings }: BrokerConfig,
-  { syncFileSystem, clock = SYSTEM_CLOCK }: Dependencies,
+  { syncFileSystem, dropPages, clock = SYSTEM_CLOCK }: Dependencies,
 ): FileSystem {
+  const drop = settings['follower.cache.drop'] ? dropPages : undefined
   const shared = syncFileSystem === undefined ? null : openSharedSync(folder, syncFileSystem)
-  if (shared === null) return new NodeFileSystem()
+  if (shared === null) return new NodeFileSystem(null, drop)
   const { device, syncAll } = shared
   const queue = new SyncQueue({ ownCountMax: settings['flush.concurrency.max'], syncAll, clock })
-  return new NodeFileSystem({ device, queue })
+  return new NodeFileSystem({ device, queue }, drop)
 }
 
 /** @param certificates gets the files of TLS between brokers. */

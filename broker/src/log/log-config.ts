@@ -1,5 +1,5 @@
 /** Settings of a partition's log, with defaults and limits. */
-import type { PartitionConfig } from '../config/partition-config.ts'
+import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
 
 /** The settings that a topic can change. */
 type TopicSetting =
@@ -12,6 +12,7 @@ type TopicSetting =
 
 /** All may change while the log is open. */
 export interface LogConfig extends Pick<PartitionConfig, TopicSetting> {
+  readonly isCompacted: boolean
   /** Bytes of one write and fdatasync, unless a single batch is larger. Default 4 MiB. */
   readonly groupBytesMax: number
   /** Groups up to this size are written on the main thread: the default of 128 KiB takes about 40 us at 3.5 GB/s. */
@@ -39,6 +40,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
   retentionMs: 7 * DAY_MS,
   retentionBytes: -1,
   flushPolicy: 'fsync',
+  isCompacted: false,
   groupBytesMax: 4 * MEBIBYTE,
   inlineWriteBytesMax: 128 * 1024,
   checkpointIntervalBytes: 64 * MEBIBYTE,
@@ -68,5 +70,6 @@ function newLogConfig(config: PartitionConfig): LogConfig {
     retentionMs: hasRetention ? config.retentionMs : -1,
     retentionBytes: hasRetention ? config.retentionBytes : -1,
     flushPolicy,
+    isCompacted: isCompacted(config),
   }
 }

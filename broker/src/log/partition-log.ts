@@ -13,6 +13,7 @@ import type { EpochEntry } from '@stratalog/proto/segment-files'
 import type { Checkpointer } from './checkpointer.ts'
 import { Compaction, type CompactionReport, type CompactionRound } from './compaction.ts'
 import { type CompactionConfig, type CompactionPlan, planCompaction } from './compaction-plan.ts'
+import { CopyPages } from './copy-pages.ts'
 import type { DeletionRequest } from './deletion-requests.ts'
 import { DELETED_DIRECTORY_SUFFIX } from './file-names.ts'
 import type { LeaderEpochCache } from './leader-epoch-cache.ts'
@@ -41,6 +42,7 @@ export class PartitionLog {
   readonly #reader: LogReader
   readonly #checkpointer: Checkpointer
   readonly #writer: LogWriter
+  #copyPages: CopyPages | null = null
   #compaction: { readonly round: Compaction; readonly ended: Promise<unknown> } | null = null
 
   private constructor(core: LogCore, checkpointer: Checkpointer) {
@@ -210,11 +212,17 @@ export class PartitionLog {
     return chunks === null || chunks.length === 0 ? null : chunks
   }
 
-  /**
-   * Drops written batches from memory, unless the end of the log was read recently: otherwise the page cache suffices.
-   */
+  /** Drops written batches from memory, unless the end of the log was read recently: the page cache suffices. */
   dropUnread(): void {
     this.#core.tail.evictUnread()
+  }
+
+  /** A follower has written what its leader sent, which hardly anybody reads here. */
+  onCopied(): void {
+    this.dropUnread()
+    if (!CopyPages.isNeededBy(this.#core)) return
+    this.#copyPages ??= new CopyPages(this.#core)
+    this.#copyPages.advance()
   }
 
   /** Checks a piece of the files below the flushed end, see log-scrub.ts. Errors: LOG_SEGMENT_CORRUPT, LOG_CLOSED. */

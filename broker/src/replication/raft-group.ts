@@ -481,7 +481,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   onPersisted(request: PersistRequest<Buffer>): void {
     if (this.#stopped) return
     this.#node.persisted(request)
-    if (!this.#node.isLeader) this.#log.dropUnread()
+    if (!this.#node.isLeader) this.#log.onCopied()
     this.#scheduleDrain()
   }
 

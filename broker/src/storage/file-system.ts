@@ -62,7 +62,11 @@ export interface FileSystem {
   syncDirectory(path: string): Promise<void>
   /** Null or absent if unknown. */
   space?(path: string): Promise<DiskSpace | null>
+  readonly dropPages?: DropPages | undefined
 }
+
+/** Advice that the bytes [from, to) of a file need not stay in the page cache. It changes no content, and never rejects. */
+export type DropPages = (path: string, from: number, to: number) => Promise<void>
 
 export interface DiskSpace {
   /** Available to this process. */

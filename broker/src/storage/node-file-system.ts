@@ -7,7 +7,14 @@
 import * as fs from 'node:fs'
 import { dirname } from 'node:path'
 import { GatheredRuns } from '../runtime/gathered-runs.ts'
-import { type DiskSpace, type FileHandle, type FileSystem, type OpenOptions, TEMPORARY_SUFFIX } from './file-system.ts'
+import {
+  type DiskSpace,
+  type DropPages,
+  type FileHandle,
+  type FileSystem,
+  type OpenOptions,
+  TEMPORARY_SUFFIX,
+} from './file-system.ts'
 import { QuickCalls } from './quick-calls.ts'
 import type { SyncQueue } from './sync-queue.ts'
 
@@ -36,13 +43,15 @@ export interface DeviceSyncs {
 
 export class NodeFileSystem implements FileSystem {
   readonly boot: string = bootId()
+  readonly dropPages: DropPages | undefined
   readonly #syncs: DeviceSyncs | null
   /** By path, of folders that are being synced. */
   readonly #folderSyncs = new Map<string, GatheredRuns>()
 
   /** @param syncs null: every file is synced by itself, at once. */
-  constructor(syncs: DeviceSyncs | null = null) {
+  constructor(syncs: DeviceSyncs | null = null, dropPages?: DropPages) {
     this.#syncs = syncs
+    this.dropPages = dropPages
   }
 
   get queuesSyncs(): boolean {

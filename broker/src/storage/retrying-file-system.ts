@@ -39,6 +39,10 @@ export class RetryingFileSystem implements FileSystem {
     return this.#fileSystem.queuesSyncs ?? false
   }
 
+  get dropPages(): FileSystem['dropPages'] {
+    return this.#fileSystem.dropPages
+  }
+
   /** Ends the retries, so that a shutdown cannot hang. */
   close(): void {
     this.#isClosing = true

@@ -8,6 +8,7 @@ import { parentEnded, sendToParent } from '../cluster/broker-messages.ts'
 import { goOnWithoutOutput } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
+import { dropPages } from './drop-pages.ts'
 import { endSmallStart, tuneHeapForBroker, useOptimizingCompiler } from './heap-tuning.ts'
 import { returnMemoryWhenIdle } from './idle-memory.ts'
 import { syncFileSystem } from './sync-file-system.ts'
@@ -86,7 +87,7 @@ async function serve(options: BrokerOptions): Promise<void> {
 /** `null` if it was stopped while it still waited for the other brokers. */
 async function start(config: BrokerConfig, signal: AbortSignal): Promise<Broker | null> {
   try {
-    return await Broker.start(config, { signal, syncFileSystem, consoleDirectory: CONSOLE })
+    return await Broker.start(config, { signal, syncFileSystem, dropPages, consoleDirectory: CONSOLE })
   } catch (error) {
     if (signal.aborted && isStratalogError(error, 'SHUTTING_DOWN')) return null
     throw error

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { appendBatches, bench } from '../testing/test-log.ts'
+import type { LogConfig } from './log-config.ts'
+
+const MIB = 1024 * 1024
+
+/** A follower writes a MiB after each of the pauses. @returns what was dropped: the segment's first offset, and MiB from and to. */
+async function dropped(pausesMs: readonly number[], config: Partial<LogConfig> = {}): Promise<string[]> {
+  const disk = await bench()
+  const drops: string[] = []
+  const dropPages = async (path: string, from: number, to: number): Promise<void> => {
+    drops.push(`${Number(/(\d+)\.log$/.exec(path)![1])}: ${from / MIB}..${to / MIB}`)
+  }
+  Object.assign(disk.fileSystem, { dropPages })
+  const log = await disk.open(config)
+  for (const pauseMs of pausesMs) {
+    disk.nowMs += pauseMs
+    appendBatches(log, 1, MIB)
+    await log.flush()
+    log.onCopied()
+  }
+  await log.close()
+  return drops
+}
+
+const times = (count: number, pauseMs: number): number[] => Array<number>(count).fill(pauseMs)
+
+test('what is written in bulk leaves the page cache but for its last 16 MiB, in every segment', async () => {
+  const drops = await dropped(times(46, 10), { segmentBytesMax: 26 * MIB })
+  assert.deepEqual(drops, ['0: 0..4', '0: 4..8', '25: 0..4'])
+})
+
+test('nothing leaves while the log grows by less than 4 MiB a second', async () => {
+  assert.deepEqual(await dropped([...times(20, 251), ...times(4, 250), ...times(4, 251)]), ['0: 4..8'])
+})
+
+test('a compacted log stays', async () => {
+  assert.deepEqual(await dropped(times(21, 10), { isCompacted: true }), [])
+})

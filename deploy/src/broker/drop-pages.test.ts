@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { mkdtemp, readFile, rm, statfs, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { dropPages } from './drop-pages.ts'
+
+const MIB = 1024 * 1024
+/** Types of ext4 and XFS. Others, such as tmpfs, may have nothing behind their pages. */
+const DISK_TYPES: readonly number[] = [0xef53, 0x5846_5342]
+
+function cachedBytes(path: string): number | null {
+  const { status, stdout } = spawnSync('fincore', ['--bytes', '--noheadings', '--output=RES', path])
+  return status === 0 ? Number(stdout) : null
+}
+
+test('the bytes leave the page cache, the others stay, and the file is the same', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'stratalog-pages-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const [path, content] = [join(folder, 'file'), Buffer.alloc(12 * MIB, 'pages')]
+  await writeFile(path, content, { flush: true })
+  const isCounted = DISK_TYPES.includes((await statfs(folder)).type) && cachedBytes(path) === content.length
+  if (!isCounted) return t.skip('it needs fincore, and ext4 or XFS')
+  await dropPages(path, 4 * MIB, 8 * MIB)
+  const leftBytes = cachedBytes(path)!
+  assert.ok(leftBytes > 4 * MIB && leftBytes < 12 * MIB, `${leftBytes} bytes are cached`)
+  assert.ok((await readFile(path)).equals(content))
+})
+
+test('a file that is gone is no error', async () => {
+  await assert.doesNotReject(dropPages(join(tmpdir(), `stratalog-gone-${process.pid}`), 0, MIB))
+})
