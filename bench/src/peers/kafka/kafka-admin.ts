@@ -15,6 +15,7 @@ interface Admin {
     readonly topics: ReadonlyMap<string, { readonly partitions: readonly Partition[] }>
   }>
   createTopics(options: object): Promise<unknown>
+  createPartitions(options: object): Promise<unknown>
   deleteTopics(options: object): Promise<unknown>
   close(): Promise<void>
 }
@@ -31,6 +32,8 @@ export interface KafkaTopic {
 }
 
 const NO_LEADER = -1
+/** Kafka's controller refuses to make 10,000 in one request. */
+const CREATED_COUNT_MAX = 5000
 
 /** Each call has a connection of its own, because brokers come and go. */
 export class KafkaAdmin {
@@ -54,8 +57,13 @@ export class KafkaAdmin {
   /** Resolves when every partition has a leader. */
   async createTopic({ name, partitionCount, replicationFactor, configs }: KafkaTopic): Promise<void> {
     const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }))
-    const topic = { topics: [name], partitions: partitionCount, replicas: replicationFactor, configs: settings }
+    let count = Math.min(partitionCount, CREATED_COUNT_MAX)
+    const topic = { topics: [name], partitions: count, replicas: replicationFactor, configs: settings }
     await this.#with((admin) => admin.createTopics(topic))
+    while (count < partitionCount) {
+      count = Math.min(partitionCount, count + CREATED_COUNT_MAX)
+      await this.#with((admin) => admin.createPartitions({ topics: [{ name, count }] }))
+    }
     await retried(async () => {
       const ledCount = (await this.#partitionsOf(name)).filter(({ leader }) => leader !== NO_LEADER).length
       if (ledCount !== partitionCount) throw new Error(`${ledCount} of ${partitionCount} partitions have a leader`)
