@@ -43,6 +43,7 @@ export const failoverScenario = defineScenario(parametersSchema, ({ trials, loss
   }),
 )
 
+/** Each asks for the leader at the last moment, as the leadership returns to the server that was lost before. */
 const LOSSES = {
   kill: { title: 'kill -9 of the leader', lose: killLeader },
   standstill: { title: 'standstill of the leader', lose: stopLeader },
@@ -50,8 +51,11 @@ const LOSSES = {
 
 async function killLeader(topic: CrashedTopic): Promise<number> {
   const { system } = topic
-  const leader = await system.leaderOf(TOPIC)
-  const { outage } = await topic.probe(RATE_PER_SECOND, () => system.kill(leader))
+  const { outage, crashed: leader } = await topic.probe(RATE_PER_SECOND, async () => {
+    const current = await system.leaderOf(TOPIC)
+    await system.kill(current)
+    return current
+  })
   await system.restart(leader)
   await topic.untilReplicated()
   return outage.longestNs / NS_PER_MS
@@ -59,8 +63,8 @@ async function killLeader(topic: CrashedTopic): Promise<number> {
 
 async function stopLeader(topic: CrashedTopic): Promise<number> {
   const { system } = topic
-  const pid = system.pids()[await system.leaderOf(TOPIC)]!
   const { outage } = await topic.probe(RATE_PER_SECOND, async () => {
+    const pid = system.pids()[await system.leaderOf(TOPIC)]!
     process.kill(pid, 'SIGSTOP')
     await sleep(STANDSTILL_MS)
     process.kill(pid, 'SIGCONT')

@@ -10,6 +10,7 @@ import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from '../peers/ka
 import { kafkaInstallation } from '../peers/kafka/kafka-recipe.ts'
 import { profiledAs } from '../profiles/profile-flags.ts'
 import { ownVersion } from '../results/run-file.ts'
+import { retried } from '../retried.ts'
 import { installedCommandFlags } from './installed-command.ts'
 import {
   type CrashableSystem,
@@ -89,10 +90,13 @@ class StratalogSystem implements CrashableSystem {
     return runLoad({ ...load, ...target }, nodeFlags, signal)
   }
 
-  async leaderOf(topic: string): Promise<string> {
-    const [leader = null] = await this.#leadersOf(topic)
-    if (leader === null) throw new Error(`partition 0 of ${topic} has no leader`)
-    return leader
+  /** There is none for a moment while the leadership returns to a broker that was started again. */
+  leaderOf(topic: string): Promise<string> {
+    return retried(async () => {
+      const [leader = null] = await this.#leadersOf(topic)
+      if (leader === null) throw new Error(`partition 0 of ${topic} has no leader`)
+      return leader
+    })
   }
 
   async #leadersOf(topic: string): Promise<readonly (string | null)[]> {
