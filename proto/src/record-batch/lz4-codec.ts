@@ -39,10 +39,16 @@ interface NativeLz4 {
   uncompress(input: Uint8Array): Promise<Buffer>
 }
 
+/** Takes the frame of the input from a caller that has parsed it. */
+interface Lz4Codec extends BlockCodec {
+  decompressSync(input: Buffer, maxBytes: number, frame?: Lz4Frame): Buffer
+  decompress(input: Buffer, maxBytes: number, frame?: Lz4Frame): Promise<Buffer>
+}
+
 const SIZE_PREFIX_BYTES = 4
 const SCRATCH_BYTES = 1024 * 1024
 
-export const jsLz4Codec: BlockCodec = lz4CodecOf(CHUNK_BYTES_MAX, {
+export const jsLz4Codec: Lz4Codec = lz4CodecOf(CHUNK_BYTES_MAX, {
   compressSync: compressLz4Block,
   compress: async (chunk) => compressLz4Block(chunk),
   expandSync: expandAlone,
@@ -50,38 +56,42 @@ export const jsLz4Codec: BlockCodec = lz4CodecOf(CHUNK_BYTES_MAX, {
 })
 
 /** Null where the native package is not installed. */
-export const nativeLz4Codec: () => BlockCodec | null = onFirstCall(() => {
+export const nativeLz4Codec: () => Lz4Codec | null = onFirstCall(() => {
   const native = loadNative<NativeLz4>('lz4-napi')
   return native === null ? null : lz4CodecOf(LZ4_BLOCK_BYTES_MAX, nativeBlocks(native))
 })
 
-const generalCodec = (): BlockCodec => nativeLz4Codec() ?? jsLz4Codec
+const generalCodec = (): Lz4Codec => nativeLz4Codec() ?? jsLz4Codec
 
 /** What WebAssembly does not expand is left to the others, which also say what is wrong with it. */
 export const lz4Codec: BlockCodec = {
   compressSync: (input, level) => generalCodec().compressSync(input, level),
   compress: (input, level) => generalCodec().compress(input, level),
-  decompressSync: (input, maxBytes) => expandInWasm(input, maxBytes) ?? generalCodec().decompressSync(input, maxBytes),
-  decompress: async (input, maxBytes) => expandInWasm(input, maxBytes) ?? generalCodec().decompress(input, maxBytes),
+  decompressSync(input, maxBytes) {
+    const frame = parseLz4Frame(input)
+    return expandInWasm(input, maxBytes, frame) ?? generalCodec().decompressSync(input, maxBytes, frame)
+  },
+  async decompress(input, maxBytes) {
+    const frame = parseLz4Frame(input)
+    return expandInWasm(input, maxBytes, frame) ?? generalCodec().decompress(input, maxBytes, frame)
+  },
 }
 
-function expandInWasm(input: Buffer, maxBytes: number): Buffer | null {
-  const frame = parseLz4Frame(input)
+function expandInWasm(input: Buffer, maxBytes: number, frame: Lz4Frame): Buffer | null {
   if (frame.outputBytesMax > EXPAND_BLOCKS_AT_ONCE_BYTES_MAX) return null
   const output = wasmLz4()?.expand(input, frame, maxBytes) ?? null
   return output === null ? null : checkLz4Content(output, frame)
 }
 
 /** @param wholeBytesMax sections up to this size are one block. */
-function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): BlockCodec {
+function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): Lz4Codec {
   const blocksOf = (input: Buffer): Buffer[] =>
     input.length > 0 && input.length <= wholeBytesMax ? [input] : chunksOf(input)
   const compressSync = (input: Buffer): Buffer => {
     const chunks = blocksOf(input)
     return frameLz4Blocks(chunks, chunks.map(raw.compressSync))
   }
-  const decompressSync = (input: Buffer, maxBytes: number): Buffer => {
-    const frame = parseLz4Frame(input)
+  const decompressSync = (input: Buffer, maxBytes: number, frame = parseLz4Frame(input)): Buffer => {
     if (needsExactWalk(frame, maxBytes)) return checkLz4Content(expandLz4Frame(input, frame, maxBytes), frame)
     try {
       const parts = frame.blocks.map((block) =>
@@ -100,10 +110,9 @@ function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): BlockCodec {
       const chunks = blocksOf(input)
       return frameLz4Blocks(chunks, await Promise.all(chunks.map(raw.compress)))
     },
-    async decompress(input, maxBytes) {
-      const frame = parseLz4Frame(input)
+    async decompress(input, maxBytes, frame = parseLz4Frame(input)) {
       if (frame.outputBytesMax <= EXPAND_BLOCKS_AT_ONCE_BYTES_MAX || needsExactWalk(frame, maxBytes)) {
-        return decompressSync(input, maxBytes)
+        return decompressSync(input, maxBytes, frame)
       }
       try {
         const parts = frame.blocks.map(async (block) =>
