@@ -12,6 +12,7 @@ import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { cFunction } from './c-library.ts'
 import { useOptimizingCompiler } from './heap-tuning.ts'
 
 const INTERVAL_MS = 1000
@@ -33,6 +34,8 @@ const ANNOUNCED_PAUSE_MS = 3 * PAUSE_MS_MAX
 const SMALL_HEAP_BYTES_MAX = 32 * 1024 * 1024
 /** V8 frees collected payloads on another thread. */
 const FREED_AFTER_MS = 1000
+
+const loadTrim = cFunction('int malloc_trim(size_t pad)')
 
 /**
  * Watches this process and does not keep it alive.
@@ -79,10 +82,6 @@ async function collectGarbage(options: Pick<NodeJS.GCOptions, 'type' | 'flavor'>
 /** Does nothing if the C library is not glibc. */
 async function returnFreePages(): Promise<void> {
   if (process.platform !== 'linux') return
-  try {
-    const { load } = await import('koffi')
-    load(null).func('int malloc_trim(size_t pad)')(0)
-  } catch {
-    // Another C library, or a machine that the package has no binary for.
-  }
+  const trim = await loadTrim()
+  trim?.call(0)
 }

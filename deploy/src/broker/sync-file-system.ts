@@ -1,33 +1,19 @@
 /** `syncfs` of the C library, which Node does not have. */
 import { constants } from 'node:os'
+import { cFunction } from './c-library.ts'
 
-type Call = (descriptor: number, done: (error: Error | null, result: number) => void) => void
-
-/** Loaded when it is first needed, as most brokers never do; null where that is not possible. */
-let loading: Promise<Call | null> | null = null
+const loadSync = cFunction('int syncfs(int descriptor)')
 
 /** Makes all durable that was written to the file system of an open file. @returns false if it cannot be called here. */
 export async function syncFileSystem(descriptor: number): Promise<boolean> {
-  loading ??= load()
-  const call = await loading
-  if (call === null) return false
+  const sync = await loadSync()
+  // Sandboxes may forbid it, which must not be taken for a failed disk.
+  if (sync === null || sync.call(-1) !== -1 || sync.errno() !== constants.errno.EBADF) return false
   await new Promise<void>((resolve, reject) => {
-    call(descriptor, (error, result) => {
+    sync.call.async(descriptor, (error: Error | null, result: number) => {
       if (error === null && result === 0) resolve()
       else reject(Object.assign(new Error('syncfs has failed', { cause: error }), { code: 'EIO', syscall: 'syncfs' }))
     })
   })
   return true
-}
-
-async function load(): Promise<Call | null> {
-  try {
-    const koffi = await import('koffi')
-    const call = koffi.load(null).func('int syncfs(int descriptor)')
-    // Sandboxes may forbid it, which must not be taken for a failed disk later.
-    const isAllowed = call(-1) === -1 && koffi.errno() === constants.errno.EBADF
-    return isAllowed ? (call.async as Call) : null
-  } catch {
-    return null
-  }
 }
