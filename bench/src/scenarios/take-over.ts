@@ -28,9 +28,8 @@ export const takeOverScenario = defineScenario(parametersSchema, (parameters, co
     const measure = async (cell: string, fault: (server: string) => Promise<void>) => {
       let atNs = 0
       const { firstPassSeconds, namedAtNs, allAtNs } = await topic.sweep(async () => {
+        const server = await system.leaderOf(TOPIC)
         const leaders = await partitions.leadersOf(TOPIC)
-        const [server = null] = leaders
-        if (server === null) throw new Error(`partition 0 of ${TOPIC} has no leader`)
         const led = leaders.flatMap((leader, partition) => (leader === server ? [partition] : []))
         await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
         context.onProgress(`  ${cell}: ${server} leads ${led.length} of ${partitionCount} partitions`)

@@ -4,13 +4,13 @@ import { DevCluster } from 'stratalog'
 import { waitForPartitions } from '../cluster/partition-health.ts'
 import { TLS_CLUSTER_ID, writeTlsFiles } from '../cluster/tls-files.ts'
 import { createTopic, deleteTopic } from '../cluster/topics.ts'
+import { firstLeader } from '../first-leader.ts'
 import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
 import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from '../peers/kafka/kafka-clients.ts'
 import { kafkaInstallation } from '../peers/kafka/kafka-recipe.ts'
 import { profiledAs } from '../profiles/profile-flags.ts'
 import { ownVersion } from '../results/run-file.ts'
-import { retried } from '../retried.ts'
 import { installedCommandFlags } from './installed-command.ts'
 import {
   type CrashableSystem,
@@ -90,13 +90,8 @@ class StratalogSystem implements CrashableSystem {
     return runLoad({ ...load, ...target }, nodeFlags, signal)
   }
 
-  /** There is none for a moment while the leadership returns to a broker that was started again. */
   leaderOf(topic: string): Promise<string> {
-    return retried(async () => {
-      const [leader = null] = await this.#leadersOf(topic)
-      if (leader === null) throw new Error(`partition 0 of ${topic} has no leader`)
-      return leader
-    })
+    return firstLeader(topic, () => this.#leadersOf(topic))
   }
 
   async #leadersOf(topic: string): Promise<readonly (string | null)[]> {

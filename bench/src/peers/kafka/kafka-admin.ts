@@ -1,5 +1,6 @@
 /** Administration of a Kafka cluster, through the admin client of `@platformatic/kafka`. */
 import { readFile } from 'node:fs/promises'
+import { firstLeader } from '../../first-leader.ts'
 import { retried } from '../../retried.ts'
 import { importPeerPackage } from '../peers-folder.ts'
 
@@ -71,10 +72,8 @@ export class KafkaAdmin {
   }
 
   /** Node that leads partition 0. */
-  async leaderOf(topic: string): Promise<number> {
-    const [leader = null] = await this.leadersOf(topic)
-    if (leader === null) throw new Error(`partition 0 of ${topic} has no leader`)
-    return leader
+  leaderOf(topic: string): Promise<number> {
+    return firstLeader(topic, () => this.leadersOf(topic))
   }
 
   /** By partition; null = it has none. */
