@@ -38,11 +38,14 @@ export function messageOf(fields: RaftFields, group: string, bytes: Buffer, entr
   const envelope = { group, from: node(fields.from), to: node(fields.to), term: term(fields.term) }
   switch (fields.type) {
     case Type.RAFT_MESSAGE_TYPE_APPEND: {
-      const append = { ...envelope, prev: position(fields.prev), prevTerm: term(fields.positionTerm) }
+      const { from, to } = envelope
+      const [prev, prevTerm] = [position(fields.prev), term(fields.positionTerm)]
       const commit = position(fields.commit)
       const round = position(fields.recoveryRound)
-      const recovery = round === 0 ? {} : { recovery: { round, end: position(fields.end) } }
-      return { type: 'append', ...append, commit, entries: entriesOf(append, bytes), ...recovery }
+      const entries = entriesOf({ term: envelope.term, prev, prevTerm }, bytes)
+      // Without spreads: this runs for every batch.
+      const append = { type: 'append', group, from, to, term: envelope.term, prev, prevTerm, commit, entries } as const
+      return round === 0 ? append : { ...append, recovery: { round, end: position(fields.end) } }
     }
     case Type.RAFT_MESSAGE_TYPE_SNAPSHOT:
       return { type: 'snapshot', ...envelope, snapshot: snapshotOf(fields, dataOf(fields, bytes)) }
@@ -93,20 +96,23 @@ function bareMessageOf(fields: RaftFields, envelope: Envelope): Message<Buffer> 
   }
 }
 
+/** Without spreads: thousands of groups may vote at once. */
 function voteOf(fields: RaftFields, envelope: Envelope): Message<Buffer> {
-  const committed = { commit: position(fields.commit), commitTerm: term(fields.commitTerm) }
+  const { group, from, to } = envelope
+  const [commit, commitTerm] = [position(fields.commit), term(fields.commitTerm)]
   const flag = fields.flag === true
   switch (fields.type) {
     case Type.RAFT_MESSAGE_TYPE_VOTE_REQUEST:
     case Type.RAFT_MESSAGE_TYPE_PRE_VOTE_REQUEST: {
       const type = fields.type === Type.RAFT_MESSAGE_TYPE_VOTE_REQUEST ? 'vote-request' : 'pre-vote-request'
-      const last = { lastEnd: position(fields.end), lastTerm: term(fields.positionTerm) }
-      return { type, ...envelope, ...committed, ...last, transfer: flag }
+      const [lastEnd, lastTerm] = [position(fields.end), term(fields.positionTerm)]
+      return { type, group, from, to, term: envelope.term, commit, commitTerm, lastEnd, lastTerm, transfer: flag }
     }
     case Type.RAFT_MESSAGE_TYPE_VOTE_RESPONSE:
     case Type.RAFT_MESSAGE_TYPE_PRE_VOTE_RESPONSE: {
       const type = fields.type === Type.RAFT_MESSAGE_TYPE_VOTE_RESPONSE ? 'vote-response' : 'pre-vote-response'
-      return { type, ...envelope, ...committed, granted: flag, ...(fields.provisional ? { provisional: true } : {}) }
+      const response = { type, group, from, to, term: envelope.term, commit, commitTerm, granted: flag } as const
+      return fields.provisional ? { ...response, provisional: true } : response
     }
     default:
       wellFormed(false, () => `message type ${fields.type} is not known`)
@@ -158,13 +164,18 @@ function contextOf({ contextText, contextNumber }: RaftFields): ReadContext {
 function position(value: number | null | undefined): Position {
   const checked = value ?? 0
   wellFormed(isPosition(checked), () => `position ${checked}`)
-  return checked
+  return asInteger(checked)
 }
 
 function term(value: number | null | undefined): Term {
   const checked = value ?? 0
   wellFormed(isTerm(checked), () => `term ${checked}`)
-  return checked
+  return asInteger(checked)
+}
+
+/** To V8 a decoded 64-bit number is a float, which takes memory of its own in every field that it reaches. */
+function asInteger(whole: number): number {
+  return Math.trunc(whole)
 }
 
 function node(value: number | null | undefined): NodeId {

@@ -77,19 +77,25 @@ export class EntryBatches {
 
   #make(entry: Entry<Buffer>): Buffer {
     invariant(entry.kind !== 'data', 'a data entry has a batch')
-    const batch = entry.kind === 'leader' ? this.#leaderBatch() : votersBatch(this.#node.members, entry.change)
+    const batch = entry.kind === 'leader' ? leaderBatch(this.#node) : votersBatch(this.#node.members, entry.change)
     stampEntry(batch, entry)
     this.#made ??= new WeakMap()
     this.#made.set(entry, batch)
     return batch
   }
+}
 
-  /** Control batches have no timestamp, so that retention and searches by time ignore them. */
-  #leaderBatch(): Buffer {
-    const { voters, votersOutgoing } = this.#node.members
+/** A broker that takes over from another needs the same one for thousands of partitions. */
+let lastLeaderBatch: { readonly key: string; readonly batch: Buffer } | null = null
+
+/** Control batches have no timestamp, so that retention and searches by time ignore them. */
+function leaderBatch({ nodeId: leaderId, members: { voters, votersOutgoing } }: BatchMaker): Buffer {
+  const key = `${leaderId} of ${voters} and ${votersOutgoing}`
+  if (lastLeaderBatch?.key !== key) {
     const voterIds = [...new Set([...voters, ...votersOutgoing])]
-    return encodeLeaderChange({ leaderId: this.#node.nodeId, voterIds, timestamp: NO_TIMESTAMP })
+    lastLeaderBatch = { key, batch: encodeLeaderChange({ leaderId, voterIds, timestamp: NO_TIMESTAMP }) }
   }
+  return Buffer.from(lastLeaderBatch.batch)
 }
 
 /** The batch of a membership change: the resulting members and the change itself. */

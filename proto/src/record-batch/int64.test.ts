@@ -14,6 +14,16 @@ test('safe integers are written as BigInt would write them and read back', () =>
   )
 })
 
+test('values around the ends of 32 bits keep their sign and size', () => {
+  for (const edge of [-(2 ** 32), -(2 ** 31), 2 ** 31, 2 ** 32]) {
+    for (const value of [edge - 1, edge, edge + 1]) {
+      const buffer = Buffer.alloc(8)
+      buffer.writeBigInt64BE(BigInt(value))
+      assert.equal(readInt64(buffer, 0, 'field'), value)
+    }
+  }
+})
+
 test('what does not fit a safe integer is corrupt, not rounded', () => {
   for (const value of [2n ** 53n, 2n ** 63n - 1n, -(2n ** 53n), -(2n ** 63n)]) {
     const buffer = Buffer.alloc(8)

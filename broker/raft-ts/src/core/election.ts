@@ -53,8 +53,10 @@ function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
     }
     if (raft.tracing) raft.trace({ kind: 'vote-requested', to: id, request, lastEnd, lastTerm })
     const message: VoteRequestMessage = {
-      ...raft.envelope(id),
       type: request,
+      group: raft.group,
+      from: raft.id,
+      to: id,
       term,
       lastEnd,
       lastTerm,
@@ -70,16 +72,18 @@ function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
 function respond<D>(raft: Raft<D>, type: VoteResponseMessage['type'], to: NodeId, term: Term, granted: boolean): void {
   const { committed } = raft.log
   const isProvisional = granted && raft.recovery !== null
-  raft.sendAfterPersist({
-    ...raft.envelope(to),
+  const response: VoteResponseMessage = {
     type,
+    group: raft.group,
+    from: raft.id,
+    to,
     // A release that does not know provisional votes takes one for a rejection, whose term is a real one.
     term: isProvisional && type === 'pre-vote-response' ? term - 1 : term,
     granted: granted && !isProvisional,
-    ...(isProvisional ? { provisional: true } : {}),
     commit: committed,
     commitTerm: commitTerm(raft),
-  })
+  }
+  raft.sendAfterPersist(isProvisional ? { ...response, provisional: true } : response)
 }
 
 function commitTerm<D>(raft: Raft<D>): Term {

@@ -27,7 +27,9 @@ export function successionTicks(
   const heirs = [...new Set([...voters, ...votersOutgoing])].filter((voter) => voter !== lost).sort((a, b) => a - b)
   const place = heirs.indexOf(id)
   invariant(place >= 0, () => `node ${id} is no voter, or the lost one`)
-  return 1 + STEP_TICKS * ((place + hashOf(String(group))) % heirs.length)
+  // The remainder of a large number is a float to V8. In a node's timer it would change the layout of all nodes, and discard the code for it.
+  const turn = ((place + hashOf(String(group))) % heirs.length) | 0
+  return 1 + STEP_TICKS * turn
 }
 
 /** FNV-1a over UTF-16 units with MurmurHash3's final mix, which distributes consecutive ids evenly. */

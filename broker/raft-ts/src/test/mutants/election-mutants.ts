@@ -24,8 +24,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'vote-sent-before-durable',
     'etcd/raft README, durability of messages',
     'core/election.ts',
-    '  raft.sendAfterPersist({\n    ...raft.envelope(to),\n    type,\n',
-    '  const release = to === raft.id ? raft.sendAfterPersist : raft.send\n  release.call(raft, {\n    ...raft.envelope(to),\n    type,\n',
+    '  raft.sendAfterPersist(isProvisional',
+    '  const release = to === raft.id ? raft.sendAfterPersist : raft.send\n  release.call(raft, isProvisional',
   ),
   plant(
     'asks-for-votes-with-an-unflushed-log',
