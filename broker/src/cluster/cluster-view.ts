@@ -106,8 +106,11 @@ export class ClusterView implements PartitionLeaders {
   contactOf(topicId: string, { partition, replicas }: PartitionImage): PartitionLeader {
     const leader = this.leaderOf(topicId, partition)
     if (leader.leaderId !== null) return leader
+    const { groups } = this.#options
+    const group = groups.get(raftGroupKey(topicId, partition))
+    if (group !== undefined) groups.inform(group)
     // Without a replica here that is not known: the other broker knows more in any case.
-    if (this.#options.groups.get(raftGroupKey(topicId, partition))?.isDormant === false) return leader
+    if (group?.isDormant === false) return leader
     const up = replicas.filter(({ brokerId }) => this.#isUp(brokerId))
     const hasMajority = 2 * up.length > replicas.length
     return hasMajority ? { leaderId: up[0]!.brokerId, leaderEpoch: leader.leaderEpoch } : leader

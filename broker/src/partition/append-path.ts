@@ -24,6 +24,13 @@ import type { ProducerBatch } from './producer-state.ts'
 
 const NO_ROOM = 'the disks of this partition are nearly full: it takes no records until there is room'
 
+interface WaitingBatch {
+  readonly batch: Buffer
+  readonly checked: CheckedBatch | Promise<CheckedBatch>
+  readonly options: ProduceOptions
+  readonly done: ProduceCallback
+}
+
 export class AppendPath implements Tickable {
   readonly #parts: ReplicaParts
   #config: PartitionConfig
@@ -37,12 +44,14 @@ export class AppendPath implements Tickable {
    * from other clients.
    */
   readonly #checked = { trusted: new InOrder(), foreign: new InOrder() }
-  readonly #election: ElectionWait
+  readonly #election: ElectionWait<WaitingBatch>
 
   /** @param changes of the replica. */
   constructor(parts: ReplicaParts, changes: Listeners, config: PartitionConfig) {
     this.#parts = parts
-    this.#election = new ElectionWait(parts, changes)
+    this.#election = new ElectionWait(parts, changes, ({ batch, checked, options, done }) => {
+      this.#pass(batch, checked, options, done)
+    })
     this.#config = config
     this.#rules = rulesOf(config, parts.context)
     const { ticks, traffic } = parts.context
@@ -70,16 +79,36 @@ export class AppendPath implements Tickable {
    */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
     const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
-    const election = awaitsElection && timeoutMs > ELECTION_WAIT_MS ? this.#election.over() : null
-    const checked = election?.then(() => this.#check(batch, isEncoderTrusted)) ?? this.#check(batch, isEncoderTrusted)
-    this.#checked[isEncoderTrusted ? 'trusted' : 'foreign'].pass(checked, (header) => {
-      const refusal = this.#append(batch, header, options, done)
-      if (refusal !== null) this.#refuse(refusal, options, done)
+    const waits = this.#election.holds(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
+    const unavailable = waits ? null : this.#parts.errors.current()
+    const checked = unavailable ?? checkClientBatch(batch, this.#rules, this.#parts, isEncoderTrusted)
+    if (waits) this.#election.add({ batch, checked, options, done })
+    else this.#pass(batch, checked, options, done)
+  }
+
+  /**
+   * Proposes the batches that have waited for this election, which saves each replica a flush. As the leader does not know yet what is
+   * committed, that is only for those which its log alone admits, and which are answered after their commit.
+   */
+  onElected(): void {
+    const { producers, errors } = this.#parts
+    const { trusted, foreign } = this.#checked
+    if (errors.final !== null || producers.isBeingRebuilt || !trusted.isIdle || !foreign.isIdle) return
+    if (this.#config.recordCountMax >= 0) return
+    this.#election.offer(({ batch, checked, options, done }) => {
+      if (checked instanceof Promise || checked instanceof StratalogError) return false
+      if (options.acks !== 'all' || checked.transactional) return false
+      const producer = producerOf(checked)
+      if (producer !== null && producers.check(producer).kind !== 'new') return false
+      return this.#propose(batch, checked, producer, options, done) === null
     })
   }
 
-  #check(batch: Buffer, isEncoderTrusted: boolean): CheckedBatch | Promise<CheckedBatch> {
-    return this.#parts.errors.current() ?? checkClientBatch(batch, this.#rules, this.#parts, isEncoderTrusted)
+  #pass(batch: Buffer, checked: WaitingBatch['checked'], options: ProduceOptions, done: ProduceCallback): void {
+    this.#checked[options.isEncoderTrusted === true ? 'trusted' : 'foreign'].pass(checked, (header) => {
+      const refusal = this.#append(batch, header, options, done)
+      if (refusal !== null) this.#refuse(refusal, options, done)
+    })
   }
 
   #refuse(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
@@ -137,7 +166,7 @@ export class AppendPath implements Tickable {
 
   /** Appends the batch unless it is a repeat, and arranges its answer. @returns the reason for a refusal, else null. */
   #append(batch: Buffer, header: CheckedBatch, options: ProduceOptions, done: ProduceCallback): StratalogError | null {
-    const { log, group, producers, traffic, context } = this.#parts
+    const { log, group, producers } = this.#parts
     if (header instanceof StratalogError) return header
     // The partition may have stopped serving while the records were read.
     const unavailable = this.#parts.errors.current()
@@ -164,6 +193,18 @@ export class AppendPath implements Tickable {
     if (beginsTransaction && log.transactions.openCount >= producers.producerCountMax) return this.#tooManyOpen()
     const { recordCountMax } = this.#config
     if (recordCountMax >= 0 && log.recordCount(group.endOffset) >= recordCountMax) return this.#full(recordCountMax)
+    return this.#propose(batch, header, producer, options, done)
+  }
+
+  /** @returns the reason for a refusal, else null. */
+  #propose(
+    batch: Buffer,
+    header: BatchHeader,
+    producer: ProducerBatch | null,
+    options: ProduceOptions,
+    done: ProduceCallback,
+  ): StratalogError | null {
+    const { log, group, producers, traffic, context } = this.#parts
     if (log.state.kind === 'disk-full') return this.#error('DISK_FULL', log.state.error.message, log.state.error)
     if (!hasRoom(this.#parts)) return this.#error('DISK_FULL', NO_ROOM)
     const nowMs = context.ticks.clock.nowMs()

@@ -1,23 +1,24 @@
 /** Batches for a partition that has lost its leader while it was idle, on brokers that elect the next one only when asked. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { clientBatch } from '../testing/client-batches.ts'
+import { type ClientBatchOptions, clientBatch } from '../testing/client-batches.ts'
 import { ReplicaSet } from '../testing/replica-set.ts'
 import { ELECTION_WAIT_MS } from './election-wait.ts'
 import type { ProduceOptions } from './produce-outcome.ts'
 
 const WAITING: ProduceOptions = { acks: 'all', timeoutMs: 30_000, awaitsElection: true }
+const PRODUCER: ClientBatchOptions = { producerId: 7 }
 
 /** Broker 1 has led, and is gone with the others named. */
 async function orphaned(...others: readonly number[]) {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], awakeGroupsMax: 0 })
   await set.elected([1])
-  await set.produce(clientBatch('a'))
+  await set.produce(clientBatch('a', PRODUCER))
   await set.run(3000)
   for (const brokerId of [1, ...others]) set.crash(brokerId, null)
   const answers: (number | string)[] = []
-  const send = (options: ProduceOptions): void => {
-    set.at(2).produce(clientBatch('a'), options, (outcome) => {
+  const send = (options: ProduceOptions, batch: ClientBatchOptions = {}): void => {
+    set.at(2).produce(clientBatch('a', batch), options, (outcome) => {
       answers.push(outcome.kind === 'ok' ? outcome.baseOffset : outcome.error.code)
     })
   }
@@ -31,6 +32,55 @@ test('batches that begin an election are written after it, in their order', asyn
   await set.until(() => answers.length === 3, 'answers', ELECTION_WAIT_MS)
   // The new leader's own entry is at 1.
   assert.deepEqual(answers, [2, 3, 4])
+  await set.close()
+})
+
+/** The kinds of entries in each append that arrives from now on. */
+function watchAppends(set: ReplicaSet): string[] {
+  const appends: string[] = []
+  set.onDeliver = (message) => {
+    if (message.type === 'append' && message.entries.length > 0)
+      appends.push(String(message.entries.map(({ kind }) => kind)))
+    return true
+  }
+  return appends
+}
+
+test('they go to the followers with the first entry of the new leader', async () => {
+  const { set, answers, send } = await orphaned()
+  const appends = watchAppends(set)
+  send(WAITING, { ...PRODUCER, baseSequence: 1 })
+  send(WAITING, { ...PRODUCER, baseSequence: 2 })
+  await set.until(() => answers.length === 2, 'answers', ELECTION_WAIT_MS)
+  assert.deepEqual([answers, appends], [[2, 3], ['leader,data,data']])
+  await set.close()
+})
+
+test('a repeat, a gap, and what is answered before its commit wait until the leader serves, and so do those behind them', async () => {
+  const cases = [
+    { options: WAITING, batch: PRODUCER, expected: [0, 2] },
+    { options: WAITING, batch: { ...PRODUCER, baseSequence: 5 }, expected: ['OUT_OF_ORDER_SEQUENCE_NUMBER', 2] },
+    { options: { ...WAITING, acks: 'leader' }, batch: {}, expected: [2, 3] },
+  ] as const
+  for (const { options, batch, expected } of cases) {
+    const { set, answers, send } = await orphaned()
+    const appends = watchAppends(set)
+    send(options, batch)
+    send(WAITING)
+    await set.until(() => answers.length === 2, 'answers', ELECTION_WAIT_MS)
+    assert.deepEqual([answers, appends[0]], [expected, 'leader'])
+    await set.close()
+  }
+})
+
+test('a batch that goes with the first entry is refused when the leader finds no majority for it', async () => {
+  const { set, answers, send } = await orphaned()
+  set.onDeliver = ({ type }) => type.includes('vote')
+  send(WAITING)
+  await set.until(() => set.at(2).inspection.leaderId === 2, 'the election', ELECTION_WAIT_MS)
+  assert.equal(answers.length, 0)
+  await set.until(() => answers.length === 1, 'the answer', 5 * ELECTION_WAIT_MS)
+  assert.deepEqual(answers, ['NOT_LEADER_OR_FOLLOWER'])
   await set.close()
 })
 

@@ -3,6 +3,7 @@
  *
  * A broker with very many partitions elects the leader of an idle one only when it is asked (dormant-groups.ts). To refuse the batch that
  * asks would cost a look-up of the leader and a second message, for each of thousands of partitions.
+ * Invariant: batches leave in their order of arrival. Bound: what waits still counts against the limits of its connection.
  */
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
@@ -10,35 +11,58 @@ import type { ReplicaParts } from './partition-types.ts'
 /** Elections wait for each other, see election-limiter.ts. */
 export const ELECTION_WAIT_MS = 1000
 
-export class ElectionWait {
+export class ElectionWait<Batch> {
   readonly #parts: ReplicaParts
   readonly #changes: Listeners
-  #over: Promise<void> | null = null
+  readonly #proceed: (batch: Batch) => void
+  /** Null while there is no wait. */
+  #waiting: Batch[] | null = null
 
-  /** @param changes of the replica. */
-  constructor(parts: ReplicaParts, changes: Listeners) {
+  /**
+   * @param changes of the replica.
+   * @param proceed gets each batch when a leader serves or is known, the replica has stopped, or the time is over.
+   */
+  constructor(parts: ReplicaParts, changes: Listeners, proceed: (batch: Batch) => void) {
     this.#parts = parts
     this.#changes = changes
+    this.#proceed = proceed
   }
 
-  /** Resolves when a leader serves or is known, the replica has stopped, or the time is over. Null = there is nothing to wait for. */
-  over(): Promise<void> | null {
-    if (this.#over !== null || !this.#isOpen()) return this.#over
+  /** Whether a batch is to be given to {@link add}. One that may not wait still stays behind those that do. */
+  holds(mayWait: boolean): boolean {
+    return (this.#waiting !== null && this.#waiting.length > 0) || (mayWait && this.#isOpen())
+  }
+
+  add(batch: Batch): void {
+    if (this.#waiting !== null) {
+      this.#waiting.push(batch)
+      return
+    }
+    this.#waiting = [batch]
     const { group, context } = this.#parts
-    this.#over = new Promise((resolve) => {
-      const end = (): void => {
-        stopListening()
-        cancel()
-        this.#over = null
-        resolve()
-      }
-      const cancel = context.ticks.clock.schedule(ELECTION_WAIT_MS, end)
-      const stopListening = this.#changes.add(() => {
-        if (!this.#isOpen()) end()
-      })
+    const end = (): void => {
+      stopListening()
+      cancel()
+      // The replica may be in the middle of applying a commit.
+      queueMicrotask(() => this.#release())
+    }
+    const cancel = context.ticks.clock.schedule(ELECTION_WAIT_MS, end)
+    const stopListening = this.#changes.add(() => {
+      if (!this.#isOpen()) end()
     })
     group.wanted()
-    return this.#over
+  }
+
+  /** Offers the batches in their order, up to the first that is not taken. Those that are taken wait no more. */
+  offer(take: (batch: Batch) => boolean): void {
+    const waiting = this.#waiting ?? []
+    while (waiting.length > 0 && take(waiting[0]!)) waiting.shift()
+  }
+
+  #release(): void {
+    // Batches that are added meanwhile are among them.
+    for (const batch of this.#waiting ?? []) this.#proceed(batch)
+    this.#waiting = null
   }
 
   /** Whether this replica may yet be the one that serves. */

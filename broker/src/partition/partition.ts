@@ -394,12 +394,16 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#producers.onTruncationDone()
   }
 
+  onElected(): void {
+    this.#appendPath?.onElected()
+  }
+
   /** Batches that wait while the leader changes may or may not be committed: their producers get an error to retry on. */
   onLeadership(): void {
     this.inspection.onLeadership()
     this.#deletion.onCommitted()
-    const { isServing, leaderEpoch } = this.#group
-    const isOver = !isServing || leaderEpoch !== this.#leaderTerm
+    const { leaderId, leaderEpoch } = this.#group
+    const isOver = leaderId !== this.#context.brokerId || leaderEpoch !== this.#leaderTerm
     this.#leaderTerm = leaderEpoch
     if (isOver) this.#failWaiters()
     this.#context.onLeadership(this)
@@ -413,7 +417,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   onReplicaLost(node: NodeId, detail: string): void {
     const error = this.#lostReplicas.lossOf(node, detail)
-    if (node === this.#group.nodeId) this.#onDamage(error)
+    if (node === this.#group.nodeId) this.onDamage(error)
     else this.#lostReplicas.report(node, error)
   }
 
@@ -453,15 +457,12 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     const { flushedEndOffset } = this.#log
     const text = `${error.message}; it has acknowledged up to ${acknowledgedEnd} and is durable up to ${flushedEndOffset}`
     if (isAlone || acknowledgedEnd <= flushedEndOffset) this.#stopServing(error)
-    else this.#onDamage(new StratalogError('PARTITION_DAMAGED', text, { ...this.#name, cause: error }))
+    else this.onDamage(new StratalogError('PARTITION_DAMAGED', text, { ...this.#name, cause: error }))
   }
 
   /** Data below the flushed end is missing or changed: this replica no longer votes or acknowledges. */
-  onDamage(error: unknown): void {
-    this.#onDamage(publicError(error, this))
-  }
-
-  #onDamage(error: StratalogError): void {
+  onDamage(thrown: unknown): void {
+    const error = publicError(thrown, this)
     if (this.#errors.final !== null) return
     this.#context.logger.error({ ...this.#name, err: error, hint: error.hint }, 'the partition is damaged')
     this.#stopServing(error)
@@ -482,8 +483,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** Producers get an error on which they look for the leader. */
   #failWaiters(): void {
-    if (this.#appendPath !== null && this.#appendPath.waiterCount > 0)
-      this.#appendPath.failAll(this.#errors.notLeader())
+    if (this.#appendPath?.waiterCount) this.#appendPath.failAll(this.#errors.notLeader())
   }
 
   #notify(): void {

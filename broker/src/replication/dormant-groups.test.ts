@@ -15,6 +15,8 @@ test('dormant groups stand for election in turns, those with the preferred repli
   assert.equal(dormant.remove(groups[1]!), true)
   assert.equal(dormant.has(groups[1]!), false)
 
+  await clock.advance(1000, turn)
+  assert.equal(woken.length, 0, 'clients come first')
   await clock.advance(200, turn)
   assert.ok(woken.length > 0 && woken.length < 50)
   await clock.advance(5000, turn)
@@ -36,8 +38,9 @@ test('groups that clients wake take the turns of the others', async () => {
     return { isPreferred: false, wakeUp: () => woken.push(i) }
   })
   for (const group of groups) dormant.add(group)
+  await clock.advance(1000, turn)
   for (const group of [...groups.slice(80), groups[99]!]) dormant.wanted(group)
-  await clock.advance(100, turn)
+  await clock.advance(200, turn)
   assert.deepEqual([woken.length, Math.min(...woken)], [20, 80])
   await clock.advance(100, turn)
   assert.equal(woken.length, 30)

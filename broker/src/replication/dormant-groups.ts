@@ -13,6 +13,8 @@ import type { Tickable, TickLoop } from '../runtime/tick-loop.ts'
 const AWAKE_COUNT_MAX = 1000
 /** Groups whose turn comes at each tick. */
 const TURNS_PER_TICK = 10
+/** The turns begin after ten ticks, in which clients find out whom to ask, and rest as long at most after a burst of their requests. */
+const TAKEN_TURNS_MAX = 10 * TURNS_PER_TICK
 
 export interface DormantGroup {
   /** Whether this broker has the preferred replica. */
@@ -27,8 +29,8 @@ export class DormantGroups implements Tickable {
   readonly #awakeCountMax: number
   readonly #preferred = new Set<DormantGroup>()
   readonly #others = new Set<DormantGroup>()
-  /** Groups that clients have woken since the last tick. */
-  #wantedCount = 0
+  /** Coming turns that are left out, one for each group that a client has woken. */
+  #takenTurnCount = 0
 
   /** @param groupCount groups of the broker, those that are not open yet among them. */
   constructor(ticks: TickLoop, groupCount: () => number, awakeCountMax: number = AWAKE_COUNT_MAX) {
@@ -45,6 +47,7 @@ export class DormantGroups implements Tickable {
   /** @returns whether it is dormant now. */
   add(group: DormantGroup): boolean {
     if (!this.isUsed) return false
+    if (this.#preferred.size + this.#others.size === 0) this.#takenTurnCount = TAKEN_TURNS_MAX
     if (group.isPreferred) this.#preferred.add(group)
     else this.#others.add(group)
     this.#ticks.add(this)
@@ -63,13 +66,13 @@ export class DormantGroups implements Tickable {
   /** A client needs the group: if it is dormant, it wakes. */
   wanted(group: DormantGroup): void {
     if (!this.remove(group)) return
-    this.#wantedCount++
+    this.#takenTurnCount = Math.min(this.#takenTurnCount + 1, TAKEN_TURNS_MAX)
     group.wakeUp()
   }
 
   tick(): boolean {
-    const turnCount = TURNS_PER_TICK - this.#wantedCount
-    this.#wantedCount = 0
+    const turnCount = TURNS_PER_TICK - this.#takenTurnCount
+    this.#takenTurnCount = Math.max(0, -turnCount)
     for (let i = 0; i < turnCount; i++) {
       const [next] = this.#preferred.size > 0 ? this.#preferred : this.#others
       if (next === undefined) return false

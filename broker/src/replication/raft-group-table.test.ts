@@ -46,3 +46,14 @@ test('a broker that is back is not reported as lost to those that have not heard
   assert.equal(heard.filter((each) => each.includes('lost')).length, lostCount)
   assert.equal(heard.filter((each) => each.includes('found')).length, GROUP_COUNT)
 })
+
+test('a group that is needed before its turn learns of the loss at once, and only once', async () => {
+  const clock = new ManualClock()
+  const { table, heard } = tableOf(clock)
+  table.peerLost(2)
+  table.inform(table.get('900')!)
+  table.step({ type: 'timeout-now', group: '901', from: 3, to: 1, term: 1 })
+  assert.deepEqual(heard.slice(-2), ['900 lost 2', '901 lost 2'])
+  for (let i = 0; i < 10; i++) await clock.advance(0, turn)
+  assert.equal(heard.length, GROUP_COUNT)
+})

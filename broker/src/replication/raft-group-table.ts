@@ -2,7 +2,7 @@
  * The Raft groups of a broker by key, for messages of other brokers.
  *
  * Thousands of them learn of a lost broker in slices, those in use first: all at once they would hold the broker up for so long
- * that others take it for lost as well.
+ * that others take it for lost as well. A group that is needed before its turn learns it then.
  */
 import type { Message, StepResult } from 'raft-ts'
 import { type Clock, pauseOn } from '../runtime/clock.ts'
@@ -26,6 +26,12 @@ export interface AddressedGroup {
   peerUp(brokerId: number): void
 }
 
+/** A broker was lost, or is connected. */
+interface News {
+  readonly untold: Set<AddressedGroup>
+  readonly tell: (group: AddressedGroup) => void
+}
+
 /** Groups that are told of a broker in one turn of the event loop. */
 const SLICE_COUNT = 250
 
@@ -34,8 +40,8 @@ export class RaftGroupTable {
   readonly #groups = new Map<string, AddressedGroup>()
   /** Connected brokers. */
   readonly #up = new Set<number>()
-  /** The latest event of each broker, of which not all groups may know yet. */
-  readonly #events = new Map<number, object>()
+  /** The latest of each broker, while not all groups know it. */
+  readonly #news = new Map<number, News>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -48,6 +54,7 @@ export class RaftGroupTable {
   /** Does nothing if another group has taken the key. */
   unregister(group: AddressedGroup): void {
     if (this.#groups.get(group.key) === group) this.#groups.delete(group.key)
+    for (const { untold } of this.#news.values()) untold.delete(group)
   }
 
   get(key: string): AddressedGroup | undefined {
@@ -57,8 +64,17 @@ export class RaftGroupTable {
   /** Raft repeats messages that are dropped here. */
   step(message: Message<Buffer>): StepResult | null {
     const group = this.#groups.get(String(message.group))
-    if (group !== undefined) return group.step(message)
-    return { kind: 'refused', reason: 'wrong-group', detail: `group ${String(message.group)} is not here` }
+    if (group === undefined) {
+      return { kind: 'refused', reason: 'wrong-group', detail: `group ${String(message.group)} is not here` }
+    }
+    this.inform(group)
+    return group.step(message)
+  }
+
+  /** Tells a group now what it would learn of other brokers in its turn. */
+  inform(group: AddressedGroup): void {
+    if (this.#news.size === 0) return
+    for (const { untold, tell } of this.#news.values()) if (untold.delete(group)) tell(group)
   }
 
   sendFailed(message: Message<Buffer>): void {
@@ -87,16 +103,16 @@ export class RaftGroupTable {
 
   /** Ends early when there is later news of the broker, which all groups get. */
   async #tellAll(brokerId: number, tell: (group: AddressedGroup) => void): Promise<void> {
-    const event = {}
-    this.#events.set(brokerId, event)
     const all = [...this.#groups.values()]
-    const inOrder = [...all.filter(({ isQuiescent }) => !isQuiescent), ...all.filter(({ isQuiescent }) => isQuiescent)]
-    for (let i = 0; i < inOrder.length; i++) {
-      if (i > 0 && i % SLICE_COUNT === 0) await pauseOn(this.#clock, 0)
-      if (this.#events.get(brokerId) !== event) return
-      const group = inOrder[i]!
-      if (this.#groups.get(group.key) === group) tell(group)
+    const news = { untold: new Set([...all.filter(({ isQuiescent }) => !isQuiescent), ...all]), tell }
+    this.#news.set(brokerId, news)
+    let count = 0
+    for (const group of news.untold) {
+      news.untold.delete(group)
+      tell(group)
+      if (++count % SLICE_COUNT === 0) await pauseOn(this.#clock, 0)
+      if (this.#news.get(brokerId) !== news) return
     }
-    this.#events.delete(brokerId)
+    this.#news.delete(brokerId)
   }
 }

@@ -24,6 +24,8 @@ export interface RaftGroupListener {
   onReset(startOffset: Offset): void
   /** The oldest pending truncation or restart is done. */
   onTruncationDone(): void
+  /** This node has won its election, and does not serve yet. What is proposed now is written and sent with its first entry. */
+  onElected(): void
   /** Role, leader, term or readiness changed. */
   onLeadership(): void
   onMembers(): void

@@ -27,6 +27,7 @@ import {
 } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
+import { Confirmations } from './confirmations.ts'
 import { EarlyCampaign } from './early-campaign.ts'
 import type { Candidate } from './election-limiter.ts'
 import { EntryBatches, entriesDefect, stampEntry } from './entry-codec.ts'
@@ -74,9 +75,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   /** Proposed since the last drain. */
   #undrainedBytes = 0
   #lookUpCount = 0
-  /** Callers waiting for a confirmation by a majority; bounded by the core's pending reads. */
-  #confirmations: Map<number, () => void> | null = null
-  #nextConfirmation = 0
+  /** Null until one is asked for. */
+  #confirmations: Confirmations | null = null
   #ticking = false
   readonly #earlyCampaign: EarlyCampaign
   #stopped = false
@@ -175,6 +175,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
 
   /** A client needs the partition. */
   wanted(): void {
+    this.#context.groups.inform(this)
     this.#context.dormant?.wanted(this)
   }
 
@@ -266,10 +267,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    * is lost, which the listener reports.
    */
   confirmLeadership(confirmed: () => void): void {
-    const context = this.#nextConfirmation++
-    this.#confirmations ??= new Map()
-    this.#confirmations.set(context, confirmed)
-    if (this.#node.readIndex(context).kind !== 'pending') this.#confirmations.delete(context)
+    this.#confirmations ??= new Confirmations()
+    this.#confirmations.ask(this.#node, confirmed)
     this.#scheduleDrain()
   }
 
@@ -396,6 +395,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #drain(): void {
     if (this.#draining) return
     this.#draining = true
+    if (this.#node.isLeader && this.#softState.role !== 'leader' && !this.#stopped) this.#listener.onElected()
     this.#drainScheduled = false
     this.#undrainedBytes = 0
     while (!this.#stopped && this.#node.hasReady()) this.#handle(this.#node.ready())
@@ -420,7 +420,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (leaderReady !== null) this.#ready = true
     if (softState !== null || leaderReady !== null) listener.onLeadership()
     if (committed !== null) listener.onCommitted(this.#highWatermark)
-    for (const { context } of readStates) this.#confirm(Number(context))
+    for (const { context } of readStates) this.#confirmations?.confirm(Number(context))
   }
 
   #enter(softState: SoftState): void {
@@ -428,16 +428,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#context.meters.entered(this, softState, role)
     if (softState.role !== 'leader' || softState.term !== term || softState.leaderId !== leaderId) {
       this.#ready = false
-      this.#confirmations = null
+      this.#confirmations?.abandon()
     }
     this.#softState = softState
     if (softState.role === 'leader' || softState.role === 'follower') this.#context.elections.leave(this)
-  }
-
-  #confirm(context: number): void {
-    const confirmed = this.#confirmations?.get(context)
-    this.#confirmations?.delete(context)
-    confirmed?.()
   }
 
   /** Applies a committed membership change. */

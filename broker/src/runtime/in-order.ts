@@ -7,6 +7,11 @@ export class InOrder {
   /** Settles when all results so far are delivered; null if they are. */
   #last: Promise<void> | null = null
 
+  /** All results so far are delivered. */
+  get isIdle(): boolean {
+    return this.#last === null
+  }
+
   /** Calls `take` synchronously if the result is there and none before it is pending. */
   pass<Result>(result: Result | Promise<Result>, take: (result: Result) => void): void {
     if (this.#last === null && !(result instanceof Promise)) {

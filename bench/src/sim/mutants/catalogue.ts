@@ -199,6 +199,14 @@ export const MUTANTS: readonly Mutant[] = [
       '    this.#commitWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)\n',
   ),
   plant(
+    'repeat-goes-with-first-entry',
+    'this project (append-path.ts)',
+    'partition/append-path.ts',
+    "      if (producer !== null && producers.check(producer).kind !== 'new') return false\n",
+    '',
+    LEADERS,
+  ),
+  plant(
     'dedupe-state-not-followed',
     'KAFKA-5793',
     'partition/partition.ts',
@@ -294,8 +302,8 @@ export const MUTANTS: readonly Mutant[] = [
     'wakes-only-some-groups-of-a-lost-broker',
     'this project (raft-group-table.ts)',
     'replication/raft-group-table.ts',
-    '      if (i > 0 && i % SLICE_COUNT === 0) await pauseOn(this.#clock, 0)\n',
-    '      if (i === 64) return\n',
+    '      if (++count % SLICE_COUNT === 0) await pauseOn(this.#clock, 0)\n',
+    '      if (++count === 64) break\n',
     MANY_GROUPS,
   ),
   plant(
