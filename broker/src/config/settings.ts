@@ -197,7 +197,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Index files of old segments kept in memory, over all partitions.',
   ),
   'tail.cache.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
-    'Newest batches kept in memory for readers at the end of their partitions, over all partitions. An idle partition that nobody reads keeps none.',
+    'Newest batches kept in memory for readers at the end of their partitions, over all partitions. A partition that nobody reads keeps none when it is idle, nor batches of 64 KiB or more that all its replicas have.',
   ),
   'follower.cache.drop': boolean(true).describe(
     'On Linux a follower that writes 4 MiB a second or more to a partition takes all but the last 16 MiB of that out of the page cache, unless the topic is compacted. The cache then holds more of what consumers read, and writes cost less. Replays and backups, which also read from followers, find those records on the disk: switch it off if they read recent records again and again. A broker that is embedded in another program drops nothing.',

@@ -119,6 +119,7 @@ export class LogReader {
       const readableEnd = core.state.kind === 'failed' ? core.flushedEndOffset : core.logEndOffset
       const query: Query = { from, endOffset: toOffset(Math.min(endOffset, readableEnd)), maxBytes, ...options }
       if (from >= query.endOffset) return new ReadResult([], from)
+      core.tail.spare()
       const cached = core.tail.read(from, query.endOffset, maxBytes)
       if (cached !== null) return resultOf(cached, from)
       const found = await this.#readFiles(query)

@@ -212,9 +212,9 @@ export class PartitionLog {
     return chunks === null || chunks.length === 0 ? null : chunks
   }
 
-  /** Drops written batches from memory, unless the end of the log was read recently: the page cache suffices. */
-  dropUnread(): void {
-    this.#core.tail.evictUnread()
+  /** Drops written batches from memory, all or those below an offset, unless {@link read} was called recently: the page cache suffices. */
+  dropUnread(endOffset?: Offset): void {
+    this.#core.tail.evictUnread(endOffset)
   }
 
   /** A follower has written what its leader sent, which hardly anybody reads here. */

@@ -97,7 +97,7 @@ test('dropBelow drops written batches below an offset, not pending ones', () => 
   assert.equal(firstRead(tail, 6), 1)
 })
 
-test('evictUnread drops written batches unless the cache was read recently', () => {
+test('evictUnread drops written batches unless the log was read recently', () => {
   const budget = new TailCacheBudget(SIZE * 10)
   const [unread, read] = [new TailCache(budget), new TailCache(budget)]
   for (let round = 0; round < 5_000; round++) {
@@ -110,7 +110,7 @@ test('evictUnread drops written batches unless the cache was read recently', () 
   }
   push(read, 0, 8)
   read.markWritten(8)
-  assert.equal(firstRead(read, 0), 8)
+  read.spare()
   read.evictUnread()
   assert.equal(firstRead(read, 0), 8)
   // The budget does not count dropped batches: eviction still starts with the oldest.
@@ -120,4 +120,12 @@ test('evictUnread drops written batches unless the cache was read recently', () 
   assert.ok(budget.sizeBytes <= SIZE * 10)
   assert.equal(firstRead(read, 3), null)
   assert.ok(firstRead(read, 5) !== null)
+})
+
+test('evictUnread with an offset keeps the batches from there on', () => {
+  const tail = new TailCache(new TailCacheBudget(SIZE * 10))
+  push(tail, 0, 6)
+  tail.markWritten(6)
+  tail.evictUnread(toOffset(4))
+  assert.deepEqual([firstRead(tail, 3), firstRead(tail, 4)], [null, 2])
 })

@@ -16,7 +16,7 @@ import { lowerBound } from './lower-bound.ts'
 const COMPACT_SLOT_COUNT = 1024
 /** Pending batches that one trim skips at most. */
 const PENDING_SEEN_MAX = 64
-/** Calls of {@link TailCache.evictUnread} that have no effect after a read. */
+/** Calls of {@link TailCache.evictUnread} that have no effect after {@link TailCache.spare}. */
 const SPARED_COUNT = 64
 
 /** Limits the batches that all partitions together keep in memory. */
@@ -161,10 +161,16 @@ export class TailCache {
     if (end > this.#head) this.#dropFirst(end)
   }
 
-  /** Drops written batches, unless the cache was read recently. */
-  evictUnread(): void {
+  /** Drops written batches, unless somebody has read the log recently. @param endOffset exclusive; default: all. */
+  evictUnread(endOffset?: Offset): void {
     if (this.#sparedCount > 0) this.#sparedCount--
-    else this.#dropFirst(this.#writtenEnd)
+    else if (endOffset === undefined) this.#dropFirst(this.#writtenEnd)
+    else this.dropBelow(endOffset)
+  }
+
+  /** Somebody reads the log, and may go on to its end. */
+  spare(): void {
+    this.#sparedCount = SPARED_COUNT
   }
 
   clear(): void {
@@ -187,7 +193,6 @@ export class TailCache {
 
   /** Whole batches from the one with `from` on, below `endOffset`; null if `from` precedes the cached ones. */
   read(from: Offset, endOffset: Offset, maxBytes: number): Buffer[] | null {
-    this.#sparedCount = SPARED_COUNT
     let index = this.#find(from)
     if (index === null) return null
     const chunks: Buffer[] = []

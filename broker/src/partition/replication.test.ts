@@ -269,3 +269,22 @@ test('OUT_OF_ORDER_SEQUENCE_NUMBER is sent after a majority has confirmed the le
   assert.deepEqual(outcomes, ['ok', 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'ok'])
   await set.close()
 })
+
+test('a leader keeps large batches in memory only for a follower that lacks them, or while consumers read', async () => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
+  await set.elected([1])
+  const batchBytes = 100_000
+  const keptAfter = async (batchCount: number): Promise<number> => {
+    for (let i = 0; i < batchCount; i++) await set.produce(clientBatch('b', { valueBytes: batchBytes }))
+    return Math.floor(set.host(1).environment!.tailCaches.sizeBytes / batchBytes)
+  }
+  assert.ok((await keptAfter(8)) <= 1)
+  set.onDeliver = ({ to }) => to !== 3
+  assert.ok((await keptAfter(8)) >= 8)
+  set.onDeliver = null
+  await set.level()
+  assert.ok((await keptAfter(2)) <= 1)
+  await set.at(1).read(0, 1)
+  assert.ok((await keptAfter(8)) >= 8)
+  await set.close()
+})

@@ -51,6 +51,11 @@ export class GroupMembers {
     })
   }
 
+  /** Exclusive end of what every member has; on the leader only. */
+  copiedEnd(): Offset {
+    return endOffsetAt(Math.min(...this.#node.progress.map(({ match }) => match)))
+  }
+
   /** Starts the next change towards these members; on the leader only. */
   reconcile(voters: readonly NodeId[], learners: readonly NodeId[]): ReconcileResult {
     const caughtUp = new Set(this.states().flatMap(({ nodeId, isCaughtUp }) => (isCaughtUp ? [nodeId] : [])))

@@ -46,6 +46,8 @@ import { RoomGate } from './room.ts'
 
 /** Proposals of this many bytes are persisted at once instead of at the end of the turn. */
 const DRAIN_BYTES = 512 * 1024
+/** Batches of this size leave memory once all replicas have them, unless consumers read: older ones take a full collection to free. */
+const BULK_BYTES = 64 * 1024
 
 /** Messages waiting for a read of the log; Raft repeats those that are dropped. */
 const LOOK_UP_COUNT_MAX = 64
@@ -74,6 +76,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #draining = false
   /** Proposed since the last drain. */
   #undrainedBytes = 0
+  #isBulkProposed = false
   #lookUpCount = 0
   /** Null until one is asked for. */
   #confirmations: Confirmations | null = null
@@ -195,6 +198,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (result.kind === 'accepted') {
       stampEntry(batch, result)
       this.#undrainedBytes += batch.length
+      this.#isBulkProposed = batch.length >= BULK_BYTES
       this.#context.meters.proposed(this, result.end)
       this.#scheduleDrain()
     }
@@ -416,6 +420,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       this.#node.applied(committed.to)
       this.#highWatermark = endOffsetAt(Math.max(this.#highWatermark, committed.to))
       this.#context.meters.committed(this, this.#highWatermark)
+      if (this.#isBulkProposed && this.#node.isLeader) this.#log.dropUnread(this.#members.copiedEnd())
     }
     if (leaderReady !== null) this.#ready = true
     if (softState !== null || leaderReady !== null) listener.onLeadership()

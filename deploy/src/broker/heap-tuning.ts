@@ -6,7 +6,7 @@
  *
  * - Buffers count towards the heap's own limit, and that grows threefold. Otherwise every 64 MiB of buffers that outlive the young
  *   generation start a full collection, whatever the limit: three a second at 160 MB/s.
- * - The young generation may be 16 MB. At 2 MB it was collected 50 times a second, and more buffers outlived it.
+ * - The young generation may be 32 MB. It is also collected for the buffers in it, and those on their way to replicas should not outlive it.
  * - Scavenges run on one thread, as there is too little work to share.
  * - Every object begins in the young generation. With a thousand busy partitions V8 would put entries and waiters into the old one at
  *   once, where they keep their payloads alive until a full collection.
@@ -24,7 +24,7 @@
  */
 import { setFlagsFromString } from 'node:v8'
 
-const YOUNG_GENERATION_MIB = 16
+const YOUNG_GENERATION_MIB = 32
 /** After a full collection the limit is the live heap times (1 + percent / 100). */
 const HEAP_GROWING_PERCENT = 200
 /** The factor by which the young generation grows when much of it survives; V8's default is 2. */
