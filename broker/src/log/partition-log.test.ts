@@ -165,6 +165,15 @@ test('reads: whole batches from the one that holds the offset, never the end off
   assert.equal(await code(log.read(toOffset(121), toOffset(200), 100)), 'LOG_OFFSET_OUT_OF_RANGE')
 })
 
+test('a read from a file includes its last batch if that fits', async () => {
+  const { open } = await bench()
+  const log = await open({ indexIntervalBytes: 200 })
+  const batches = appendBatches(log, 8, 500)
+  await log.flush()
+  log.dropUnread()
+  assert.deepEqual((await log.read(toOffset(0), log.logEndOffset, 1e6)).bytes, Buffer.concat(batches))
+})
+
 test('after a restart reads from files return the same batches', async () => {
   const { open } = await bench()
   const config = { segmentBytesMax: 2_000, indexIntervalBytes: 200, checkpointIntervalBytes: 1_000 }

@@ -196,10 +196,11 @@ export class Segment {
   }
 
   /**
-   * Where a read of about `bytes` from a batch at `position` on ends best: at the start of another batch, so that none is read in part and
-   * then again. Beyond `bytes` if the first batch is larger.
+   * Where a read of about `bytes` from a batch at `position` on ends best: at the start of another batch or the end of the file, so that
+   * none is read in part and then again. Beyond `bytes` if the first batch is larger.
    */
   async readEnd(position: number, bytes: number): Promise<number> {
+    if (position + bytes >= this.sizeBytes) return this.sizeBytes
     const last = await this.offsetIndex.upToPosition(position + bytes)
     if (last !== null && last.position > position) return last.position
     const next = await this.offsetIndex.fromPosition(position + 1)
