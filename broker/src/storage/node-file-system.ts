@@ -19,11 +19,11 @@ import { QuickCalls } from './quick-calls.ts'
 import type { SyncQueue } from './sync-queue.ts'
 
 /**
- * Most bytes in one write to the page cache. Linux serves a larger one with folios as large, which it finds by clearing or
+ * Most bytes in one write to the page cache: its folios then have at most 512 KiB. Linux finds larger ones by clearing or
  * claiming memory that was not in use: 4 MiB at once took 1.0 s of system time for each GB and 10 times as long as
  * the same in pieces of 512 KiB, which took 0.28 (ext4, Linux 6.18, a guest whose free pages are reported to its host).
  */
-const WRITE_BYTES_MAX = 512 * 1024
+const WRITE_BYTES_MAX = 1024 * 1024 - 1
 
 /** Larger files are written through the thread pool. */
 const QUICK_BYTES_MAX = 16 * 1024

@@ -1,6 +1,5 @@
 /** `posix_fadvise` of the C library, which Node does not have. */
-import { open } from 'node:fs/promises'
-import { promisify } from 'node:util'
+import { closeSync, openSync } from 'node:fs'
 import { cFunction } from './c-library.ts'
 
 const POSIX_FADV_DONTNEED = 4
@@ -15,8 +14,9 @@ export async function dropPages(path: string, from: number, to: number): Promise
   const advise = await loadAdvise()
   if (advise === null) return
   try {
-    await using file = await open(path)
-    await promisify(advise.call.async)(file.fd, from, to - from, POSIX_FADV_DONTNEED)
+    // The file was just written, so opening it reads nothing from the disk.
+    const descriptor = openSync(path, 'r')
+    await advise.callInPool(descriptor, from, to - from, POSIX_FADV_DONTNEED).finally(() => closeSync(descriptor))
   } catch {
     // The file was deleted meanwhile, or handles are short. Without the advice only more is cached.
   }
