@@ -166,7 +166,7 @@ export class AppendPath implements Tickable {
 
   /** Appends the batch unless it is a repeat, and arranges its answer. @returns the reason for a refusal, else null. */
   #append(batch: Buffer, header: CheckedBatch, options: ProduceOptions, done: ProduceCallback): StratalogError | null {
-    const { log, group, producers } = this.#parts
+    const { producers } = this.#parts
     if (header instanceof StratalogError) return header
     // The partition may have stopped serving while the records were read.
     const unavailable = this.#parts.errors.current()
@@ -189,14 +189,10 @@ export class AppendPath implements Tickable {
       this.#answerAt(lastOffset + 1, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: true }, options, done)
       return null
     }
-    const beginsTransaction = header.transactional && producers.standOf(producer!.producerId)?.openFrom == null
-    if (beginsTransaction && log.transactions.openCount >= producers.producerCountMax) return this.#tooManyOpen()
-    const { recordCountMax } = this.#config
-    if (recordCountMax >= 0 && log.recordCount(group.endOffset) >= recordCountMax) return this.#full(recordCountMax)
     return this.#propose(batch, header, producer, options, done)
   }
 
-  /** @returns the reason for a refusal, else null. */
+  /** Proposes a batch that is no repeat, unless a limit forbids it. @returns the reason for a refusal, else null. */
   #propose(
     batch: Buffer,
     header: BatchHeader,
@@ -205,6 +201,10 @@ export class AppendPath implements Tickable {
     done: ProduceCallback,
   ): StratalogError | null {
     const { log, group, producers, traffic, context } = this.#parts
+    const beginsTransaction = header.transactional && producers.standOf(producer!.producerId)?.openFrom == null
+    if (beginsTransaction && log.transactions.openCount >= producers.producerCountMax) return this.#tooManyOpen()
+    const { recordCountMax } = this.#config
+    if (recordCountMax >= 0 && log.recordCount(group.endOffset) >= recordCountMax) return this.#full(recordCountMax)
     if (log.state.kind === 'disk-full') return this.#error('DISK_FULL', log.state.error.message, log.state.error)
     if (!hasRoom(this.#parts)) return this.#error('DISK_FULL', NO_ROOM)
     const nowMs = context.ticks.clock.nowMs()
