@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
+import { firstLeader } from '../first-leader.ts'
 import { nowNs } from '../load/pacer.ts'
 import { CrashedTopic, crashable, partitionsOf } from './crashes.ts'
 import { count, defineScenario, MS_PER_SECOND, NS_PER_MS } from './scenario.ts'
@@ -28,8 +29,11 @@ export const takeOverScenario = defineScenario(parametersSchema, (parameters, co
     const measure = async (cell: string, fault: (server: string) => Promise<void>) => {
       let atNs = 0
       const { firstPassSeconds, namedAtNs, allAtNs } = await topic.sweep(async () => {
-        const server = await system.leaderOf(TOPIC)
-        const leaders = await partitions.leadersOf(TOPIC)
+        let leaders: readonly (string | null)[] = []
+        const server = await firstLeader(TOPIC, async () => {
+          leaders = await partitions.leadersOf(TOPIC)
+          return leaders
+        })
         const led = leaders.flatMap((leader, partition) => (leader === server ? [partition] : []))
         await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
         context.onProgress(`  ${cell}: ${server} leads ${led.length} of ${partitionCount} partitions`)
