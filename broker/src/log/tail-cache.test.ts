@@ -110,6 +110,7 @@ test('evictUnread drops written batches unless the log was read recently', () =>
   }
   push(read, 0, 8)
   read.markWritten(8)
+  assert.equal(firstRead(read, 0), 8)
   read.spare()
   read.evictUnread()
   assert.equal(firstRead(read, 0), 8)
