@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { verifySegment } from '@stratalog/broker'
 import { BrokerProcess } from '../cluster/broker-process.ts'
 import { runProcess, startCommand, waitForOutput } from './command-process.ts'
+import { runCommand } from './run-command.ts'
 import { TemporaryFolder } from './temporary-folder.ts'
 
 /** Real logs of many systems, kept beside the checkout where they are at hand. */
@@ -21,11 +22,20 @@ function startBroker(folder: TemporaryFolder, port = 0): Promise<BrokerProcess> 
   return BrokerProcess.start({ brokerId: 1, dataDir: folder.join('data'), host: HOST, port, logPath })
 }
 
-async function output(bootstrap: string, args: readonly string[], input = ''): Promise<Buffer> {
-  const { status, stdout, stderr } = await runProcess(args, { bootstrap, input })
-  assert.equal(status, 0, stderr)
-  return stdout
+/** Standard output of a command that must succeed. */
+type Output = (bootstrap: string, args: readonly string[], input?: string) => Promise<Buffer>
+
+function outputBy(run: typeof runCommand): Output {
+  return async (bootstrap, args, input = '') => {
+    const { status, stdout, stderr } = await run(args, { bootstrap, input })
+    assert.equal(status, 0, stderr)
+    return stdout
+  }
 }
+
+const output = outputBy(runCommand)
+/** Through the real pipe of a process of its own. */
+const pipedOutput = outputBy(runProcess)
 
 /** The file as `consume --format raw` gives it back: with a newline at its end. */
 function closedByNewline(content: Buffer): Buffer {
@@ -33,10 +43,14 @@ function closedByNewline(content: Buffer): Buffer {
 }
 
 /** Sends every file into a topic of its own, and compares before and after a kill. */
-async function sendKillAndCompare(folder: TemporaryFolder, files: ReadonlyMap<string, string>): Promise<void> {
+async function sendKillAndCompare(
+  folder: TemporaryFolder,
+  files: ReadonlyMap<string, string>,
+  consume: Output,
+): Promise<void> {
   let broker = await startBroker(folder)
   const compare = async (topic: string, path: string, when: string): Promise<void> => {
-    const read = await output(broker.address, ['consume', topic, '--quiet'])
+    const read = await consume(broker.address, ['consume', topic, '--quiet'])
     assert.ok(read.equals(closedByNewline(readFileSync(path))), `${topic} comes back as it was ${when}`)
   }
   try {
@@ -85,7 +99,7 @@ test('awkward bytes come back as they were, before and after kill -9', async () 
   using folder = new TemporaryFolder()
   const files = { awkward: awkwardBytes(), empty: Buffer.alloc(0), newline: Buffer.from('\n'), one: Buffer.from('x') }
   for (const [name, content] of Object.entries(files)) writeFileSync(folder.join(name), content)
-  await sendKillAndCompare(folder, new Map(Object.keys(files).map((name) => [name, folder.join(name)])))
+  await sendKillAndCompare(folder, new Map(Object.keys(files).map((name) => [name, folder.join(name)])), pipedOutput)
 })
 
 test('a running total of what was acknowledged survives kill -9 in the middle of a load', async () => {
@@ -101,7 +115,7 @@ test('a running total of what was acknowledged survives kill -9 in the middle of
     const { status, stderr } = await producing
     assert.equal(status, 0, stderr)
     assert.match(stderr, /acknowledged 200,000 records/)
-    const read = String(await output(broker.address, ['consume', 'load', '--quiet']))
+    const read = String(await pipedOutput(broker.address, ['consume', 'load', '--quiet']))
     assert.ok(read === input, 'no record is lost, doubled or out of order')
   } finally {
     await broker.stop()
@@ -149,5 +163,9 @@ test('real logs come back as they were, before and after kill -9', { skip: !exis
   using folder = new TemporaryFolder()
   const names = readdirSync(LOGHUB).filter((name) => name.endsWith('.log'))
   assert.equal(names.length, 16)
-  await sendKillAndCompare(folder, new Map(names.map((name) => [name.replace('_2k.log', ''), join(LOGHUB, name)])))
+  await sendKillAndCompare(
+    folder,
+    new Map(names.map((name) => [name.replace('_2k.log', ''), join(LOGHUB, name)])),
+    output,
+  )
 })
