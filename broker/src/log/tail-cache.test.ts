@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
+import { adoptMemory, releaseMemory } from '../runtime/frame-memory.ts'
 import { dataBatch } from '../testing/batches.ts'
+import { inOwnMemory } from '../testing/sim-wire.ts'
 import { TailCache, TailCacheBudget } from './tail-cache.ts'
 
 const SIZE = dataBatch({ baseOffset: 0 }).length
@@ -129,4 +131,19 @@ test('evictUnread with an offset keeps the batches from there on', () => {
   tail.markWritten(6)
   tail.evictUnread(toOffset(4))
   assert.deepEqual([firstRead(tail, 3), firstRead(tail, 4)], [null, 2])
+})
+
+test('an eviction frees the memory that only the cache has held, unless the batch was read', () => {
+  const tail = new TailCache(new TailCacheBudget())
+  const batches = [0, 1].map((baseOffset) => inOwnMemory([dataBatch({ baseOffset })]))
+  for (const batch of batches) {
+    adoptMemory(batch, SIZE)
+    tail.push(batch)
+    releaseMemory(batch)
+  }
+  tail.markWritten(2)
+  assert.equal(firstRead(tail, 1), 1)
+  assert.equal(batches[0]!.length, SIZE)
+  tail.evictUnread()
+  assert.deepEqual([batches[0]!.length, batches[1]!.length], [0, SIZE])
 })

@@ -10,6 +10,7 @@
  */
 import type { Offset } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf } from '@stratalog/proto/records'
+import { holdMemory, keepMemory, releaseMemory } from '../runtime/frame-memory.ts'
 import { lowerBound } from './lower-bound.ts'
 
 /** Free slots at the front of the array before it is compacted. */
@@ -108,6 +109,7 @@ export class TailCache {
   }
 
   push(batch: Buffer): void {
+    holdMemory(batch)
     this.#batches.push(batch)
     this.#pendingBytes += batch.length
     this.#budget.add(this, batch.length)
@@ -128,7 +130,7 @@ export class TailCache {
   evictOldest(): number | null {
     if (this.#head === this.#batches.length) return 0
     if (this.#head === this.#writtenEnd) return null
-    const sizeBytes = this.#batches[this.#head]!.length
+    const sizeBytes = released(this.#batches[this.#head]!)
     this.#batches[this.#head] = EMPTY
     this.#head++
     if (this.#head >= COMPACT_SLOT_COUNT && this.#head * 2 > this.#batches.length) {
@@ -182,7 +184,7 @@ export class TailCache {
   #dropFirst(end: number): void {
     const count = end - this.#head
     let sizeBytes = 0
-    for (let index = this.#head; index < end; index++) sizeBytes += this.#batches[index]!.length
+    for (let index = this.#head; index < end; index++) sizeBytes += released(this.#batches[index]!)
     // In place: a discarded array of the old generation would keep the batches alive until a full collection.
     if (end === this.#batches.length) this.#batches.length = 0
     else this.#batches.splice(0, end)
@@ -201,6 +203,7 @@ export class TailCache {
       const batch = this.#batches[index]!
       if (lastOffsetOf(batch, 0) >= endOffset) break
       if (sizeBytes + batch.length > maxBytes && chunks.length > 0) break
+      keepMemory(batch)
       chunks.push(batch)
       sizeBytes += batch.length
     }
@@ -218,3 +221,10 @@ export class TailCache {
 }
 
 const EMPTY = Buffer.alloc(0)
+
+/** @returns the length that the batch had. */
+function released(batch: Buffer): number {
+  const { length } = batch
+  releaseMemory(batch)
+  return length
+}

@@ -21,6 +21,7 @@ import {
 import type { Message } from 'raft-ts'
 import { FEATURE_LEVEL_UNSAID } from '../config/feature-levels.ts'
 import { BROKER_ID_MAX } from '../replication/raft-ids.ts'
+import { adoptMemory } from '../runtime/frame-memory.ts'
 import { MalformedFrame, wellFormed } from './malformed-frame.ts'
 import { decodeMessages, encodeMessages } from './message-codec.ts'
 import type { PeerAddress, PeerIdentity } from './peer-port.ts'
@@ -92,6 +93,15 @@ export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
     const reason = messageOf(error)
     return { kind: 'malformed', reason: error instanceof MalformedFrame ? reason : `its header is damaged: ${reason}` }
   }
+}
+
+/**
+ * Lets the memory of a frame of appends be freed when its batches are written; other frames have views of their header.
+ * @param payload of the frame, in memory that nothing else uses.
+ */
+export function adoptAppends(frame: PeerFrame, payload: Buffer): void {
+  if (frame.kind === 'raft' && frame.messages.every(({ type }) => type === 'append'))
+    adoptMemory(payload, payload.length)
 }
 
 interface FrameParts {

@@ -31,6 +31,7 @@ import { Confirmations } from './confirmations.ts'
 import { EarlyCampaign } from './early-campaign.ts'
 import type { Candidate } from './election-limiter.ts'
 import { EntryBatches, entriesDefect, stampEntry } from './entry-codec.ts'
+import { releasePersisted } from './entry-memory.ts'
 import type { RecordedGroup } from './flushed-end-recorder.ts'
 import { GroupMembers, type ReconcileResult, ReplicaLiveness, type ReplicaState } from './group-members.ts'
 import { LogPersister, type PersistedNode } from './log-persister.ts'
@@ -482,6 +483,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#node.persisted(request)
     if (!this.#node.isLeader) this.#log.onCopied()
     this.#scheduleDrain()
+    releasePersisted(request.entries, this.#node.persistedPosition)
   }
 
   onLoaded(): void {

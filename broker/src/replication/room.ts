@@ -4,9 +4,11 @@
  * A broker short of room takes no records from clients, and none from leaders either once its reserve is nearly used.
  * Control batches are always replicated: a new leader needs one to serve reads, and a deletion request frees room.
  */
+
 import { isControl } from '@stratalog/proto/records'
 import type { Entry, Message, NodeId, RawNode } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { holdSent } from './entry-memory.ts'
 import type { PeerTransport } from './peer-transport.ts'
 import { brokerOfNode } from './raft-ids.ts'
 
@@ -85,6 +87,7 @@ export class RoomGate {
   /** Sends the message unless its receiver lacks room. */
   send(message: Message<Buffer>): void {
     if (hasRoomFor(message, this.#room)) {
+      holdSent(message)
       this.#transport.send(message)
       return
     }

@@ -1,11 +1,14 @@
 /** What every peer network does, as tests: run on TCP and on the simulated one. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { PeerAddress, PeerIdentity, PeerNetwork } from '../peer/peer-port.ts'
+import { adoptMemory, releaseMemory } from '../runtime/frame-memory.ts'
 import { dataBatch } from './batches.ts'
 import { appendMessage, groupOf, heartbeat } from './raft-messages.ts'
 import { RecordingPeerListener } from './recording-peer-listener.ts'
+import { inOwnMemory } from './sim-wire.ts'
 
 /** A network to try, and its time. */
 export interface PeersSubject {
@@ -106,6 +109,25 @@ async function rejectsWith(promise: Promise<unknown>, code: string, message: Reg
 }
 
 const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
+  'large batches are freed when they are sent, and those that arrive when they are released': async (cluster) => {
+    const [one, two] = await cluster.pair()
+    // More than a socket takes at once.
+    const original = dataBatch({ baseOffset: 3, valueBytes: 12_000_000 })
+    const batch = inOwnMemory([original])
+    adoptMemory(batch, batch.length)
+    one.peers.send(appendMessage(GROUP, ROUTE, [batch], { prev: 3, term: 1 }))
+    await cluster.subject.until(
+      'it has come and is freed',
+      () => two.listener.messages.length === 1 && batch.length === 0,
+    )
+    const [received] = two.listener.messages
+    assert.ok(received?.type === 'append')
+    const copy = received.entries[0]!.data!
+    assert.ok(copy.equals(original))
+    releaseMemory(copy)
+    assert.equal(copy.length, 0)
+  },
+
   'messages of both kinds of traffic arrive, equal and not shared': async (cluster) => {
     const [one, two] = await cluster.pair()
     const batch = dataBatch({ baseOffset: 3, valueBytes: 100_000 })

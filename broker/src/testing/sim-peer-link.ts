@@ -10,6 +10,7 @@ import { isBulk } from '../peer/message-codec.ts'
 import { addressesOf, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer/peer-port.ts'
 import { PendingRequests } from '../peer/pending-requests.ts'
 import { LostAnswer } from '../peer/request-errors.ts'
+import { releaseSent } from '../replication/entry-memory.ts'
 import type { SimMedium, SimPeerEnd } from './sim-peer-types.ts'
 import { overTheWire } from './sim-wire.ts'
 
@@ -211,6 +212,7 @@ export class SimLink {
       else inOrder.push(message)
     }
     if (inOrder.length > 0) this.#deliver(channel, { kind: 'raft', messages: inOrder })
+    sent.forEach(releaseSent)
   }
 
   /** Frames of a channel are delivered in order: one that takes long on a slow line delays the next. */

@@ -206,6 +206,8 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     LEADERS,
   ),
+  plant('freed-while-sent', 'this project (frame-memory.ts)', 'replication/room.ts', '      holdSent(message)\n', ''),
+  plant('freed-while-cached', 'this project (frame-memory.ts)', 'log/tail-cache.ts', '    holdMemory(batch)\n', ''),
   plant(
     'dedupe-state-not-followed',
     'KAFKA-5793',

@@ -4,8 +4,9 @@
  * Frames of one call are sent in one gathered write: small pieces are joined, large ones are not copied.
  */
 import type { Socket } from 'node:net'
+import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
-import { decodeFrame, type EncodedFrame, encodeFrame, type PeerFrame } from '../frame-codec.ts'
+import { adoptAppends, decodeFrame, type EncodedFrame, encodeFrame, type PeerFrame } from '../frame-codec.ts'
 import type { PeerStats } from '../peer-stats.ts'
 import { agreedVersion, PROTOCOL_VERSIONS, type ProtocolVersions, UNKNOWN_FRAMES_VERSION } from '../protocol-version.ts'
 import { FrameReader } from './frame-reader.ts'
@@ -79,13 +80,13 @@ export class FrameConnection {
     this.send([encodeFrame(frame)])
   }
 
-  /** Sends frames in one gathered write; drops them when the connection is closed. */
-  send(frames: readonly EncodedFrame[]): void {
+  /** Sends frames in one gathered write; drops them when the connection is closed. @param onWritten the socket reads them no more. */
+  send(frames: readonly EncodedFrame[], onWritten?: () => void): void {
     if (this.#closeReason !== null) return
-    this.#socket.cork()
+    const pieces: Buffer[] = []
     let joined: Buffer[] = []
-    const writeJoined = (): void => {
-      if (joined.length > 0) this.#socket.write(joined.length === 1 ? joined[0]! : Buffer.concat(joined))
+    const endJoined = (): void => {
+      if (joined.length > 0) pieces.push(joined.length === 1 ? joined[0]! : Buffer.concat(joined))
       joined = []
     }
     for (const { head, payload, sizeBytes } of frames) {
@@ -95,12 +96,17 @@ export class FrameConnection {
       for (const chunk of payload) {
         if (chunk.length < JOINED_BYTES_MAX) joined.push(chunk)
         else {
-          writeJoined()
-          this.#socket.write(chunk)
+          endJoined()
+          pieces.push(chunk)
         }
       }
     }
-    writeJoined()
+    endJoined()
+    const last = pieces.pop()
+    if (last === undefined) return
+    this.#socket.cork()
+    for (const piece of pieces) this.#socket.write(piece)
+    this.#socket.write(last, onWritten && ((error) => error || onWritten()))
     this.#socket.uncork()
   }
 
@@ -154,6 +160,7 @@ export class FrameConnection {
       this.destroy(`a malformed frame: ${decoded.kind === 'unknown' ? 'a header that says nothing' : decoded.reason}`)
       return false
     }
+    if (payload.length >= ADOPTED_BYTES_MIN) adoptAppends(decoded.frame, payload)
     this.#listener.onFrame(decoded.frame)
     return this.#closeReason === null
   }

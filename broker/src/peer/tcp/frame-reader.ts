@@ -4,6 +4,7 @@
  * Each frame is gathered in a Buffer of its own, which its receiver may keep. The rest of a large frame is read from the socket
  * right into that Buffer, so that next to nothing of bulk data is copied.
  */
+import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { FRAME_PREFIX_BYTES } from '../frame-codec.ts'
 
 /** Sizes beyond which a frame is refused before any memory is set aside for it. */
@@ -63,7 +64,8 @@ export class FrameReader {
         if (this.#prefixFilled < FRAME_PREFIX_BYTES) return null
         const problem = this.#checkPrefix()
         if (problem !== null) return problem
-        this.#frame = Buffer.allocUnsafe(this.#frameBytes())
+        const bytes = this.#frameBytes()
+        this.#frame = bytes < ADOPTED_BYTES_MIN ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
         this.#frameFilled = 0
       }
       position = this.#fill(this.#frame, chunk, position)

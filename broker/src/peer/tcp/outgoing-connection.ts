@@ -94,9 +94,9 @@ export class OutgoingConnection {
     return this.#line.expectedMs
   }
 
-  send(frames: readonly EncodedFrame[]): void {
+  send(frames: readonly EncodedFrame[], onWritten?: () => void): void {
     for (const { sizeBytes } of frames) this.#bytesSincePing += sizeBytes
-    this.#connection.send(frames)
+    this.#connection.send(frames, onWritten)
   }
 
   sendHello(): void {

@@ -4,6 +4,8 @@
  * Invariant: what waits here and in the socket stays within the limit, except for one message that is larger by itself.
  */
 import type { Message } from 'raft-ts'
+import { releaseSent } from '../../replication/entry-memory.ts'
+import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { type EncodedFrame, encodeFrame, type PeerFrame } from '../frame-codec.ts'
 import { messageSizeBytes } from '../message-codec.ts'
 import type { PeerStats } from '../peer-stats.ts'
@@ -50,11 +52,13 @@ export class SendQueue {
       frames.push(encodeFrame({ kind: 'raft', messages }))
       this.#stats.raftFramesSent++
     }
-    this.#stats.messagesSent += this.#messages.length
+    const sent = this.#messages
+    const onWritten = this.#bytes >= ADOPTED_BYTES_MIN ? () => sent.forEach(releaseSent) : undefined
+    this.#stats.messagesSent += sent.length
     this.#messages = []
     this.#frames = []
     this.#bytes = 0
-    this.#connection.send(frames)
+    this.#connection.send(frames, onWritten)
   }
 
   /** Empties the queue. @returns the messages that were in it. */

@@ -10,6 +10,7 @@
  */
 import type { Socket } from 'node:net'
 import { StratalogError, type stratalog } from '@stratalog/proto'
+import { ADOPTED_BYTES_MIN, adoptMemory } from '../../runtime/frame-memory.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { EncodedStreamCall, StreamCall } from '../stream-call.ts'
@@ -28,6 +29,8 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   readonly #connections: Pick<DataConnections, 'expect'>
   readonly #messageBytesMax: number
   readonly #waiting: Buffer[] = []
+  /** The message of the data connection that is being passed on. */
+  #passing: Buffer | null = null
   #socket: Socket | null = null
   #onHalfClose: () => void = () => {}
   #hasAsked = false
@@ -55,6 +58,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
 
   onMessage(listener: (message: ProduceRequest) => void): void {
     this.#call.onMessage((request) => {
+      if (this.#passing !== null) adoptBatches(this.#passing, request)
       if (request.wantsDataConnection && !this.#hasAsked) this.#offer()
       if (!request.dataMoves || request.batches.length > 0) listener(request)
       if (request.dataMoves) this.#move()
@@ -130,7 +134,11 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     const socket = this.#socket!
     const waiting = this.#waiting
     const mayPass = (): boolean => this.#hasMoved && !this.#isPaused && !this.#isOver
-    while (waiting.length > 0 && mayPass()) this.#call.receive(waiting.shift()!)
+    while (waiting.length > 0 && mayPass()) {
+      this.#passing = waiting.shift()!
+      this.#call.receive(this.#passing)
+      this.#passing = null
+    }
     if (waiting.length > 0 || this.#isPaused) socket.pause()
     else if (!socket.destroyed) socket.resume()
     else if (this.#hasMoved) this.#halfClose()
@@ -147,4 +155,12 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     this.#waiting.length = 0
     this.#socket?.destroy()
   }
+}
+
+/** @param message in memory of its own if it is large. */
+function adoptBatches(message: Buffer, { batches }: ProduceRequest): void {
+  if (message.length < ADOPTED_BYTES_MIN || batches[0]?.recordBatch?.buffer !== message.buffer) return
+  let batchBytes = 0
+  for (const { recordBatch } of batches) batchBytes += recordBatch?.length ?? 0
+  adoptMemory(message, batchBytes)
 }

@@ -5,9 +5,12 @@
  * As the real one it sends the first batch after its start, or a failure, alone: a broker takes any sequence from a producer
  * that it does not know, so a second one could overtake the first.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
+import { adoptMemory } from '../../runtime/frame-memory.ts'
+import { inOwnMemory } from '../sim-wire.ts'
 import type { ClientHost, ClientPartition } from './client-host.ts'
 import { type Connection, connect } from './client-link.ts'
 import { keyFor } from './compacted-ledger.ts'
@@ -119,7 +122,9 @@ export class ProducerLane {
           return
         }
         const options = { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true } as const
-        place.produce(Buffer.from(pending.bytes), options, (outcome) => {
+        const batch = inOwnMemory([pending.bytes])
+        adoptMemory(batch, batch.length)
+        place.produce(batch, options, (outcome) => {
           if (outcome.kind === 'ok') observer.acknowledged(current!.brokerId, place, outcome, pending.bytes)
           respond(outcome)
         })
