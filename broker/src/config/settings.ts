@@ -200,7 +200,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Newest batches kept in memory for readers at the end of their partitions, over all partitions. A partition that nobody reads keeps none when it is idle, nor batches of 64 KiB or more that all its replicas have.',
   ),
   'follower.cache.drop': boolean(true).describe(
-    'On Linux a follower that writes 4 MiB a second or more to a partition takes all but the last 16 MiB of that out of the page cache, unless the topic is compacted. The cache then holds more of what consumers read, and writes cost less. Replays and backups, which also read from followers, find those records on the disk: switch it off if they read recent records again and again. A broker that is embedded in another program drops nothing.',
+    'On Linux a follower that writes 4 MiB a second or more to a partition takes all but the last 4 MiB of that out of the page cache, unless the topic is compacted. The cache then holds more of what consumers read, and writes cost less. Replays and backups, which also read from followers, find those records on the disk: switch it off if they read recent records again and again. A broker that is embedded in another program drops nothing.',
   ),
   'replication.catch.up.bytes.per.second': integer({ default: 100 * MIB, min: 0 }).changeable(
     'Bytes a second that a broker reads back from its disk for replicas that lag behind, over all partitions; 0 for no limit. What is still in memory is not counted.',

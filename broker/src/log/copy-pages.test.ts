@@ -26,13 +26,13 @@ async function dropped(pausesMs: readonly number[], config: Partial<LogConfig> =
 
 const times = (count: number, pauseMs: number): number[] => Array<number>(count).fill(pauseMs)
 
-test('what is written in bulk leaves the page cache but for its last 16 MiB, in every segment', async () => {
-  const drops = await dropped(times(46, 10), { segmentBytesMax: 26 * MIB })
-  assert.deepEqual(drops, ['0: 0..4', '0: 4..8', '25: 0..4'])
+test('what is written in bulk leaves the page cache but for its last 4 MiB, in every segment', async () => {
+  const drops = await dropped(times(15, 10), { segmentBytesMax: 10 * MIB })
+  assert.deepEqual(drops, ['0: 0..2', '0: 2..4', '9: 0..2'])
 })
 
 test('nothing leaves while the log grows by less than 4 MiB a second', async () => {
-  assert.deepEqual(await dropped([...times(20, 251), ...times(4, 250), ...times(4, 251)]), ['0: 4..8'])
+  assert.deepEqual(await dropped([...times(6, 251), ...times(2, 250), ...times(2, 251)]), ['0: 2..4'])
 })
 
 test('a compacted log stays', async () => {

@@ -10,9 +10,9 @@ import type { Segment } from './segment.ts'
 
 const MIB = 1024 * 1024
 /** Bytes dropped at once, at multiples of this, as the kernel drops only whole folios. */
-const STEP_BYTES = 4 * MIB
-/** For the consumers that come when this replica leads. */
-const KEPT_BYTES = 16 * MIB
+const STEP_BYTES = 2 * MIB
+/** What may not be synced yet, and so cannot be dropped: one group of writes. More would make reused pages cold. */
+const KEPT_BYTES = 4 * MIB
 /** A log that grows at least so fast is written in bulk. */
 const BULK_BYTES_PER_MS = (4 * MIB) / 1000
 
