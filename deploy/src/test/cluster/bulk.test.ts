@@ -1,0 +1,55 @@
+/** Brokers free the memory of bulk data themselves: no byte may be gone while a replica, a socket or a reader still needs it. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createConsumer } from '@stratalog/consumer'
+import { createProducer } from '@stratalog/producer'
+import { TestCluster } from './test-cluster.ts'
+
+const TOPIC = 'bulk'
+const PARTITION_COUNT = 3
+const VALUE_BYTES = 200_000
+/** Records between two faults: more than the sockets to a broker hold. */
+const STEP_COUNT = 120
+const STEPS = 6
+
+const valueAt = (number: number): Buffer => Buffer.alloc(VALUE_BYTES, `record ${number};`)
+
+/** Reads so many records from the start, as they come, and compares each. */
+async function readAll(cluster: TestCluster, count: number): Promise<void> {
+  const next = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition)
+  await using consumer = createConsumer(cluster.client)
+  let left = count
+  for await (const { partition, value } of await consumer.assign({ topics: [TOPIC], from: 'earliest' })) {
+    assert.ok(valueAt(next[partition]!).equals(value!), `record ${next[partition]} is as it was sent`)
+    next[partition]! += PARTITION_COUNT
+    if (--left === 0) return
+  }
+}
+
+test('bulk data stays whole while one broker stands still, another is killed, and a reader follows', async () => {
+  await using cluster = await TestCluster.start()
+  await cluster.createTopic(TOPIC, PARTITION_COUNT)
+  await using producer = createProducer(cluster.client)
+  let sentCount = 0
+  const send = (): Promise<unknown> =>
+    Promise.all(
+      Array.from({ length: STEP_COUNT }, () => {
+        const number = sentCount++
+        return producer.send({ topic: TOPIC, partition: number % PARTITION_COUNT, value: valueAt(number) })
+      }),
+    )
+  const [paused, killed] = cluster.brokers.brokers
+  await send()
+  process.kill(paused!.pid, 'SIGSTOP')
+  await send().finally(() => process.kill(paused!.pid, 'SIGCONT'))
+  await send()
+  await cluster.healthy()
+  const rest = async (): Promise<void> => {
+    await Promise.all([send(), killed!.kill()])
+    await send()
+    await cluster.brokers.restart(killed!.brokerId)
+    await send()
+  }
+  await Promise.all([readAll(cluster, STEPS * STEP_COUNT), rest()])
+  await cluster.healthy()
+})
