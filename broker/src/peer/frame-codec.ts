@@ -100,8 +100,8 @@ export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
  * @param payload of the frame, in memory that nothing else uses.
  */
 export function adoptAppends(frame: PeerFrame, payload: Buffer): void {
-  if (frame.kind === 'raft' && frame.messages.every(({ type }) => type === 'append'))
-    adoptMemory(payload, payload.length)
+  if (frame.kind !== 'raft' || frame.messages.some(({ type }) => type !== 'append')) return
+  adoptMemory(payload, payload.length)
 }
 
 interface FrameParts {

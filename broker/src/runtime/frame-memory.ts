@@ -13,9 +13,9 @@
  * usual, and only a release too many can do harm. Views of freed memory are empty.
  */
 
-/** In ES2024; the workspace compiles for ES2023. */
+/** In ES2024. Node 20 lacks it: a broker that is embedded there leaves all to the garbage collector. */
 interface TransferableBuffer extends ArrayBuffer {
-  transfer(newByteLength: number): ArrayBuffer
+  transfer?(newByteLength: number): ArrayBuffer
 }
 
 /** Smaller frames may share their memory, and are not worth it. */
@@ -52,5 +52,5 @@ export function releaseMemory({ buffer, length }: Buffer): void {
   const bytes = heldBytes.get(buffer)
   if (bytes === undefined) return
   if (bytes > length) heldBytes.set(buffer, bytes - length)
-  else if (heldBytes.delete(buffer)) (buffer as TransferableBuffer).transfer(0)
+  else if (heldBytes.delete(buffer)) (buffer as TransferableBuffer).transfer?.(0)
 }
