@@ -11,9 +11,9 @@
 /** Smaller frames may share memory with other buffers, and are not worth it. */
 const FREED_BYTES_MIN = 64 * 1024
 
-/** Part of ES2024, which every supported Node has; the workspace compiles for ES2023. */
+/** Part of ES2024. Node 20 lacks it, and leaves frames to the garbage collector. */
 interface TransferableBuffer extends ArrayBuffer {
-  transfer(newByteLength: number): ArrayBuffer
+  transfer?(newByteLength: number): ArrayBuffer
 }
 
 /** Wraps a serialised message. @param onFramed gets the frame as soon as the message is copied into it. */
@@ -31,5 +31,5 @@ export function observeFrame(serialised: Buffer, onFramed: (frame: Uint8Array) =
 export function freeFrame(frame: Uint8Array): void {
   const { buffer } = frame
   if (frame.length < FREED_BYTES_MIN || frame.length !== buffer.byteLength || !(buffer instanceof ArrayBuffer)) return
-  ;(buffer as TransferableBuffer).transfer(0)
+  ;(buffer as TransferableBuffer).transfer?.(0)
 }
