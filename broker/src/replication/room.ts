@@ -4,7 +4,6 @@
  * A broker short of room takes no records from clients, and none from leaders either once its reserve is nearly used.
  * Control batches are always replicated: a new leader needs one to serve reads, and a deletion request frees room.
  */
-
 import { isControl } from '@stratalog/proto/records'
 import type { Entry, Message, NodeId, RawNode } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'

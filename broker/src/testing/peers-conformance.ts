@@ -1,5 +1,4 @@
 /** What every peer network does, as tests: run on TCP and on the simulated one. */
-
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'

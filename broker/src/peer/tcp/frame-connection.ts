@@ -4,6 +4,7 @@
  * Frames of one call are sent in one gathered write: small pieces are joined, large ones are not copied.
  */
 import type { Socket } from 'node:net'
+import { writeFrame } from '@stratalog/proto'
 import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import { adoptAppends, decodeFrame, type EncodedFrame, encodeFrame, type PeerFrame } from '../frame-codec.ts'
@@ -102,12 +103,10 @@ export class FrameConnection {
       }
     }
     endJoined()
-    const last = pieces.pop()
-    if (last === undefined) return
-    this.#socket.cork()
-    for (const piece of pieces) this.#socket.write(piece)
-    this.#socket.write(last, onWritten && ((error) => error || onWritten()))
-    this.#socket.uncork()
+    if (pieces.length === 0) return
+    writeFrame(this.#socket, pieces, (error) => {
+      if (!error) onWritten?.()
+    })
   }
 
   /** Sends a frame and closes. */

@@ -5,7 +5,6 @@
  * As the real one it sends the first batch after its start, or a failure, alone: a broker takes any sequence from a producer
  * that it does not know, so a second one could overtake the first.
  */
-
 import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
