@@ -83,9 +83,16 @@ export function handleAppend<D>(raft: Raft<D>, message: AppendMessage<D>): StepR
     log.append(conflict.index === 0 ? entries : entries.slice(conflict.index))
   }
   const end = entries.length === 0 ? prev : entries[entries.length - 1]!.end
-  log.commitTo(Math.min(message.commit, end))
+  commitAsTold(raft, Math.min(message.commit, end))
   acceptAppend(raft, message.from, end)
   return ACCEPTED
+}
+
+/** Entries are applied whole, so one that `position` falls inside is not committed yet. */
+function commitAsTold<D>({ log }: Raft<D>, position: Position): void {
+  if (position <= log.committed) return
+  const inside = position < log.lastEnd() && log.insideEntry(position)
+  log.commitTo(inside ? log.boundaryAtOrBelow(position) : position)
 }
 
 function appendDefect<D>(raft: Raft<D>, base: Position, conflicting: boolean): string | null {
@@ -133,7 +140,7 @@ export function handleHeartbeat<D>(raft: Raft<D>, message: HeartbeatMessage): St
     const detail = `told to commit ${message.commit}, but this log ends at ${raft.log.lastEnd()}: was it lost?`
     return { kind: 'refused', reason: 'impossible', detail }
   }
-  raft.log.commitTo(message.commit)
+  commitAsTold(raft, message.commit)
   answerHeartbeat(raft, message.from, message.readRound)
   return ACCEPTED
 }

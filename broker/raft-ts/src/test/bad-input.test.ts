@@ -115,6 +115,19 @@ test('an append that begins within an entry is refused', () => {
   assert.equal(node.status().progress.find((peer) => peer.id === 3)!.match, 0)
 })
 
+for (const told of ['append', 'heartbeat'] as const) {
+  test(`a commit position within an entry commits only the entries before it (${told})`, () => {
+    const group = new MemoryGroup({ voters: [1, 2] })
+    const { node } = group.at(2)
+    const [first] = logOf([1])
+    const entries = [first!, { ...first!, base: 1, end: 5 }]
+    node.step({ ...FROM_1, entries, commit: told === 'append' ? 3 : 0 })
+    if (told === 'heartbeat') node.step({ ...FROM_1, type: 'heartbeat', commit: 3, readRound: 0 })
+    group.pump(2)
+    assert.equal(node.commit, 1)
+  })
+}
+
 test('an old snapshot is answered with how far this log is', () => {
   const group = leaderGroup()
   const snapshot = { position: 1, term: 1, confState: confStateOf([1, 2, 3]), confPosition: 1, data: 'old' }
@@ -237,9 +250,27 @@ const anyMessage = fc.record({
   position: small,
 })
 
+const few = fc.integer({ min: 0, max: 3 })
+
+/** An append whose entries continue `prev` without a gap, which those of `anyMessage` hardly ever do. */
+const wellFormedAppend = fc
+  .tuple(anyMessage, few, fc.constantFrom(0, 1, 1, 2), fc.array(fc.tuple(few, fc.boolean()), { maxLength: 3 }))
+  .map(([message, prev, prevTerm, steps]) => {
+    let end = prev
+    let term: number = prevTerm
+    const entries = steps.map(([length, later]) => {
+      const base = end
+      end += length + 1
+      term = Math.max(1, later ? term + 1 : term)
+      return { base, end, term, bytes: 1, kind: 'data', data: 'x', change: null }
+    })
+    return { ...message, type: 'append', term: Math.max(term, message.term), prev, prevTerm, entries }
+  })
+
 test('no sequence of messages makes a node throw or take back a commit', () => {
+  const sequences = fc.array(fc.oneof(anyMessage, wellFormedAppend), { maxLength: 40 })
   fc.assert(
-    fc.property(fc.array(anyMessage, { maxLength: 40 }), fc.boolean(), (messages, lead) => {
+    fc.property(sequences, fc.boolean(), (messages, lead) => {
       const group = new MemoryGroup({
         voters: [1, 2, 3],
         logs: { 1: [1, 1] },
