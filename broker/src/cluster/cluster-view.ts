@@ -38,6 +38,7 @@ import { LeaderRequests, unlessRefused } from './leader-requests.ts'
 import type { LeaderTable } from './leader-table.ts'
 import { LostBrokers } from './lost-brokers.ts'
 import { BROKER_REPORT, LED_PARTITIONS, METADATA_END, QUORUM } from './peer-requests.ts'
+import { standInOf } from './stand-in.ts'
 
 export interface ClusterViewOptions {
   readonly onImageChange: (listener: () => void) => () => void
@@ -103,7 +104,8 @@ export class ClusterView implements PartitionLeaders {
    * Whom clients are to ask: the leader, or while an idle partition has none, the replica that will stand for election when it is
    * asked.
    */
-  contactOf(topicId: string, { partition, replicas }: PartitionImage): PartitionLeader {
+  contactOf(topicId: string, placed: PartitionImage): PartitionLeader {
+    const { partition } = placed
     const leader = this.leaderOf(topicId, partition)
     if (leader.leaderId !== null) return leader
     const { groups } = this.#options
@@ -111,9 +113,7 @@ export class ClusterView implements PartitionLeaders {
     if (group !== undefined) groups.inform(group)
     // Without a replica here that is not known: the other broker knows more in any case.
     if (group?.isDormant === false) return leader
-    const up = replicas.filter(({ brokerId }) => this.#isUp(brokerId))
-    const hasMajority = 2 * up.length > replicas.length
-    return hasMajority ? { leaderId: up[0]!.brokerId, leaderEpoch: leader.leaderEpoch } : leader
+    return { leaderId: standInOf(topicId, placed, (id) => this.#isUp(id)), leaderEpoch: leader.leaderEpoch }
   }
 
   /** How often a partition went from one leader to another, as far as this broker knows. */
