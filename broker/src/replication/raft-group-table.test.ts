@@ -5,7 +5,7 @@ import { type AddressedGroup, RaftGroupTable } from './raft-group-table.ts'
 
 const GROUP_COUNT = 1000
 
-function tableOf(clock: ManualClock) {
+function tableOf(clock: ManualClock, usedCount = 1) {
   const table = new RaftGroupTable(clock)
   const heard: string[] = []
   for (let i = 0; i < GROUP_COUNT; i++) {
@@ -13,7 +13,7 @@ function tableOf(clock: ManualClock) {
       key: String(i),
       leaderId: null,
       leaderEpoch: 0,
-      isQuiescent: i !== GROUP_COUNT - 1,
+      isQuiescent: i < GROUP_COUNT - usedCount,
       isDormant: false,
       step: () => null,
       sendFailed: () => undefined,
@@ -32,8 +32,16 @@ test('thousands of groups learn of a lost broker in slices, those in use first',
   assert.equal(heard[0], `${GROUP_COUNT - 1} lost 2`)
   assert.ok(heard.length < GROUP_COUNT / 2)
   assert.equal(table.isUp(2), false)
-  for (let i = 0; i < 10; i++) await clock.advance(0, turn)
+  for (let i = 0; i < 10; i++) await clock.advance(100, turn)
   assert.equal(new Set(heard).size, GROUP_COUNT)
+})
+
+test('idle groups leave the processor to others between their slices, while those in use learn of the loss at once', async () => {
+  const clock = new ManualClock()
+  const { table, heard } = tableOf(clock, 600)
+  table.peerLost(2)
+  for (let i = 0; i < 10; i++) await clock.advance(0, turn)
+  assert.ok(heard.length >= 600 && heard.length < GROUP_COUNT, `${heard.length} have heard`)
 })
 
 test('a broker that is back is not reported as lost to those that have not heard of it', async () => {
@@ -42,7 +50,7 @@ test('a broker that is back is not reported as lost to those that have not heard
   table.peerLost(2)
   const lostCount = heard.length
   table.peerUp(2)
-  for (let i = 0; i < 10; i++) await clock.advance(0, turn)
+  for (let i = 0; i < 10; i++) await clock.advance(100, turn)
   assert.equal(heard.filter((each) => each.includes('lost')).length, lostCount)
   assert.equal(heard.filter((each) => each.includes('found')).length, GROUP_COUNT)
 })
@@ -54,6 +62,6 @@ test('a group that is needed before its turn learns of the loss at once, and onl
   table.inform(table.get('900')!)
   table.step({ type: 'timeout-now', group: '901', from: 3, to: 1, term: 1 })
   assert.deepEqual(heard.slice(-2), ['900 lost 2', '901 lost 2'])
-  for (let i = 0; i < 10; i++) await clock.advance(0, turn)
+  for (let i = 0; i < 10; i++) await clock.advance(100, turn)
   assert.equal(heard.length, GROUP_COUNT)
 })

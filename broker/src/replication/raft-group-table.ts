@@ -34,6 +34,8 @@ interface News {
 
 /** Groups that are told of a broker in one turn of the event loop. */
 const SLICE_COUNT = 250
+/** Between slices of idle groups that learn of a loss: the processor is needed for the elections of those in use just then. */
+const IDLE_LOSS_PAUSE_MS = 40
 
 export class RaftGroupTable {
   readonly #clock: Clock
@@ -88,13 +90,13 @@ export class RaftGroupTable {
   /** Wakes quiescent groups that need the broker. */
   peerLost(brokerId: number): void {
     this.#up.delete(brokerId)
-    void this.#tellAll(brokerId, (group) => group.peerLost(brokerId))
+    void this.#tellAll(brokerId, (group) => group.peerLost(brokerId), IDLE_LOSS_PAUSE_MS)
   }
 
   /** Wakes groups that became quiescent without their replica there. */
   peerUp(brokerId: number): void {
     this.#up.add(brokerId)
-    void this.#tellAll(brokerId, (group) => group.peerUp(brokerId))
+    void this.#tellAll(brokerId, (group) => group.peerUp(brokerId), 0)
   }
 
   all(): Iterable<AddressedGroup> {
@@ -102,15 +104,16 @@ export class RaftGroupTable {
   }
 
   /** Ends early when there is later news of the broker, which all groups get. */
-  async #tellAll(brokerId: number, tell: (group: AddressedGroup) => void): Promise<void> {
+  async #tellAll(brokerId: number, tell: (group: AddressedGroup) => void, idlePauseMs: number): Promise<void> {
     const all = [...this.#groups.values()]
     const news = { untold: new Set([...all.filter(({ isQuiescent }) => !isQuiescent), ...all]), tell }
     this.#news.set(brokerId, news)
     let count = 0
     for (const group of news.untold) {
       news.untold.delete(group)
+      const pauseMs = group.isQuiescent ? idlePauseMs : 0
       tell(group)
-      if (++count % SLICE_COUNT === 0) await pauseOn(this.#clock, 0)
+      if (++count % SLICE_COUNT === 0) await pauseOn(this.#clock, pauseMs)
       if (this.#news.get(brokerId) !== news) return
     }
     this.#news.delete(brokerId)
