@@ -98,7 +98,8 @@ export class LeaderStream {
   /** Called when the stream that `finish` has ended is over. */
   #onFinished: (() => void) | null = null
   #failureCount = 0
-  #retryAtMs = 0
+  /** Not 0: V8 would store it as an integer until the first failure, and then discard the sender's code again and again. */
+  #retryAtMs = -Infinity
   #lastAnswerMs = 0
   /** Until then the broker reads nothing, as the client is over its quota: no answer is late. */
   #throttledUntilMs = 0
