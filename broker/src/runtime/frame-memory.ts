@@ -12,11 +12,7 @@
  * Invariant: memory is freed only when every hold was released. So whatever is refused, repeated or dropped on the way is collected as
  * usual, and only a release too many can do harm. Views of freed memory are empty.
  */
-
-/** In ES2024. Node 20 lacks it: a broker that is embedded there leaves all to the garbage collector. */
-interface TransferableBuffer extends ArrayBuffer {
-  transfer?(newByteLength: number): ArrayBuffer
-}
+import { freeMemory } from '@stratalog/proto'
 
 /** Smaller frames may share their memory, and are not worth it. */
 export const ADOPTED_BYTES_MIN: number = 64 * 1024
@@ -52,5 +48,5 @@ export function releaseMemory({ buffer, length }: Buffer): void {
   const bytes = heldBytes.get(buffer)
   if (bytes === undefined) return
   if (bytes > length) heldBytes.set(buffer, bytes - length)
-  else if (heldBytes.delete(buffer)) (buffer as TransferableBuffer).transfer?.(0)
+  else if (heldBytes.delete(buffer)) freeMemory(buffer)
 }

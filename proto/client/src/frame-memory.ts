@@ -7,14 +7,10 @@
  * This relies on grpc-js calling `copy(frame, 5)` of what a serialiser returned and using nothing else of it, as does
  * GatheredMessage in proto. The exact version of grpc-js is pinned, and a test frees frames of a real connection.
  */
+import { freeMemory } from '@stratalog/proto'
 
 /** Smaller frames may share memory with other buffers, and are not worth it. */
 const FREED_BYTES_MIN = 64 * 1024
-
-/** Part of ES2024. Node 20 lacks it, and leaves frames to the garbage collector. */
-interface TransferableBuffer extends ArrayBuffer {
-  transfer?(newByteLength: number): ArrayBuffer
-}
 
 /** Wraps a serialised message. @param onFramed gets the frame as soon as the message is copied into it. */
 export function observeFrame(serialised: Buffer, onFramed: (frame: Uint8Array) => void): Buffer {
@@ -30,6 +26,5 @@ export function observeFrame(serialised: Buffer, onFramed: (frame: Uint8Array) =
 /** Only for a message that was written and answered: before that the socket may read it, even after the stream's end. */
 export function freeFrame(frame: Uint8Array): void {
   const { buffer } = frame
-  if (frame.length < FREED_BYTES_MIN || frame.length !== buffer.byteLength || !(buffer instanceof ArrayBuffer)) return
-  ;(buffer as TransferableBuffer).transfer?.(0)
+  if (frame.length >= FREED_BYTES_MIN && frame.length === buffer.byteLength) freeMemory(buffer)
 }
