@@ -35,12 +35,17 @@ describe('credit', () => {
     deliver(state, leader, leader.handles[0]!)
     assert.equal(partition.bufferedBytes, batchBytes * 4)
     assert.equal(partition.outstandingBytes, 0)
-    takeOffsets(state, partition, log)
-    assert.deepEqual(state.drain(SESSION)?.credits, [{ handle: 1, bytes: batchBytes }])
-    takeOffsets(state, partition, log)
-    assert.equal(state.drain(SESSION), null, 'less than half a window is missing')
-    takeOffsets(state, partition, log)
-    assert.deepEqual(state.drain(SESSION)?.credits, [{ handle: 1, bytes: batchBytes * 2 }])
+    // The leader is quicker than the application: its credit is always used up.
+    for (let round = 0; round < 2; round++) {
+      takeOffsets(state, partition, log)
+      assert.equal(state.drain(SESSION), null, 'less than half a window is missing')
+      takeOffsets(state, partition, log)
+      const commands = state.drain(SESSION)
+      assert.deepEqual(commands?.credits, [{ handle: 1, bytes: batchBytes * 2 }])
+      leader.handle(commands!)
+      deliver(state, leader, leader.handles[0]!)
+      assert.equal(partition.outstandingBytes, 0)
+    }
   })
 
   it('is given to a partition whose batches are larger than the whole budget, one at a time', () => {

@@ -382,14 +382,17 @@ export class SubscriptionState {
     if (handle !== null && sessionId !== null) this.#outbox.stop(sessionId, handle)
   }
 
-  /** Grants what the window has room for, at least half of it at a time so that grants are few. */
+  /**
+   * Grants what the window has room for, at least half of it at a time so that grants are few and reads large. With less room the
+   * leader has credit left, or a batch is buffered whose taking leads here again.
+   */
   #replenish(partition: PartitionState): void {
     if (partition.phase !== 'attached' || partition.paused) return
     const { handle, sessionId } = partition
     invariant(handle !== null && sessionId !== null, 'attached without a handle')
     const windowBytes = this.windowBytes
     const room = windowBytes - partition.outstandingBytes - partition.bufferedBytes
-    if (room <= 0 || (room < windowBytes / 2 && partition.outstandingBytes > 0)) return
+    if (room < windowBytes / 2) return
     partition.outstandingBytes += room
     this.#outbox.grant(sessionId, handle, room)
   }
