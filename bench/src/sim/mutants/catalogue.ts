@@ -304,7 +304,7 @@ export const MUTANTS: readonly Mutant[] = [
     'wakes-only-some-groups-of-a-lost-broker',
     'this project (raft-group-table.ts)',
     'replication/raft-group-table.ts',
-    '      if (++count % SLICE_COUNT === 0) await pauseOn(this.#clock, 0)\n',
+    '      if (++count % SLICE_COUNT === 0) await pauseOn(this.#clock, pauseMs)\n',
     '      if (++count === 64) break\n',
     MANY_GROUPS,
   ),
