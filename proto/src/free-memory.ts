@@ -1,3 +1,5 @@
+/** Memory of buffers: given back without waiting for the garbage collector, and kept for the next ones. */
+
 /** In ES2024; the workspace compiles for ES2023. */
 interface TransferableBuffer extends ArrayBuffer {
   transfer?(newByteLength: number): ArrayBuffer
@@ -6,4 +8,21 @@ interface TransferableBuffer extends ArrayBuffer {
 /** Frees the memory now, after which all views of it are empty. Node 20 cannot, and leaves it to the garbage collector. */
 export function freeMemory(buffer: ArrayBufferLike): void {
   if (buffer instanceof ArrayBuffer) (buffer as TransferableBuffer).transfer?.(0)
+}
+
+/** Just below the largest block that raises glibc's threshold, with its header. */
+const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
+
+let isKept = false
+
+/**
+ * Has the process keep up to 64 MiB of freed memory for its next buffers.
+ *
+ * glibc returns memory to the kernel as soon as 128 KiB are free at the end of its heap, and the kernel clears every page that is requested
+ * again. It raises this threshold to twice the largest block that was ever freed, so one of the largest size that counts is freed here. The
+ * block is never written to and uses no memory. Other allocators are not affected.
+ */
+export function keepFreedMemory(): void {
+  if (!isKept) freeMemory(new ArrayBuffer(FREED_BLOCK_BYTES))
+  isKept = true
 }

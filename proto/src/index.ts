@@ -13,7 +13,7 @@ export {
 export { compareDecimals, isDecimal } from './compare-decimals.ts'
 export { decodeText } from './decode-text.ts'
 export { ERRORS, type ErrorEntry, type ErrorName, type GrpcStatusName } from './error-codes.ts'
-export { freeMemory } from './free-memory.ts'
+export { freeMemory, keepFreedMemory } from './free-memory.ts'
 export * from './ids.ts'
 export { InvariantError, invariant } from './invariant.ts'
 export { type JsonMember, jsonItems, jsonMembers } from './json-members.ts'

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { cFunction } from './c-library.ts'
-import { useOptimizingCompiler } from './heap-tuning.ts'
+import { useOptimizingCompiler } from './small-start.ts'
 
 const INTERVAL_MS = 1000
 /** Share of the time that the event loop is busy; 0.005 to 0.03 in an idle broker, depending on what else the host does. */

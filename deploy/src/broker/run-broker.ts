@@ -9,8 +9,9 @@ import { goOnWithoutOutput } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { dropPages } from './drop-pages.ts'
-import { endSmallStart, tuneHeapForBroker, useOptimizingCompiler } from './heap-tuning.ts'
+import { tuneHeapForBroker } from './heap-tuning.ts'
 import { returnMemoryWhenIdle } from './idle-memory.ts'
+import { endSmallStart, useOptimizingCompiler } from './small-start.ts'
 import { syncFileSystem } from './sync-file-system.ts'
 
 /** The environment, the file and the defaults supply the rest. */

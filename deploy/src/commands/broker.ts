@@ -14,7 +14,7 @@ const run = actionsOf(() => import('../cluster/broker-actions.ts'))
 const configure = actionsOf(() => import('../cluster/broker-settings.ts'))
 /** The settings for a small heap come before the broker's modules, which would make it grow. */
 const runBroker = actionsOf(async () => {
-  const { startSmall } = await import('../broker/heap-tuning.ts')
+  const { startSmall } = await import('../broker/small-start.ts')
   startSmall()
   return await import('../broker/run-broker.ts')
 })('runBroker')

@@ -1,12 +1,14 @@
 /**
- * V8 settings for processes that move much data and keep little: bulk readers and writers.
+ * Memory settings for processes that move much data and keep little: bulk readers and writers.
  *
  * Payloads lie outside of V8's heap. With the defaults every 64 MiB of them start a full collection of a heap that
  * has not changed: two fifths of the CPU time of a consumer of compressed batches. If they are counted with the heap's
  * own limit, and that grows threefold, a consumer reads 620 MB/s instead of 370. With a young generation of 8 MB unused
- * payloads are found sooner: at most 450 MB are in use, not 550.
+ * payloads are found sooner: at most 450 MB are in use, not 550. Every batch that is read needs new memory, and page faults take a
+ * seventh of a consumer's CPU time unless freed memory is kept.
  */
 import { setFlagsFromString } from 'node:v8'
+import { keepFreedMemory } from '@stratalog/proto'
 
 const YOUNG_GENERATION_MIB = 8
 /** After a full collection the heap may grow to what is left times (1 + percent / 100). */
@@ -17,4 +19,5 @@ export function tuneHeapForPayloads(): void {
   setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${YOUNG_GENERATION_MIB}`)
   setFlagsFromString('--external-memory-accounted-in-global-limit')
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`)
+  keepFreedMemory()
 }

@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 
 /** Prints whether a function that also ran during the start is compiled after as many calls as V8 normally wants. */
 const PROGRAM = `
-  import { endSmallStart, startSmall } from ${JSON.stringify(new URL('heap-tuning.ts', import.meta.url).href)}
+  import { endSmallStart, startSmall } from ${JSON.stringify(new URL('small-start.ts', import.meta.url).href)}
   function size(record) {
     return record.key.length + record.value.length + 8
   }
