@@ -1,9 +1,17 @@
 /**
- * A fetch stream to one broker, whose answers move to a data connection once much has come: there they cost half of the processor
- * time. Where the broker has none to offer, or it cannot be reached, the stream goes on as it is.
+ * A fetch stream to one broker, whose answers move to a data connection when the broker has much to send: there they cost half of
+ * the processor time. Where the broker has none to offer, or it cannot be reached, the stream goes on as it is.
  */
-import type { BrokerAddress, BrokerStream, Client, DataConnection } from '@stratalog/client'
+import {
+  type BrokerAddress,
+  type BrokerStream,
+  type Client,
+  type DataConnection,
+  formatAddress,
+} from '@stratalog/client'
 import { FetchService, StratalogError, type stratalog } from '@stratalog/proto'
+
+type FetchRequest = stratalog.v1.FetchRequest.$Properties
 
 export interface FetchStreamHandlers {
   readonly onData: (data: readonly stratalog.v1.FetchData.$Properties[]) => void
@@ -13,15 +21,24 @@ export interface FetchStreamHandlers {
   readonly onDrain?: () => void
 }
 
-/** What the connection must have carried before another one is worth its while. */
-const BULK_BYTES = 4 * 1024 * 1024
-const REQUEST_BYTES = 8
+/** What a stream to a broker in {@link DOUBTED} carries before it asks. */
+const DOUBTED_BYTES = 4 * 1024 * 1024
+
+/**
+ * By client, the brokers whose last data connection has brought nothing. A host on the way may cut every one: streams that moved at once
+ * would never get a batch.
+ */
+const DOUBTED = new WeakMap<Client, Set<string>>()
 
 export class FetchStream {
   readonly #client: Client
   readonly #broker: BrokerAddress
   readonly #handlers: FetchStreamHandlers
-  readonly #stream: BrokerStream<stratalog.v1.FetchRequest.$Properties, stratalog.v1.FetchResponse>
+  readonly #stream: BrokerStream<FetchRequest, stratalog.v1.FetchResponse>
+  readonly #doubted: Set<string>
+  readonly #name: string
+  /** That came on the stream itself. */
+  #batchBytes = 0
   #hasAsked: boolean
   /** Null until the broker offers one, and when it is lost. */
   #data: DataConnection | null = null
@@ -32,6 +49,9 @@ export class FetchStream {
     this.#client = client
     this.#broker = broker
     this.#handlers = handlers
+    this.#doubted = DOUBTED.get(client) ?? new Set()
+    DOUBTED.set(client, this.#doubted)
+    this.#name = formatAddress(broker)
     // Within a process there is no network to save.
     this.#hasAsked = client.options.transport !== null
     this.#stream = client.openStream(FetchService.fetchStream, broker, 'fetch', {
@@ -54,8 +74,8 @@ export class FetchStream {
   }
 
   /** See BrokerStream. */
-  write(request: stratalog.v1.FetchRequest.$Properties, bytes: number): boolean {
-    return this.#stream.write(request, bytes)
+  write(request: FetchRequest, bytes: number): boolean {
+    return this.#stream.write(this.#mayAsk ? this.#asking(request) : request, bytes)
   }
 
   /** See BrokerStream. */
@@ -64,18 +84,28 @@ export class FetchStream {
     this.#stream.close(options)
   }
 
+  get #mayAsk(): boolean {
+    return !this.#hasAsked && (!this.#doubted.has(this.#name) || this.#batchBytes >= DOUBTED_BYTES)
+  }
+
+  #asking(request: FetchRequest): FetchRequest {
+    this.#hasAsked = true
+    return { ...request, wantsDataConnection: true, recordBytesMax: this.#client.options.receiveMessageBytesMax }
+  }
+
   #onResponse({ data, dataTicket, dataMoves }: stratalog.v1.FetchResponse): void {
+    for (const { recordBatches } of data) this.#batchBytes += recordBatches?.length ?? 0
     if (data.length > 0) this.#handlers.onData(data)
     if (dataTicket.length > 0) this.#open(dataTicket)
     if (dataMoves) this.#move()
-    if (this.#hasAsked || this.#stream.receivedBytes < BULK_BYTES) return
-    this.#hasAsked = true
-    this.#stream.write({ wantsDataConnection: true }, REQUEST_BYTES)
   }
 
   #open(ticket: Uint8Array): void {
     this.#data = this.#client.openData(this.#broker, ticket, {
-      onResponse: ({ data }) => this.#handlers.onData(data ?? []),
+      onResponse: ({ data }) => {
+        this.#doubted.delete(this.#name)
+        this.#handlers.onData(data ?? [])
+      },
       onEnd: (error) => {
         this.#data = null
         // The broker ends the stream itself after it has ended this connection in order.
@@ -87,6 +117,7 @@ export class FetchStream {
   /** The broker has sent its last response on the stream. */
   #move(): void {
     this.#hasMoved = true
+    this.#doubted.add(this.#name)
     if (this.#data === null) this.#fail(new StratalogError('NETWORK_EXCEPTION'))
     else this.#data.begin()
   }

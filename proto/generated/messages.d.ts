@@ -12610,6 +12610,9 @@ export namespace stratalog {
             /** FetchRequest wantsDataConnection. */
             wantsDataConnection: boolean;
 
+            /** FetchRequest recordBytesMax. */
+            recordBytesMax: number;
+
             /**
              * Creates a new FetchRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -12653,6 +12656,9 @@ export namespace stratalog {
 
                 /** FetchRequest wantsDataConnection */
                 wantsDataConnection?: (boolean|null);
+
+                /** FetchRequest recordBytesMax */
+                recordBytesMax?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -20423,4 +20429,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: f8c6c728bdd89f76cbbc1fd2a2d9696384178bf0857869f9d4dce813e38ed837
+// Seal: abe07f0744b836e06a049335193d8b79f5b6a45e5a6a03505ed27770c0714f17

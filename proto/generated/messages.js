@@ -17167,6 +17167,7 @@ FetchRequest.prototype.starts = $util.emptyArray;
 FetchRequest.prototype.credits = $util.emptyArray;
 FetchRequest.prototype.stops = $util.emptyArray;
 FetchRequest.prototype.wantsDataConnection = false;
+FetchRequest.prototype.recordBytesMax = 0;
 FetchRequest.create = function(properties) {
 return new FetchRequest(properties);
 };
@@ -17188,6 +17189,8 @@ for (let i = 0; i < message.stops.length; ++i)
 $root.stratalog.v1.FetchStop.encode(message.stops[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
 if (message.wantsDataConnection != null && $Object.hasOwnProperty.call(message, "wantsDataConnection") && message.wantsDataConnection !== false)
 writer.uint32(/* id 4, wireType 0 =*/32).bool(message.wantsDataConnection);
+if (message.recordBytesMax != null && $Object.hasOwnProperty.call(message, "recordBytesMax") && message.recordBytesMax !== 0)
+writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.recordBytesMax);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -17251,6 +17254,15 @@ if (value = reader.bool())
 message.wantsDataConnection = value;
 else
 delete message.wantsDataConnection;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.recordBytesMax = value;
+else
+delete message.recordBytesMax;
 continue;
 }
 }
@@ -27685,4 +27697,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 6abefc8fc56df02544a11afe1f7be0f92716918451423b9204a8c77ec4a1989b
+// Seal: 5a4fe995bd7271167871cdcf64dca0ff3cbbaf7407a3d57ad909a2b051b4dff0

@@ -14,6 +14,8 @@ export interface OutboundStream<Out> {
   write(message: Out, bytes: number, memories?: readonly PooledMemory[]): void
   /** Memory to read a message into, which is used again once the network has taken it. Null or absent: a message has its own. */
   newMemory?(): PooledMemory | null
+  /** Size of the reads that cost least here, where that is more than a usual message has; else 0 or absent. */
+  readonly bulkReadBytes?: number
   /** Bytes written and not yet taken by the network. 0 once the call is over. */
   readonly unflushedBytes: number
   /** Calls `listener` when written bytes have been taken. */

@@ -1,10 +1,13 @@
-/** A host between clients and a broker that sees data connections, and lets them pass, refuses them, or cuts each after 2 MiB. */
+/**
+ * A host between clients and a broker that sees data connections, and lets them pass, refuses them, or cuts each: after 2 MiB, or at the
+ * broker's first byte.
+ */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { DATA_CONNECTION_START } from '@stratalog/proto'
 import { startTestBroker } from './test-broker.ts'
 
-export type DataTreatment = 'pass' | 'refuse' | 'cut'
+export type DataTreatment = 'pass' | 'refuse' | 'cut' | 'cut at once'
 
 export interface BrokerBehindHost extends AsyncDisposable {
   readonly bootstrap: string
@@ -29,6 +32,7 @@ export async function startBrokerBehindHost(treatment: DataTreatment): Promise<B
     const count = ({ length }: Buffer): void => {
       dataBytes += length
       if (treatment === 'cut' && near.bytesRead + far.bytesRead > CUT_BYTES) end()
+      if (treatment === 'cut at once' && far.bytesRead > 0) end()
     }
     open.add(near)
     for (const socket of [near, far]) socket.on('error', end).on('close', end)

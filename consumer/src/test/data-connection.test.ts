@@ -35,12 +35,12 @@ async function writeAndRead(options: ClientOptions): Promise<void> {
 }
 
 describe('bulk data', () => {
-  for (const treatment of ['pass', 'refuse', 'cut'] as const) {
+  for (const treatment of ['pass', 'refuse', 'cut', 'cut at once'] as const) {
     it(`arrives whole where data connections are treated so: ${treatment}`, async () => {
       await using host = await startBrokerBehindHost(treatment)
       await writeAndRead({ bootstrap: host.bootstrap })
-      if (treatment === 'cut') assert.ok(host.connectionCount() > 1, `${host.connectionCount()} data connections`)
-      else assert.equal(host.connectionCount(), 1)
+      const count = host.connectionCount()
+      assert.ok(treatment.startsWith('cut') ? count > 1 : count === 1, `${count} data connections`)
     })
   }
 

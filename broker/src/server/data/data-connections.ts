@@ -30,12 +30,12 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   readonly hasPings: boolean = false
   /** For what is read to be written there. */
   readonly pool: BufferPool
-  readonly #clock: Pick<Clock, 'schedule'>
+  readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
   /** By ticket, in hex. */
   readonly #expected = new Map<string, Expected>()
 
-  constructor(port: ClientPort, clock: Pick<Clock, 'schedule'>) {
-    this.#clock = clock
+  constructor(port: ClientPort, clock: Pick<Clock, 'schedule' | 'monotonicMs'>) {
+    this.clock = clock
     this.pool = new BufferPool({ clock })
     port.serve('data', this)
   }
@@ -48,7 +48,7 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   expect({ isEncrypted }: ClientConnection, onSocket: (socket: Socket) => void): Buffer {
     const ticket = randomBytes(DATA_TICKET_BYTES)
     const name = ticket.toString('hex')
-    const cancel = this.#clock.schedule(TICKET_MS, () => void this.#expected.delete(name))
+    const cancel = this.clock.schedule(TICKET_MS, () => void this.#expected.delete(name))
     const forget = (): void => {
       cancel()
       this.#expected.delete(name)
@@ -58,7 +58,7 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   }
 
   accept(socket: Socket, connection: ClientConnection): void {
-    const cancel = this.#clock.schedule(TICKET_MS, () => socket.destroy())
+    const cancel = this.clock.schedule(TICKET_MS, () => socket.destroy())
     socket.once('close', cancel)
     const look = (): void => {
       const start = socket.read(START_BYTES) as Buffer | null

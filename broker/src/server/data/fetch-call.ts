@@ -2,8 +2,10 @@
  * A fetch stream whose answers may move to a data connection.
  *
  * ```
- *  client: wants one ─► ticket ─► (connects, shows it) ─► `data_moves` on the stream, then all answers on the connection
+ *  client: wants one ─► bulk data ─► ticket ─► (connects, shows it) ─► `data_moves` on the stream, then all answers on the connection
  * ```
+ * A large answer waits a moment for the connection, and all others behind it: else a reader of a backlog has all of its first credit on
+ * the way through HTTP/2 before it has connected.
  * The client's requests come on the stream as before. The stream and its data connection end together.
  */
 import type { Socket } from 'node:net'
@@ -17,27 +19,52 @@ import type { DataConnections } from './data-connections.ts'
 type FetchRequest = stratalog.v1.FetchRequest
 type FetchResponse = stratalog.v1.FetchResponse.$Properties
 
+type Connections = Pick<DataConnections, 'expect' | 'pool' | 'clock'>
+
+interface Answer {
+  readonly message: FetchResponse
+  readonly bytes: number
+}
+
+/** What the stream must have carried before another connection is worth its while. */
+const BULK_BYTES = 4 * 1024 * 1024
+/** An answer of this size shows a backlog. */
+const BACKLOG_BYTES = 512 * 1024
+/** How long answers wait for the connection, which a proxy may not let through. */
+const HOLD_MS = 100
+/** Larger reads save no more processor time. */
+const BULK_READ_BYTES = 4 * 1024 * 1024
+/** A line that takes a large answer sooner is fast. On others larger ones would keep the client waiting, and look like a stall. */
+const FAST_LINE_MS = 250
+
 /** Notices are not counted: whoever writes and counts data does not know of them. */
 const NOTICE_BYTES = 0
 
 export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   readonly context: RequestContext
   readonly #call: StreamCall<FetchRequest, FetchResponse>
-  readonly #connections: Pick<DataConnections, 'expect' | 'pool'>
+  readonly #connections: Connections
   readonly #flushListeners: Array<(bytes: number) => void> = []
   #socket: Socket | null = null
   #unflushedBytes = 0
-  #hasAsked = false
+  /** Null unless answers wait for the connection. Their bytes count as unflushed. */
+  #held: Answer[] | null = null
+  #carriedBytes = 0
+  #recordBytesMax = 0
+  #isLineFast = false
+  #isWanted = false
+  #hasOffered = false
   #isEnding = false
   #isOver = false
 
-  constructor(call: StreamCall<FetchRequest, FetchResponse>, connections: Pick<DataConnections, 'expect' | 'pool'>) {
+  constructor(call: StreamCall<FetchRequest, FetchResponse>, connections: Connections) {
     this.context = call.context
     this.#call = call
     this.#connections = connections
     call.onClose(() => {
       this.#isOver = true
       this.#unflushedBytes = 0
+      this.#held = null
       this.#socket?.destroy()
     })
   }
@@ -46,9 +73,16 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     return this.#call.unflushedBytes + this.#unflushedBytes
   }
 
+  get bulkReadBytes(): number {
+    return this.#isLineFast ? Math.min(this.#recordBytesMax, BULK_READ_BYTES) : 0
+  }
+
   onMessage(listener: (message: FetchRequest) => void): void {
     this.#call.onMessage((request) => {
-      if (request.wantsDataConnection && !this.#hasAsked) this.#offer()
+      if (request.wantsDataConnection) {
+        this.#isWanted = true
+        this.#recordBytesMax = request.recordBytesMax
+      }
       listener(request)
     })
   }
@@ -60,12 +94,15 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   write(message: FetchResponse, bytes: number, memories: readonly PooledMemory[] = []): void {
     const socket = this.#socket
     if (socket === null) {
-      this.#call.write(message, bytes)
+      this.#writeBeforeMove(message, bytes)
       return
     }
     if (this.#isOver) return
     this.#unflushedBytes += bytes
+    const { clock } = this.#connections
+    const startMs = clock.monotonicMs()
     writeFrame(socket, dataFrame(message), (error) => {
+      if (bytes >= BACKLOG_BYTES) this.#isLineFast = clock.monotonicMs() - startMs < FAST_LINE_MS
       // After an error the socket may still read from them.
       if (!error) for (const memory of memories) memory.release()
       this.#flushed(bytes)
@@ -97,6 +134,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   end(): void {
     const socket = this.#socket
     this.#isEnding = true
+    this.#sendHeld()
     if (socket === null || socket.destroyed) {
       this.#call.end()
       return
@@ -106,17 +144,47 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   }
 
   fail(error: StratalogError): void {
+    this.#sendHeld()
     this.#call.fail(error)
   }
 
+  #writeBeforeMove(message: FetchResponse, bytes: number): void {
+    this.#carriedBytes += bytes
+    const isBacklog = bytes >= BACKLOG_BYTES
+    if (this.#isWanted && !this.#hasOffered && (isBacklog || this.#carriedBytes >= BULK_BYTES)) {
+      this.#offer()
+      if (isBacklog) this.#hold()
+    }
+    if (this.#held === null) {
+      this.#call.write(message, bytes)
+      return
+    }
+    this.#held.push({ message, bytes })
+    this.#unflushedBytes += bytes
+  }
+
+  #hold(): void {
+    this.#held = []
+    this.#connections.clock.schedule(HOLD_MS, () => this.#sendHeld())
+  }
+
+  #sendHeld(): void {
+    const held = this.#held ?? []
+    this.#held = null
+    for (const { message, bytes } of held) {
+      this.#unflushedBytes -= bytes
+      this.write(message, bytes)
+    }
+  }
+
   #offer(): void {
-    this.#hasAsked = true
+    this.#hasOffered = true
     const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#moveTo(socket))
     this.#call.write({ dataTicket }, NOTICE_BYTES)
   }
 
   #moveTo(socket: Socket): void {
-    if (this.#isOver) {
+    if (this.#isOver || this.#isEnding) {
       socket.destroy()
       return
     }
@@ -128,6 +196,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
       if (!this.#isOver && !this.#isEnding)
         this.fail(new StratalogError('NETWORK_EXCEPTION', 'the data connection of this stream was lost'))
     })
+    this.#sendHeld()
   }
 
   #flushed(bytes: number): void {

@@ -13,7 +13,7 @@ import type { OutboundStream } from '../stream-call.ts'
 
 type FetchData = stratalog.v1.FetchData.$Properties
 
-/** Size that messages are filled to, and that one read may have. */
+/** Size that messages are filled to, and that a read may always have. */
 export const MESSAGE_TARGET_BYTES: number = 1024 * 1024
 
 export class FetchOutbox {
@@ -39,6 +39,11 @@ export class FetchOutbox {
   /** Whether nothing is gathered. */
   get isEmpty(): boolean {
     return this.#data.length === 0
+  }
+
+  /** Bytes that a read may have now: more than usual only where the line and the budgets have room for them. */
+  get readBytesMax(): number {
+    return Math.max(MESSAGE_TARGET_BYTES, Math.min(this.#call.bulkReadBytes ?? 0, this.#budget.pieceBytesMax))
   }
 
   /** Whether nothing more should be read or sent now. */

@@ -237,7 +237,9 @@ export class FetchStreamHandler {
   /** Never rejects. */
   async #read(handle: Handle): Promise<void> {
     const { reader } = handle
-    const bytesMax = Math.min(handle.creditBytes, MESSAGE_TARGET_BYTES, reader.readBytesMax)
+    // A replay gives credit back message by message, and would wait for each if one took all of it.
+    const messageBytes = reader.isReplay ? MESSAGE_TARGET_BYTES : this.#outbox.readBytesMax
+    const bytesMax = Math.min(handle.creditBytes, messageBytes, reader.readBytesMax)
     this.#readCount++
     this.#outbox.take(bytesMax)
     const memory = this.#call.newMemory?.() ?? null

@@ -32,7 +32,7 @@ export interface GrpcProtocolOptions {
   readonly config: BrokerConfig
   readonly server: GrpcServer
   readonly services: ClientServices
-  readonly dataConnections: Pick<DataConnections, 'expect' | 'pool'>
+  readonly dataConnections: Pick<DataConnections, 'expect' | 'pool' | 'clock'>
   readonly logger: Logger
   /** Of any origin; not affected by changes of the system time. */
   readonly nowMs: () => number

@@ -45,7 +45,11 @@ export class RightsCluster implements KafkaTarget, GrpcTarget {
       config: loadConfig({ env: {}, flags: { 'reflection.enabled': false } }),
       server: this.#recordingServer() as unknown as GrpcServer,
       services: core.clients,
-      dataConnections: { expect: () => Buffer.alloc(0), pool: new BufferPool({ clock: SYSTEM_CLOCK }) },
+      dataConnections: {
+        expect: () => Buffer.alloc(0),
+        pool: new BufferPool({ clock: SYSTEM_CLOCK }),
+        clock: SYSTEM_CLOCK,
+      },
       logger: createLogger({ level: 'error', brokerId: 1 }),
       nowMs: () => Date.now(),
     }).close()

@@ -1,0 +1,109 @@
+/** The answers of a fetch stream on a data connection: when they move there, and how large they are. */
+import assert from 'node:assert/strict'
+import { connect } from 'node:net'
+import { type TestContext, test } from 'node:test'
+import { DATA_CONNECTION_START, DataFrameReader, FetchService, ProduceService, type stratalog } from '@stratalog/proto'
+import { clientBatch } from '../testing/client-batches.ts'
+import { startServedCore } from '../testing/served-core.ts'
+import { waitFor } from '../testing/wire-client.ts'
+
+type Responses = readonly stratalog.v1.FetchResponse.$Properties[]
+
+const MIB = 1024 * 1024
+const BATCH = clientBatch('a', { valueBytes: 250_000 })
+const BATCH_COUNT = 48
+/** As many batches as a read of 1 MiB has. */
+const FIRST_BYTES = 4 * BATCH.length
+const LOG_BYTES = BATCH_COUNT * BATCH.length
+
+function sizesOf(responses: Responses): number[] {
+  const sizes = responses.flatMap(({ data }) => (data ?? []).map(({ recordBatches }) => recordBatches?.length ?? 0))
+  return sizes.filter((size) => size > 0)
+}
+
+function bytesOf(responses: Responses): number {
+  return sizesOf(responses).reduce((sum, size) => sum + size, 0)
+}
+
+/** A stream that has begun to read a backlog. */
+async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = FIRST_BYTES } = {}) {
+  const served = await startServedCore(t)
+  await served.core.createTopic('t')
+  const client = served.connectGrpc('reader')
+  const writer = client.stream(ProduceService.produceStream)
+  for (let correlationId = 1; correlationId <= BATCH_COUNT; correlationId++) {
+    writer.send({ batches: [{ correlationId, topic: 't', partition: 0, recordBatch: BATCH }] })
+  }
+  await waitFor(() => writer.received.flatMap(({ acks }) => acks).length === BATCH_COUNT, 'all acknowledgements')
+  const stream = client.stream(FetchService.fetchStream)
+  const starts = [{ handle: 1, topic: 't', partition: 0, offset: 0, creditBytes }]
+  stream.send({ starts, wantsDataConnection: true, recordBytesMax })
+  const ticket = () => stream.next(({ dataTicket }) => dataTicket.length > 0 && dataTicket, 'a ticket')
+  /** @returns all that came on the data connection. */
+  async function readMoved(): Promise<Responses> {
+    const moved: Responses[number][] = []
+    const reader = new DataFrameReader(64 * MIB, (response) => void moved.push(response))
+    const socket = connect(served.address).on('error', () => {})
+    t.after(() => socket.destroy())
+    socket.on('data', (bytes: Buffer) => reader.push(bytes))
+    socket.write(Buffer.concat([Buffer.from(DATA_CONNECTION_START), await ticket()]))
+    await waitFor(() => bytesOf(moved) === creditBytes, 'what the first credit allows')
+    stream.send({ credits: [{ handle: 1, bytes: LOG_BYTES - creditBytes }] })
+    await waitFor(() => bytesOf(moved) === LOG_BYTES, 'the whole log')
+    return moved
+  }
+  return { ...served, stream, ticket, readMoved }
+}
+
+test('a backlog waits for the data connection, and comes there in order', async (t) => {
+  const { stream, readMoved } = await start(t, { creditBytes: LOG_BYTES })
+  const moved = await readMoved()
+  assert.equal(bytesOf(stream.received), 0)
+  const offsets = moved.flatMap(({ data }) => data!.map(({ nextOffset }) => nextOffset!))
+  assert.deepEqual(
+    offsets,
+    offsets.toSorted((a, b) => a - b),
+  )
+})
+
+test('without the connection it comes on the stream after 100 ms', async (t) => {
+  const { stream, ticket, clock } = await start(t, { creditBytes: LOG_BYTES })
+  await ticket()
+  await clock.advance(100)
+  await waitFor(() => bytesOf(stream.received) === LOG_BYTES, 'the whole log')
+})
+
+test('what waits is sent before the stream ends', async (t) => {
+  const { stream } = await start(t)
+  stream.halfClose()
+  assert.equal(await stream.end(), null)
+  assert.equal(bytesOf(stream.received), FIRST_BYTES)
+})
+
+test('a reader of little is offered no connection', async (t) => {
+  const { stream } = await start(t, { creditBytes: BATCH.length })
+  await waitFor(() => bytesOf(stream.received) > 0, 'a batch')
+  assert.ok(stream.received.every(({ dataTicket }) => dataTicket.length === 0))
+})
+
+for (const [recordBytesMax, largestCount] of [
+  [64 * MIB, 16],
+  [2 * MIB, 8],
+  [0, 4],
+] as const) {
+  test(`on a fast line a client that takes ${recordBytesMax} bytes gets ${largestCount} batches at once`, async (t) => {
+    const { readMoved } = await start(t, { recordBytesMax })
+    assert.equal(Math.max(...sizesOf(await readMoved())), largestCount * BATCH.length)
+  })
+}
+
+test('on a line that takes a quarter of a second for each, answers stay within 1 MiB', async (t) => {
+  const { ticket, readMoved, clock } = await start(t)
+  await ticket()
+  let nowMs = clock.monotonicMs()
+  t.mock.method(clock, 'monotonicMs', () => {
+    nowMs += 250
+    return nowMs
+  })
+  assert.equal(Math.max(...sizesOf(await readMoved())), FIRST_BYTES)
+})
