@@ -39,8 +39,8 @@ async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = 
   const starts = [{ handle: 1, topic: 't', partition: 0, offset: 0, creditBytes }]
   stream.send({ starts, wantsDataConnection: true, recordBytesMax })
   const ticket = () => stream.next(({ dataTicket }) => dataTicket.length > 0 && dataTicket, 'a ticket')
-  /** @returns all that came on the data connection. */
-  async function readMoved(): Promise<Responses> {
+  /** Resolves when the first credit is used. @returns what comes on the data connection, then and later. */
+  async function openData(): Promise<Responses> {
     const moved: Responses[number][] = []
     const reader = new DataFrameReader(64 * MIB, (response) => void moved.push(response))
     const socket = connect(served.address).on('error', () => {})
@@ -48,11 +48,15 @@ async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = 
     socket.on('data', (bytes: Buffer) => reader.push(bytes))
     socket.write(Buffer.concat([Buffer.from(DATA_CONNECTION_START), await ticket()]))
     await waitFor(() => bytesOf(moved) === creditBytes, 'what the first credit allows')
+    return moved
+  }
+  async function readMoved(): Promise<Responses> {
+    const moved = await openData()
     stream.send({ credits: [{ handle: 1, bytes: LOG_BYTES - creditBytes }] })
     await waitFor(() => bytesOf(moved) === LOG_BYTES, 'the whole log')
     return moved
   }
-  return { ...served, stream, ticket, readMoved }
+  return { ...served, stream, ticket, openData, readMoved }
 }
 
 test('a backlog waits for the data connection, and comes there in order', async (t) => {
@@ -106,4 +110,12 @@ test('on a line that takes a quarter of a second for each, answers stay within 1
     return nowMs
   })
   assert.equal(Math.max(...sizesOf(await readMoved())), FIRST_BYTES)
+})
+
+test('a little credit that a large read has left is used although no grant follows', async (t) => {
+  const { stream, openData } = await start(t)
+  const moved = await openData()
+  stream.send({ credits: [{ handle: 1, bytes: 17 * BATCH.length }] })
+  await waitFor(() => bytesOf(moved) === FIRST_BYTES + 17 * BATCH.length, 'all that the credit allows')
+  assert.deepEqual(sizesOf(moved), [FIRST_BYTES, 16 * BATCH.length, BATCH.length])
 })

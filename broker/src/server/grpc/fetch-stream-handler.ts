@@ -38,6 +38,10 @@ interface Handle {
   readonly id: number
   readonly reader: PartitionReader
   creditBytes: number
+  /**
+   * A bulk read has left a little credit, which waits for the next grant or tick: a read of its own would cost as much as the large one.
+   */
+  isResting: boolean
   /** Nothing more is sent for it. */
   isEnded: boolean
   lastSentMs: number
@@ -47,6 +51,8 @@ interface Handle {
 /** Approximate upper bound of the size of a response without its batches. */
 const DATA_OVERHEAD_BYTES = 80
 const READS_AT_ONCE = 4
+/** Credit is little when it is less than this share of the last read. */
+const REST_SHARE = 1 / 3
 /** Handles over a stream's life: they are remembered, as none may be used twice. */
 const HANDLES_EVER_MAX = 1_000_000
 
@@ -106,6 +112,7 @@ export class FetchStreamHandler {
       return
     }
     for (const handle of this.#handles.values()) {
+      if (handle.isResting) this.#goOn(handle)
       if (now - handle.lastSentMs < heartbeatMs || this.#outbox.mustWait) continue
       if (!this.#endIfFaulty(handle)) this.#send(handle, null)
     }
@@ -133,7 +140,7 @@ export class FetchStreamHandler {
       this.#changed.add(handle)
       this.#schedule()
     })
-    const handle: Handle = { id, reader, creditBytes, isEnded: false, lastSentMs: 0, stopListening }
+    const handle: Handle = { id, reader, creditBytes, isResting: false, isEnded: false, lastSentMs: 0, stopListening }
     this.#handles.set(id, handle)
     this.#send(handle, null)
     if (reader.hasReachedEnd) this.#remove(handle)
@@ -180,6 +187,11 @@ export class FetchStreamHandler {
       return
     }
     handle.creditBytes += bytes
+    this.#goOn(handle)
+  }
+
+  #goOn(handle: Handle): void {
+    handle.isResting = false
     this.#changed.add(handle)
     this.#schedule()
   }
@@ -248,6 +260,8 @@ export class FetchStreamHandler {
       const isWanted = !handle.isEnded && !this.#isOver
       if (bytes === null || !isWanted) memory?.release()
       if (isWanted) this.#onRead(handle, bytes, bytes === null ? null : memory)
+      const isBulk = bytesMax > MESSAGE_TARGET_BYTES
+      handle.isResting = isBulk && handle.creditBytes < (bytes?.length ?? 0) * REST_SHARE
     } catch (error) {
       if (!handle.isEnded) this.#endWith(handle, error)
     } finally {
@@ -334,6 +348,6 @@ export class FetchStreamHandler {
 }
 
 /** Whether a read now may bring something that may be sent. */
-function canRead({ isEnded, creditBytes, reader }: Handle): boolean {
-  return !isEnded && creditBytes > 0 && reader.hasMore
+function canRead({ isEnded, isResting, creditBytes, reader }: Handle): boolean {
+  return !isEnded && !isResting && creditBytes > 0 && reader.hasMore
 }
