@@ -13,8 +13,6 @@ export function freeMemory(buffer: ArrayBufferLike): void {
 /** Just below the largest block that raises glibc's threshold, with its header. */
 const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
 
-let isKept = false
-
 /**
  * Has the process keep up to 64 MiB of freed memory for its next buffers.
  *
@@ -23,6 +21,5 @@ let isKept = false
  * block is never written to and uses no memory. Other allocators are not affected.
  */
 export function keepFreedMemory(): void {
-  if (!isKept) freeMemory(new ArrayBuffer(FREED_BLOCK_BYTES))
-  isKept = true
+  freeMemory(new ArrayBuffer(FREED_BLOCK_BYTES))
 }
