@@ -1,10 +1,8 @@
 /**
  * Reads a log by offset and by timestamp.
  *
- * The newest batches come from memory, older ones from a segment file, located by its offset index. Bytes from files
- * are verified before use: batches must follow one another without a gap from a verified anchor, carry the epoch that
- * the epoch cache has for them, and match their CRC. An index entry that contradicts the log costs a slower read and is
- * repaired.
+ * The newest batches come from memory, older ones from a segment file, located by its offset index. An index entry that
+ * contradicts the log costs a slower read and is repaired.
  *
  * Reads run in parallel to the writer loop. A read during which its segment was truncated, deleted or replaced by a
  * compacted file is repeated.
@@ -20,7 +18,6 @@ import {
 import {
   type BatchHeader,
   baseOffsetOf,
-  CorruptMessageError,
   decodeBatch,
   isControl,
   iterateBatches,
@@ -28,15 +25,14 @@ import {
   leaderEpochOf,
   maxTimestampOf,
   NO_TIMESTAMP,
-  RECORD_BATCH_OVERHEAD_BYTES,
   sizeOf,
 } from '@stratalog/proto/records'
-import { batchFault, placeFault } from '@stratalog/proto/segment-files'
 import { type FileHandle, fileErrorCode } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import { LogOffsetOutOfRangeError, LogSegmentCorruptError } from './log-errors.ts'
 import { rebuildIndexes } from './rebuild-indexes.ts'
 import type { ReadStart, Segment } from './segment.ts'
+import { type Query, type ReadOptions, SegmentRead } from './segment-read.ts'
 
 const REPLAY_READ_BYTES = 1024 * 1024
 const TIMESTAMP_READ_BYTES = 256 * 1024
@@ -60,19 +56,6 @@ export class ReadResult {
   }
 }
 
-/** Gives a reader its memory instead of the heap. What it gave before is not used any more. */
-export interface ReadMemory {
-  /** @returns a buffer of exactly `bytes`, with any content. */
-  take(bytes: number): Buffer
-}
-
-export interface ReadOptions {
-  /** For what is read from files: the chunks are valid until it is used again. */
-  readonly memory?: ReadMemory | null
-  /** Whoever gets the batches compares their CRC. */
-  readonly skipsCrc?: boolean
-}
-
 export interface TimestampHit {
   readonly offset: Offset
   /** ms. */
@@ -90,12 +73,6 @@ interface Continuation {
 
 /** As many readers go on where they were without the index, and without the batch before. */
 const CONTINUATIONS_MAX = 16
-
-interface Query extends ReadOptions {
-  readonly from: Offset
-  readonly endOffset: Offset
-  readonly maxBytes: number
-}
 
 export class LogReader {
   readonly #core: LogCore
@@ -318,127 +295,6 @@ export class LogReader {
   }
 }
 
-/** Reads batches of one segment from an indexed start. */
-class SegmentRead {
-  readonly #core: LogCore
-  readonly #file: FileHandle
-  readonly #segment: Segment
-  readonly #query: Query
-  /** End of the whole batches; a write may be running after it. */
-  readonly #limit: number
-  #expectedBaseOffset: number | null = null
-  /** In the file, of what was found. */
-  endPosition = 0
-
-  constructor(core: LogCore, file: FileHandle, segment: Segment, query: Query) {
-    this.#core = core
-    this.#file = file
-    this.#segment = segment
-    this.#query = query
-    this.#limit = segment.sizeBytes
-  }
-
-  /** Exclusive, of what was found. */
-  get end(): Offset {
-    return toOffset(this.#expectedBaseOffset!)
-  }
-
-  /** Null if the limits leave no batch. */
-  async run(start: ReadStart): Promise<Buffer | null | 'anchor-mismatch'> {
-    const { baseOffset = this.#segment.baseOffset } = start
-    this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null
-    const chunkBytes =
-      Math.max(this.#query.maxBytes, RECORD_BATCH_OVERHEAD_BYTES) + this.#core.config.indexIntervalBytes
-    let { position } = start
-    let wantBytes = (await this.#segment.readEnd(position, chunkBytes)) - position
-    while (position < this.#limit) {
-      const bytes = Math.min(wantBytes, this.#limit - position)
-      const buffer = this.#query.memory?.take(bytes) ?? Buffer.allocUnsafe(bytes)
-      const readBytes = await this.#file.read(buffer, position)
-      if (readBytes < buffer.length) throw this.#corrupt(position + readBytes, 'the file ends early')
-      if (this.#expectedBaseOffset === null) {
-        const anchored = buffer.length >= RECORD_BATCH_OVERHEAD_BYTES && anchorOf(buffer) === start.anchorLastOffset
-        if (!anchored) return 'anchor-mismatch'
-        this.#expectedBaseOffset = baseOffsetOf(buffer, 0)
-      }
-      const walked = this.#walk(buffer, position)
-      this.endPosition = position + walked.walkedBytes
-      if (walked.bytes !== null || walked.done) return walked.bytes
-      position += walked.walkedBytes
-      wantBytes = Math.max(chunkBytes, walked.nextBytes)
-    }
-    return null
-  }
-
-  #walk(
-    buffer: Buffer,
-    position: number,
-  ): { bytes: Buffer | null; done: boolean; walkedBytes: number; nextBytes: number } {
-    const { from, endOffset, maxBytes } = this.#query
-    let at = 0
-    let first = -1
-    let nextBytes = RECORD_BATCH_OVERHEAD_BYTES
-    let done = false
-    while (buffer.length - at >= RECORD_BATCH_OVERHEAD_BYTES) {
-      const sizeBytes = sizeOf(buffer, at)
-      const lastOffset = this.#checkPlace(buffer, at, position, sizeBytes)
-      if (lastOffset >= from) {
-        const takenBytes = first === -1 ? 0 : at - first
-        const tooMuch = takenBytes + sizeBytes > maxBytes && first !== -1
-        done = this.#expectedBaseOffset! >= endOffset || tooMuch
-        nextBytes = sizeBytes
-        if (done || at + sizeBytes > buffer.length) break
-        this.#checkContent(buffer, at, position, sizeBytes)
-        // Checked last: a damaged last offset must not look like a batch that reaches too far.
-        done = lastOffset >= endOffset
-        if (done) break
-        if (first === -1) first = at
-      }
-      this.#expectedBaseOffset = lastOffset + 1
-      at += sizeBytes
-    }
-    return { bytes: first === -1 ? null : buffer.subarray(first, at), done, walkedBytes: at, nextBytes }
-  }
-
-  /** Checks the fields that locate the batch and its neighbours. @returns its last offset. */
-  #checkPlace(buffer: Buffer, at: number, position: number, sizeBytes: number): number {
-    const filePosition = position + at
-    if (sizeBytes < RECORD_BATCH_OVERHEAD_BYTES || filePosition + sizeBytes > this.#limit) {
-      throw this.#corrupt(filePosition, `batch size is ${sizeBytes}`)
-    }
-    const { baseOffset, lastOffset } = this.#offsetsAt(buffer, at, filePosition)
-    if (baseOffset !== this.#expectedBaseOffset || lastOffset < baseOffset) {
-      throw this.#corrupt(filePosition, `offsets are ${baseOffset}..${lastOffset}`)
-    }
-    return lastOffset
-  }
-
-  #offsetsAt(buffer: Buffer, at: number, position: number): { baseOffset: number; lastOffset: number } {
-    try {
-      return { baseOffset: baseOffsetOf(buffer, at), lastOffset: lastOffsetOf(buffer, at) }
-    } catch (error) {
-      if (error instanceof CorruptMessageError) throw this.#corrupt(position, error.reason)
-      throw error
-    }
-  }
-
-  #checkContent(buffer: Buffer, at: number, position: number, sizeBytes: number): void {
-    const baseOffset = this.#expectedBaseOffset!
-    const epoch = this.#core.epochs.epochAt(baseOffset)
-    const fault = this.#query.skipsCrc
-      ? placeFault(buffer, at, baseOffset, epoch)
-      : batchFault(buffer, at, sizeBytes, baseOffset, epoch)
-    if (fault !== null) throw this.#corrupt(position + at, fault)
-    const stampedEpoch = leaderEpochOf(buffer, at)
-    if (stampedEpoch !== epoch) throw this.#corrupt(position + at, `leader epoch is ${stampedEpoch}, not ${epoch}`)
-  }
-
-  #corrupt(position: number, reason: string): LogSegmentCorruptError {
-    const offset = this.#expectedBaseOffset ?? this.#query.from
-    return new LogSegmentCorruptError(this.#segment.logPath, offset, position, reason)
-  }
-}
-
 /** Greatest timestamp of the records from `from` on; the batch's own if they cannot be decoded. */
 async function greatestIn(bytes: Buffer, position: number, header: BatchHeader, from: Offset): Promise<number> {
   if (header.baseOffset >= from) return header.maxTimestamp
@@ -451,16 +307,6 @@ async function greatestIn(bytes: Buffer, position: number, header: BatchHeader, 
   } catch (error) {
     if (!isStratalogError(error)) throw error
     return header.maxTimestamp
-  }
-}
-
-/** Last offset of the batch at the start of `buffer`; null if it is damaged. */
-export function anchorOf(buffer: Buffer): number | null {
-  try {
-    return lastOffsetOf(buffer, 0)
-  } catch (error) {
-    if (error instanceof CorruptMessageError) return null
-    throw error
   }
 }
 

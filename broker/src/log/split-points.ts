@@ -14,8 +14,8 @@ import type { Offset } from '@stratalog/proto'
 import { baseOffsetOf, RECORD_BATCH_OVERHEAD_BYTES } from '@stratalog/proto/records'
 import { fileErrorCode } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
-import { anchorOf } from './log-reader.ts'
 import type { Segment } from './segment.ts'
+import { anchorOf } from './segment-read.ts'
 
 export const SPLIT_COUNT_MAX = 10_000
 

@@ -7,8 +7,9 @@
  */
 import { isStratalogError, type Offset, StratalogError, toOffset } from '@stratalog/proto'
 import { AbortedBatches, baseOffsetOf, filterBatch, isControl, isTransactional, sizeOf } from '@stratalog/proto/records'
-import type { ReadOptions, TimestampHit } from '../log/log-reader.ts'
+import type { TimestampHit } from '../log/log-reader.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import type { ReadOptions } from '../log/segment-read.ts'
 import type { LogSplit } from '../log/split-points.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { outOfRange, publicError } from './partition-errors.ts'

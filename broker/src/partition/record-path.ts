@@ -20,8 +20,8 @@ import {
   recordCountOf,
   sizeOf,
 } from '@stratalog/proto/records'
-import type { ReadMemory } from '../log/log-reader.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import type { ReadMemory } from '../log/segment-read.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
 import type { Isolation, ReplicaParts } from './partition-types.ts'

@@ -1,6 +1,6 @@
 /** Reads one partition for a client: where it stands, what there is to read, and why it cannot go on. */
 import { StratalogError } from '@stratalog/proto'
-import type { ReadMemory } from '../log/log-reader.ts'
+import type { ReadMemory } from '../log/segment-read.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Isolation, PartitionBounds } from '../partition/partition-types.ts'
 import type { PartitionRead, PartitionReadOptions } from '../partition/read-path.ts'
