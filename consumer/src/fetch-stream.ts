@@ -1,6 +1,8 @@
 /**
- * A fetch stream to one broker, whose answers move to a data connection when the broker has much to send: there they cost half of
- * the processor time. Where the broker has none to offer, or it cannot be reached, the stream goes on as it is.
+ * A fetch stream to one broker, whose answers and credit move to a data connection when the broker has much to send: there they cost
+ * half of the processor time. Where the broker has none to offer, or it cannot be reached, the stream goes on as it is.
+ *
+ * Invariant: credit does not overtake the start of its handle. It may cross a stop, which the broker allows.
  */
 import {
   type BrokerAddress,
@@ -37,6 +39,8 @@ export class FetchStream {
   readonly #stream: BrokerStream<FetchRequest, stratalog.v1.FetchResponse>
   readonly #doubted: Set<string>
   readonly #name: string
+  /** Handles whose start the broker may not have seen. It answers every one. */
+  readonly #unanswered = new Set<number>()
   /** That came on the stream itself. */
   #batchBytes = 0
   #hasAsked: boolean
@@ -75,7 +79,13 @@ export class FetchStream {
 
   /** See BrokerStream. */
   write(request: FetchRequest, bytes: number): boolean {
-    return this.#stream.write(this.#mayAsk ? this.#asking(request) : request, bytes)
+    const { starts, credits, stops } = request
+    for (const { handle } of starts ?? []) this.#unanswered.add(handle ?? 0)
+    if (!this.#hasMoved || this.#data === null || this.#unanswered.size > 0 || !credits || stops?.length) {
+      return this.#stream.write(this.#mayAsk ? this.#asking(request) : request, bytes)
+    }
+    this.#data.grant(credits)
+    return true
   }
 
   /** See BrokerStream. */
@@ -95,16 +105,21 @@ export class FetchStream {
 
   #onResponse({ data, dataTicket, dataMoves }: stratalog.v1.FetchResponse): void {
     for (const { recordBatches } of data) this.#batchBytes += recordBatches?.length ?? 0
-    if (data.length > 0) this.#handlers.onData(data)
+    if (data.length > 0) this.#onData(data)
     if (dataTicket.length > 0) this.#open(dataTicket)
     if (dataMoves) this.#move()
+  }
+
+  #onData(data: readonly stratalog.v1.FetchData.$Properties[]): void {
+    for (const { handle } of data) this.#unanswered.delete(handle ?? 0)
+    this.#handlers.onData(data)
   }
 
   #open(ticket: Uint8Array): void {
     this.#data = this.#client.openData(this.#broker, ticket, {
       onResponse: ({ data }) => {
         this.#doubted.delete(this.#name)
-        this.#handlers.onData(data ?? [])
+        this.#onData(data ?? [])
       },
       onEnd: (error) => {
         this.#data = null

@@ -20429,4 +20429,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: abe07f0744b836e06a049335193d8b79f5b6a45e5a6a03505ed27770c0714f17
+// Seal: 027a1d39864654f4dbe15f829c4e04a09b2ef12990cdeb6b99ff65d841da6e98

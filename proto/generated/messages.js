@@ -27697,4 +27697,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 5a4fe995bd7271167871cdcf64dca0ff3cbbaf7407a3d57ad909a2b051b4dff0
+// Seal: 369070a54d63169ed2ec0f035b1ef79e598e0afd7c025da5f7895d509ad61959

@@ -22,6 +22,7 @@ export { murmur2, partitionForKey } from './murmur2.ts'
 export { nearestName } from './nearest-name.ts'
 export { type Advice, checkOptions, type OptionNames, unknownOption } from './option-names.ts'
 export {
+  creditFrame,
   DATA_CONNECTION_START,
   DATA_LENGTH_BYTES,
   DATA_TICKET_BYTES,

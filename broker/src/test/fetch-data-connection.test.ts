@@ -1,8 +1,16 @@
-/** The answers of a fetch stream on a data connection: when they move there, and how large they are. */
+/** A fetch stream on a data connection: when its answers move there, how large they are, and the credit that comes there. */
 import assert from 'node:assert/strict'
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
-import { DATA_CONNECTION_START, DataFrameReader, FetchService, ProduceService, type stratalog } from '@stratalog/proto'
+import {
+  creditFrame,
+  DATA_CONNECTION_START,
+  DataFrameReader,
+  FetchService,
+  isStratalogError,
+  ProduceService,
+  type stratalog,
+} from '@stratalog/proto'
 import { clientBatch } from '../testing/client-batches.ts'
 import { startServedCore } from '../testing/served-core.ts'
 import { waitFor } from '../testing/wire-client.ts'
@@ -40,7 +48,7 @@ async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = 
   stream.send({ starts, wantsDataConnection: true, recordBytesMax })
   const ticket = () => stream.next(({ dataTicket }) => dataTicket.length > 0 && dataTicket, 'a ticket')
   /** Resolves when the first credit is used. @returns what comes on the data connection, then and later. */
-  async function openData(): Promise<Responses> {
+  async function openData(): Promise<{ socket: Socket; moved: Responses }> {
     const moved: Responses[number][] = []
     const reader = new DataFrameReader(64 * MIB, (response) => void moved.push(response))
     const socket = connect(served.address).on('error', () => {})
@@ -48,10 +56,10 @@ async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = 
     socket.on('data', (bytes: Buffer) => reader.push(bytes))
     socket.write(Buffer.concat([Buffer.from(DATA_CONNECTION_START), await ticket()]))
     await waitFor(() => bytesOf(moved) === creditBytes, 'what the first credit allows')
-    return moved
+    return { socket, moved }
   }
   async function readMoved(): Promise<Responses> {
-    const moved = await openData()
+    const { moved } = await openData()
     stream.send({ credits: [{ handle: 1, bytes: LOG_BYTES - creditBytes }] })
     await waitFor(() => bytesOf(moved) === LOG_BYTES, 'the whole log')
     return moved
@@ -114,8 +122,32 @@ test('on a line that takes a quarter of a second for each, answers stay within 1
 
 test('a little credit that a large read has left is used although no grant follows', async (t) => {
   const { stream, openData } = await start(t)
-  const moved = await openData()
+  const { moved } = await openData()
   stream.send({ credits: [{ handle: 1, bytes: 17 * BATCH.length }] })
   await waitFor(() => bytesOf(moved) === FIRST_BYTES + 17 * BATCH.length, 'all that the credit allows')
   assert.deepEqual(sizesOf(moved), [FIRST_BYTES, 16 * BATCH.length, BATCH.length])
 })
+
+test('credit counts whichever way it comes', async (t) => {
+  const { stream, openData } = await start(t)
+  const { socket, moved } = await openData()
+  const frame = creditFrame([{ handle: 1, bytes: BATCH.length }])
+  socket.write(Buffer.concat([frame, frame.subarray(0, 5)]))
+  await waitFor(() => bytesOf(moved) === FIRST_BYTES + BATCH.length, 'a batch for the whole frame')
+  socket.write(frame.subarray(5))
+  stream.send({ credits: [{ handle: 1, bytes: BATCH.length }] })
+  await waitFor(() => bytesOf(moved) === FIRST_BYTES + 3 * BATCH.length, 'a batch for each grant')
+})
+
+for (const [what, bytes] of [
+  ['a length beyond the limit', [0xff, 0xff, 0xff, 0xff]],
+  ['what is no request', [0, 0, 0, 2, 0x12, 0x7f]],
+] as const) {
+  test(`${what} ends the stream and its data connection`, async (t) => {
+    const { stream, openData } = await start(t)
+    const { socket } = await openData()
+    socket.write(Buffer.from(bytes))
+    assert.ok(isStratalogError(await stream.end(), 'INVALID_REQUEST'))
+    await waitFor(() => socket.destroyed, 'the end of the data connection')
+  })
+}

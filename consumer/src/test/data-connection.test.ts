@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import {
   CertificateFolder,
   newAuthority,
@@ -43,6 +44,30 @@ describe('bulk data', () => {
       assert.ok(treatment.startsWith('cut') ? count > 1 : count === 1, `${count} data connections`)
     })
   }
+
+  it('goes on after seeks, pauses and resumes that follow each other at once', async () => {
+    await using host = await startBrokerBehindHost('pass')
+    await using client = createClient({ bootstrap: host.bootstrap })
+    await client.admin.createTopic({ name: 'bulk', partitionCount: 1, replicationFactor: 1 })
+    const place = { topic: 'bulk', partition: 0 }
+    const batches = Array.from({ length: RECORDS }, () => [{ value: Buffer.alloc(VALUE_BYTES) }])
+    await produceRaw(client, { ...place, batches })
+    await using consumer = createConsumer(client, { partitionCreditBytes: 16 * VALUE_BYTES })
+    const subscription = await consumer.assign({ topics: ['bulk'], from: 'earliest' })
+    let next = 0
+    for await (const { offset } of subscription.records({ signal: AbortSignal.timeout(60_000) })) {
+      assert.equal(offset, next++)
+      if (next === RECORDS) break
+      if (offset % 40 !== 30) continue
+      next += 2
+      // A paused partition starts without credit, which then follows in a request of its own.
+      subscription.pause(place)
+      await subscription.seek(place, { offset: next })
+      await nextTurn()
+      subscription.resume(place)
+    }
+    assert.equal(host.connectionCount(), 1)
+  })
 
   it('arrives whole over TLS', async () => {
     using folder = new CertificateFolder()

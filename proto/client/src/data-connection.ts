@@ -1,10 +1,11 @@
 /**
- * Data connections, and that of one fetch stream, which takes over its responses; see `wants_data_connection` in fetch.proto.
+ * Data connections, and that of one fetch stream, which takes over its responses and its credit; see `wants_data_connection` in fetch.proto.
  *
  * Invariant: what comes before {@link DataConnection.begin} waits for it, as the stream may still bring earlier responses.
  */
 import { connect, type OnReadOpts, type Socket } from 'node:net'
 import {
+  creditFrame,
   DATA_CONNECTION_START,
   DataFrameReader,
   isStratalogError,
@@ -85,6 +86,11 @@ export class DataConnection {
     const early = this.#early ?? []
     this.#early = null
     for (const response of early) this.#onResponse(response)
+  }
+
+  /** Only after {@link begin}. What waits to be sent stays small: more credit follows only on data that earlier credit has allowed. */
+  grant(credits: stratalog.v1.FetchCredit.$Properties[]): void {
+    this.#socket.write(creditFrame(credits))
   }
 
   close(): void {

@@ -1,9 +1,10 @@
 /**
- * What a data connection carries: the responses of one fetch stream, with their record batches beside the messages, or the requests
- * of one produce stream.
+ * What a data connection carries: the responses of one fetch stream, with their record batches beside the messages, and its credit; or
+ * the requests of one produce stream.
  *
  * ```
- *  `data/1\n` ticket ─►            ◄─ length (4 bytes) | FetchResponse | batches of its first data | of its second | ...
+ *  `data/1\n` ticket | length (4 bytes) | FetchRequest | length | FetchRequest | ... ─►
+ *                   ◄─ length (4 bytes) | FetchResponse | batches of its first data | of its second | ...
  *  `data/1\n` ticket | length (4 bytes) | ProduceRequest | length | ProduceRequest | ... ─►
  * ```
  * Batches are neither copied nor joined on their way: they are written from where they are, and read to where they stay.
@@ -32,11 +33,18 @@ export function dataFrame({ data }: FetchResponse): Uint8Array[] {
     batches.push(recordBatches)
     return { ...head, recordBytes: recordBatches.length }
   })
-  const message = stratalog.v1.FetchResponse.encode({ data: heads }).finish()
-  const head = Buffer.allocUnsafe(DATA_LENGTH_BYTES + message.length)
-  head.writeUInt32BE(message.length)
-  head.set(message, DATA_LENGTH_BYTES)
-  return [head, ...batches]
+  return [withLength(stratalog.v1.FetchResponse.encode({ data: heads }).finish()), ...batches]
+}
+
+export function creditFrame(credits: stratalog.v1.FetchCredit.$Properties[]): Uint8Array {
+  return withLength(stratalog.v1.FetchRequest.encode({ credits }).finish())
+}
+
+function withLength(message: Uint8Array): Buffer {
+  const frame = Buffer.allocUnsafe(DATA_LENGTH_BYTES + message.length)
+  frame.writeUInt32BE(message.length)
+  frame.set(message, DATA_LENGTH_BYTES)
+  return frame
 }
 
 /** The pieces of a request's frame; the batches are not copied. */

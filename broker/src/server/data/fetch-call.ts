@@ -6,15 +6,17 @@
  * ```
  * A large answer waits a moment for the connection, and all others behind it: else a reader of a backlog has all of its first credit on
  * the way through HTTP/2 before it has connected.
- * The client's requests come on the stream as before. The stream and its data connection end together.
+ * The client's requests come on either, in no order between the two. The stream and its data connection end together.
  */
 import type { Socket } from 'node:net'
 import { dataFrame, StratalogError, type stratalog, writeFrame } from '@stratalog/proto'
 import { PooledMemory } from '../../runtime/buffer-pool.ts'
+import { readSocket } from '../../runtime/socket-reads.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import { endConnection } from '../port/end-connection.ts'
-import type { StreamCall } from '../stream-call.ts'
+import type { EncodedStreamCall, StreamCall } from '../stream-call.ts'
 import type { DataConnections } from './data-connections.ts'
+import { messageReader } from './message-reader.ts'
 
 type FetchRequest = stratalog.v1.FetchRequest
 type FetchResponse = stratalog.v1.FetchResponse.$Properties
@@ -42,8 +44,9 @@ const NOTICE_BYTES = 0
 
 export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   readonly context: RequestContext
-  readonly #call: StreamCall<FetchRequest, FetchResponse>
+  readonly #call: EncodedStreamCall<FetchRequest, FetchResponse>
   readonly #connections: Connections
+  readonly #messageBytesMax: number
   readonly #flushListeners: Array<(bytes: number) => void> = []
   #socket: Socket | null = null
   #unflushedBytes = 0
@@ -57,10 +60,11 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   #isEnding = false
   #isOver = false
 
-  constructor(call: StreamCall<FetchRequest, FetchResponse>, connections: Connections) {
+  constructor(call: EncodedStreamCall<FetchRequest, FetchResponse>, connections: Connections, messageBytesMax: number) {
     this.context = call.context
     this.#call = call
     this.#connections = connections
+    this.#messageBytesMax = messageBytesMax
     call.onClose(() => {
       this.#isOver = true
       this.#unflushedBytes = 0
@@ -190,8 +194,8 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     }
     this.#call.write({ dataMoves: true }, NOTICE_BYTES)
     this.#socket = socket
-    // Nothing more is said, but the end must be noticed.
-    socket.on('data', () => socket.destroy())
+    const onMessage = (message: Buffer): void => this.#call.receive(message)
+    readSocket(socket, messageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
     socket.once('close', () => {
       if (!this.#isOver && !this.#isEnding)
         this.fail(new StratalogError('NETWORK_EXCEPTION', 'the data connection of this stream was lost'))

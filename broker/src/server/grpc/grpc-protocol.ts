@@ -138,7 +138,8 @@ export class GrpcProtocol implements ProtocolServer {
     }
     server.bidirectional(FetchService.fetchStream, (call) => {
       assertServing()
-      this.#fetchStreams.add(call, new FetchStreamHandler(new FetchCall(call, dataConnections), fetch, options))
+      const movable = new FetchCall(call, dataConnections, bytesMax)
+      this.#fetchStreams.add(call, new FetchStreamHandler(movable, fetch, options))
     })
   }
 }
