@@ -251,7 +251,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Data written to fetch streams and not yet taken by the network, over all connections. Beyond it each stream still may have one message under way, and each Kafka client one batch.',
   ),
   'limits.fetch.connection.outstanding.bytes': integer({ default: 4 * MIB, min: 64 * KIB }).changeable(
-    'The same for one connection.',
+    'The same for one connection. On a fast line a message of a fetch stream may be half as large again.',
   ),
   'limits.fetch.handles.max': integer({ default: 10_000, min: 1, max: 1_000_000 }).describe(
     'Partitions that one fetch stream may read at a time.',

@@ -97,7 +97,7 @@ export class LogReader {
       const query: Query = { from, endOffset: toOffset(Math.min(endOffset, readableEnd)), maxBytes, ...options }
       if (from >= query.endOffset) return new ReadResult([], from)
       core.tail.spare()
-      const cached = core.tail.read(from, query.endOffset, maxBytes)
+      const cached = core.tail.read(from, query.endOffset, maxBytes, options.enoughBytes)
       if (cached !== null) return resultOf(cached, from)
       const found = await this.#readFiles(query)
       if (found !== null) return found

@@ -174,6 +174,34 @@ test('a read from a file includes its last batch if that fits', async () => {
   assert.deepEqual((await log.read(toOffset(0), log.logEndOffset, 1e6)).bytes, Buffer.concat(batches))
 })
 
+for (const [source, valueBytes] of [
+  ['memory', 500],
+  ['a file with an index entry for each batch', 500],
+  ['a file with an index entry for some batches', 10],
+] as const) {
+  test(`a read from ${source} ends with the batch that makes it enough, within its limit`, async () => {
+    const { open } = await bench()
+    const log = await open({ indexIntervalBytes: 200 })
+    const batches = appendBatches(log, 20, valueBytes)
+    await log.flush()
+    if (source !== 'memory') log.dropUnread()
+    const { length } = batches[0]!
+    let from = 0
+    for (const [maxBytes, enoughBytes, count] of [
+      [1e6, 2 * length + 1, 3],
+      [1e6, 2 * length, 2],
+      [1e6, 1, 1],
+      [3 * length - 1, 2 * length + 1, 2],
+      [length - 1, 1, 1],
+      [1e6, 1e5, 11],
+    ] as const) {
+      const { bytes } = await log.read(toOffset(from), log.logEndOffset, maxBytes, { enoughBytes })
+      assert.deepEqual(bytes, Buffer.concat(batches.slice(from, from + count)), `${enoughBytes} of ${maxBytes}`)
+      from += count
+    }
+  })
+}
+
 test('after a restart reads from files return the same batches', async () => {
   const { open } = await bench()
   const config = { segmentBytesMax: 2_000, indexIntervalBytes: 200, checkpointIntervalBytes: 1_000 }

@@ -30,6 +30,8 @@ export interface ReadOptions {
   readonly memory?: ReadMemory | null
   /** Whoever gets the batches compares their CRC. */
   readonly skipsCrc?: boolean
+  /** The read ends with the batch that reaches this size, unless its limit ends it before. At least 1. */
+  readonly enoughBytes?: number
 }
 
 export interface Query extends ReadOptions {
@@ -66,10 +68,10 @@ export class SegmentRead {
   async run(start: ReadStart): Promise<Buffer | null | 'anchor-mismatch'> {
     const { baseOffset = this.#segment.baseOffset } = start
     this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null
-    const chunkBytes =
-      Math.max(this.#query.maxBytes, RECORD_BATCH_OVERHEAD_BYTES) + this.#core.config.indexIntervalBytes
+    const { maxBytes, enoughBytes = maxBytes } = this.#query
+    const chunkBytes = this.#withSearch(Math.min(maxBytes, enoughBytes))
     let { position } = start
-    let wantBytes = (await this.#segment.readEnd(position, chunkBytes)) - position
+    let wantBytes = (await this.#readEnd(position)) - position
     while (position < this.#limit) {
       const bytes = Math.min(wantBytes, this.#limit - position)
       const buffer = this.#query.memory?.take(bytes) ?? Buffer.allocUnsafe(bytes)
@@ -89,11 +91,27 @@ export class SegmentRead {
     return null
   }
 
+  /** Where the file is read to at first. */
+  async #readEnd(position: number): Promise<number> {
+    const { maxBytes, enoughBytes = maxBytes } = this.#query
+    const bytesMax = this.#withSearch(maxBytes)
+    if (enoughBytes < maxBytes) {
+      const next = await this.#segment.offsetIndex.fromPosition(position + enoughBytes)
+      if (next !== null && next.position - position <= bytesMax) return next.position
+    }
+    return this.#segment.readEnd(position, bytesMax)
+  }
+
+  /** With what may lie between an entry of the index and the first batch that is wanted. */
+  #withSearch(bytes: number): number {
+    return Math.max(bytes, RECORD_BATCH_OVERHEAD_BYTES) + this.#core.config.indexIntervalBytes
+  }
+
   #walk(
     buffer: Buffer,
     position: number,
   ): { bytes: Buffer | null; done: boolean; walkedBytes: number; nextBytes: number } {
-    const { from, endOffset, maxBytes } = this.#query
+    const { from, endOffset, maxBytes, enoughBytes = maxBytes } = this.#query
     let at = 0
     let first = -1
     let nextBytes = RECORD_BATCH_OVERHEAD_BYTES
@@ -103,7 +121,7 @@ export class SegmentRead {
       const lastOffset = this.#checkPlace(buffer, at, position, sizeBytes)
       if (lastOffset >= from) {
         const takenBytes = first === -1 ? 0 : at - first
-        const tooMuch = takenBytes + sizeBytes > maxBytes && first !== -1
+        const tooMuch = (takenBytes >= enoughBytes || takenBytes + sizeBytes > maxBytes) && first !== -1
         done = this.#expectedBaseOffset! >= endOffset || tooMuch
         nextBytes = sizeBytes
         if (done || at + sizeBytes > buffer.length) break

@@ -194,7 +194,7 @@ export class TailCache {
   }
 
   /** Whole batches from the one with `from` on, below `endOffset`; null if `from` precedes the cached ones. */
-  read(from: Offset, endOffset: Offset, maxBytes: number): Buffer[] | null {
+  read(from: Offset, endOffset: Offset, maxBytes: number, enoughBytes: number = maxBytes): Buffer[] | null {
     let index = this.#find(from)
     if (index === null) return null
     const chunks: Buffer[] = []
@@ -202,7 +202,7 @@ export class TailCache {
     for (; index < this.#batches.length; index++) {
       const batch = this.#batches[index]!
       if (lastOffsetOf(batch, 0) >= endOffset) break
-      if (sizeBytes + batch.length > maxBytes && chunks.length > 0) break
+      if ((sizeBytes >= enoughBytes || sizeBytes + batch.length > maxBytes) && chunks.length > 0) break
       keepMemory(batch)
       chunks.push(batch)
       sizeBytes += batch.length

@@ -1,6 +1,6 @@
 /** Reads one partition for a client: where it stands, what there is to read, and why it cannot go on. */
 import { StratalogError } from '@stratalog/proto'
-import type { ReadMemory } from '../log/segment-read.ts'
+import type { ReadOptions } from '../log/segment-read.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Isolation, PartitionBounds } from '../partition/partition-types.ts'
 import type { PartitionRead, PartitionReadOptions } from '../partition/read-path.ts'
@@ -144,10 +144,11 @@ export class PartitionReader {
   /**
    * Whole committed batches from the position on, which moves past them; null when there are none: then it may have moved
    * over control batches. Errors: those of the partition.
-   *
-   * @param memory see {@link ReadOptions}.
    */
-  async read(bytesMax: number, memory: ReadMemory | null = null): Promise<Buffer | null> {
+  async read(
+    bytesMax: number,
+    { memory = null, enoughBytes = bytesMax }: Omit<ReadOptions, 'skipsCrc'> = {},
+  ): Promise<Buffer | null> {
     let bytes: Buffer | null = null
     this.#isReading = true
     if (!this.isReplay) this.#throttle.liveBegan()
@@ -155,7 +156,7 @@ export class PartitionReader {
       const refusal = this.#refusal()
       if (refusal !== null) throw refusal
       const { anyReplica, checksCrc = false, isolation = 'committed' } = this.#start
-      const options = { memory, skipsCrc: checksCrc, isolation }
+      const options = { memory, enoughBytes, skipsCrc: checksCrc, isolation }
       const read = anyReplica
         ? await this.#partition.readCommitted(this.position, bytesMax, options)
         : await this.#partition.read(this.position, bytesMax, options)

@@ -99,7 +99,7 @@ test('a reader of little is offered no connection', async (t) => {
 })
 
 for (const [recordBytesMax, largestCount] of [
-  [64 * MIB, 16],
+  [64 * MIB, 25],
   [2 * MIB, 8],
   [0, 4],
 ] as const) {
@@ -120,12 +120,12 @@ test('on a line that takes a quarter of a second for each, answers stay within 1
   assert.equal(Math.max(...sizesOf(await readMoved())), FIRST_BYTES)
 })
 
-test('a little credit that a large read has left is used although no grant follows', async (t) => {
+test('one read uses all of a grant, with the batch that crosses it', async (t) => {
   const { stream, openData } = await start(t)
   const { moved } = await openData()
-  stream.send({ credits: [{ handle: 1, bytes: 17 * BATCH.length }] })
-  await waitFor(() => bytesOf(moved) === FIRST_BYTES + 17 * BATCH.length, 'all that the credit allows')
-  assert.deepEqual(sizesOf(moved), [FIRST_BYTES, 16 * BATCH.length, BATCH.length])
+  stream.send({ credits: [{ handle: 1, bytes: 17 * BATCH.length + 1 }] })
+  await waitFor(() => bytesOf(moved) === FIRST_BYTES + 18 * BATCH.length, 'all that the credit allows')
+  assert.deepEqual(sizesOf(moved), [FIRST_BYTES, 18 * BATCH.length])
 })
 
 test('credit counts whichever way it comes', async (t) => {

@@ -1,6 +1,7 @@
 /** A fetch stream over partitions in memory. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { StratalogError, stratalog } from '@stratalog/proto'
+import type { ReadOptions } from '../log/segment-read.ts'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
 import type { PartitionBounds, PartitionState } from '../partition/partition-types.ts'
 import { BrokerTraffic, PartitionTraffic } from '../partition/traffic.ts'
@@ -59,7 +60,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     }
   }
 
-  async read(offset: number, maxBytes: number): Promise<Read> {
+  async read(offset: number, maxBytes: number, { enoughBytes = maxBytes }: ReadOptions = {}): Promise<Read> {
     this.readCount++
     if (this.failure !== null) throw this.failure
     let next = offset
@@ -68,7 +69,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     while (
       next < this.highWatermark &&
       !this.control.has(next) &&
-      (bytes === 0 || bytes + this.batchBytes <= maxBytes)
+      (bytes === 0 || (bytes < enoughBytes && bytes + this.batchBytes <= maxBytes))
     ) {
       bytes += this.batchBytes
       next++
@@ -90,8 +91,8 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     return this.bounds()
   }
 
-  readCommitted(offset: number, maxBytes: number): Promise<Read> {
-    return this.read(offset, maxBytes)
+  readCommitted(offset: number, maxBytes: number, options?: ReadOptions): Promise<Read> {
+    return this.read(offset, maxBytes, options)
   }
 
   anyReplicaState(): PartitionState {

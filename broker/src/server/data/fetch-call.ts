@@ -34,8 +34,8 @@ const BULK_BYTES = 4 * 1024 * 1024
 const BACKLOG_BYTES = 512 * 1024
 /** How long answers wait for the connection, which a proxy may not let through. */
 const HOLD_MS = 100
-/** Larger reads save no more processor time. */
-const BULK_READ_BYTES = 4 * 1024 * 1024
+/** A consumer's usual grant, 4 MiB and up to a batch more, is used by one read. Larger ones save no more processor time. */
+const BULK_READ_BYTES = 6 * 1024 * 1024
 /** A line that takes a large answer sooner is fast. On others larger ones would keep the client waiting, and look like a stall. */
 const FAST_LINE_MS = 250
 

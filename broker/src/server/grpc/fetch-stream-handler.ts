@@ -38,10 +38,6 @@ interface Handle {
   readonly id: number
   readonly reader: PartitionReader
   creditBytes: number
-  /**
-   * A bulk read has left a little credit, which waits for the next grant or tick: a read of its own would cost as much as the large one.
-   */
-  isResting: boolean
   /** Nothing more is sent for it. */
   isEnded: boolean
   lastSentMs: number
@@ -51,8 +47,6 @@ interface Handle {
 /** Approximate upper bound of the size of a response without its batches. */
 const DATA_OVERHEAD_BYTES = 80
 const READS_AT_ONCE = 4
-/** Credit is little when it is less than this share of the last read. */
-const REST_SHARE = 1 / 3
 /** Handles over a stream's life: they are remembered, as none may be used twice. */
 const HANDLES_EVER_MAX = 1_000_000
 
@@ -112,7 +106,6 @@ export class FetchStreamHandler {
       return
     }
     for (const handle of this.#handles.values()) {
-      if (handle.isResting) this.#goOn(handle)
       if (now - handle.lastSentMs < heartbeatMs || this.#outbox.mustWait) continue
       if (!this.#endIfFaulty(handle)) this.#send(handle, null)
     }
@@ -140,7 +133,7 @@ export class FetchStreamHandler {
       this.#changed.add(handle)
       this.#schedule()
     })
-    const handle: Handle = { id, reader, creditBytes, isResting: false, isEnded: false, lastSentMs: 0, stopListening }
+    const handle: Handle = { id, reader, creditBytes, isEnded: false, lastSentMs: 0, stopListening }
     this.#handles.set(id, handle)
     this.#send(handle, null)
     if (reader.hasReachedEnd) this.#remove(handle)
@@ -187,11 +180,6 @@ export class FetchStreamHandler {
       return
     }
     handle.creditBytes += bytes
-    this.#goOn(handle)
-  }
-
-  #goOn(handle: Handle): void {
-    handle.isResting = false
     this.#changed.add(handle)
     this.#schedule()
   }
@@ -251,22 +239,22 @@ export class FetchStreamHandler {
     const { reader } = handle
     // A replay gives credit back message by message, and would wait for each if one took all of it.
     const messageBytes = reader.isReplay ? MESSAGE_TARGET_BYTES : this.#outbox.readBytesMax
-    const bytesMax = Math.min(handle.creditBytes, messageBytes, reader.readBytesMax)
+    const bytesMax = Math.min(messageBytes, reader.readBytesMax)
+    // A read that stopped short of the credit would be followed by one for a single batch, which costs almost as much.
+    const enoughBytes = Math.min(handle.creditBytes, bytesMax)
     this.#readCount++
-    this.#outbox.take(bytesMax)
+    this.#outbox.take(enoughBytes)
     const memory = this.#call.newMemory?.() ?? null
     try {
-      const bytes = await reader.read(bytesMax, memory)
+      const bytes = await reader.read(bytesMax, { memory, enoughBytes })
       const isWanted = !handle.isEnded && !this.#isOver
       if (bytes === null || !isWanted) memory?.release()
       if (isWanted) this.#onRead(handle, bytes, bytes === null ? null : memory)
-      const isBulk = bytesMax > MESSAGE_TARGET_BYTES
-      handle.isResting = isBulk && handle.creditBytes < (bytes?.length ?? 0) * REST_SHARE
     } catch (error) {
       if (!handle.isEnded) this.#endWith(handle, error)
     } finally {
       this.#readCount--
-      this.#outbox.give(bytesMax)
+      this.#outbox.give(enoughBytes)
       this.#changed.add(handle)
       this.#schedule()
     }
@@ -348,6 +336,6 @@ export class FetchStreamHandler {
 }
 
 /** Whether a read now may bring something that may be sent. */
-function canRead({ isEnded, isResting, creditBytes, reader }: Handle): boolean {
-  return !isEnded && !isResting && creditBytes > 0 && reader.hasMore
+function canRead({ isEnded, creditBytes, reader }: Handle): boolean {
+  return !isEnded && creditBytes > 0 && reader.hasMore
 }
