@@ -241,6 +241,7 @@ export class BrokerCore {
   async #start(): Promise<void> {
     const { network, clock, logger, signal } = this.#options
     const abort = (): void => this.#member.cancelEntry()
+    if (signal?.aborted) abort()
     signal?.addEventListener('abort', abort)
     this.#teardown.add('open files', () => this.environment.openFiles.close())
     this.#teardown.add('resources', () => this.#resources.stop())

@@ -183,6 +183,7 @@ export class FetchApi {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
     if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
+    if (context.signal.aborted) throw new StratalogError('CANCELLED')
     const memory = new AnswerMemory(context.connection.fetchBudget)
     context.signal.addEventListener('abort', () => memory.release(), { once: true })
     await memory.reserve(MATCH_BYTES_MAX)

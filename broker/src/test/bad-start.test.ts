@@ -148,3 +148,9 @@ test('a damaged partition is not served and is named; the others are, also after
   await kept.add()
   await kept.assertReadable()
 })
+
+test('a start that is stopped before it waits for the controllers does not wait', { timeout: 30_000 }, async () => {
+  const settings = { 'broker.id': 1, join: '127.0.0.1:1' }
+  const starting = startTestBroker({ settings, dependencies: { signal: AbortSignal.abort() } })
+  await assert.rejects(starting, { code: 'SHUTTING_DOWN' })
+})

@@ -134,6 +134,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
 export interface TestFetchStream {
   readonly call: MemoryStreamCall<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>
   readonly session: FetchStreamHandler
+  readonly fetch: FetchApi
   readonly partition: (topic: string, records: number) => MemoryPartition
   readonly request: (request: stratalog.v1.FetchRequest.$Properties) => void
   /** Settles all pending work, with a network that takes everything. */
@@ -203,7 +204,7 @@ export function open(
     }
     return data
   }
-  return { call, session, partition, request, settle, clock, passTime, budget, quotas }
+  return { call, session, fetch, partition, request, settle, clock, passTime, budget, quotas }
 }
 
 /** Timers that run when `passTime` moves the clock. */
