@@ -67,16 +67,22 @@ export class BrokerProcess {
    *
    * Errors: BrokerStartError with the broker's own code (`PORT_IN_USE`, `DATA_DIRECTORY_IN_USE`, ...); `BROKER_EXITED` if
    * it ended without reporting one.
+   *
+   * @param signal stops a broker that does not serve yet; it would wait for its controllers without end.
    */
-  static async start(options: BrokerProcessOptions): Promise<BrokerProcess> {
+  static async start(options: BrokerProcessOptions, signal?: AbortSignal): Promise<BrokerProcess> {
     const child = spawnBroker(options)
     const exited = new Promise<string>((resolve) => {
       child.once('error', (error) => resolve(`could not be started: ${error.message}`))
-      child.once('exit', (status, signal) =>
-        resolve(signal === null ? `ended with status ${status}` : `was ended by ${signal}`),
+      child.once('exit', (status, endedBy) =>
+        resolve(endedBy === null ? `ended with status ${status}` : `was ended by ${endedBy}`),
       )
     })
+    const stop = (): void => void child.kill('SIGTERM')
+    if (signal?.aborted) stop()
+    signal?.addEventListener('abort', stop)
     const message = await Promise.race([firstMessage(child), exited])
+    signal?.removeEventListener('abort', stop)
     if (typeof message === 'string') {
       throw new CommandError(
         'BROKER_EXITED',

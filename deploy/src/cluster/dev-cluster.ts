@@ -1,6 +1,7 @@
 /**
  * A cluster of broker processes on this machine. Its data folder holds the folder `broker-<id>` and the log `broker-<id>.log` of each.
  */
+import { setMaxListeners } from 'node:events'
 import { join, resolve } from 'node:path'
 import { CommandError } from '../command-error.ts'
 import { BrokerProcess } from './broker-process.ts'
@@ -49,24 +50,24 @@ export class DevCluster implements AsyncDisposable {
     const dataDir = resolve(options.dataDir)
     const host = options.host ?? '127.0.0.1'
     const plan = await planDevCluster({ brokerCount: options.brokerCount, basePort: options.basePort, host })
-    const started = await Promise.allSettled(
-      plan.map(({ brokerId, port, settings }) =>
-        BrokerProcess.start({
-          brokerId,
-          dataDir: join(dataDir, `broker-${brokerId}`),
-          logPath: join(dataDir, `broker-${brokerId}.log`),
-          host,
-          port,
-          settings: { ...settings, ...options.settings },
-          nodeFlags: options.nodeFlags?.(brokerId) ?? [],
-        }),
-      ),
-    )
-    const cluster = new DevCluster(started.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : [])))
-    const failed = started.find((each) => each.status === 'rejected')
-    if (failed === undefined) return cluster
+    const failure = new AbortController()
+    setMaxListeners(plan.length, failure.signal)
+    const starting = plan.map(({ brokerId, port, settings }) => {
+      const own = {
+        brokerId,
+        dataDir: join(dataDir, `broker-${brokerId}`),
+        logPath: join(dataDir, `broker-${brokerId}.log`),
+        host,
+        port,
+        settings: { ...settings, ...options.settings },
+        nodeFlags: options.nodeFlags?.(brokerId) ?? [],
+      }
+      return BrokerProcess.start(own, failure.signal).catch((error: unknown) => failure.abort(error))
+    })
+    const cluster = new DevCluster((await Promise.all(starting)).flatMap((broker) => broker ?? []))
+    if (!failure.signal.aborted) return cluster
     await cluster.stop()
-    throw failed.reason
+    throw failure.signal.reason
   }
 
   /** Addresses of all brokers, for `--bootstrap`. */

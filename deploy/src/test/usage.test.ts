@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -127,6 +129,17 @@ test('a broker that cannot start says why: configuration, folder, port', async (
   server.close()
   assert.equal(taken.status, 75)
   assert.match(taken.stderr, new RegExp(`error: PORT_IN_USE: .*${port}`))
+})
+
+test('a local cluster without a majority that can start says why, and ends', { timeout: 60_000 }, async () => {
+  using folder = new TemporaryFolder()
+  for (const name of ['broker-2', 'broker-3']) {
+    mkdirSync(folder.join(name))
+    writeFileSync(join(folder.join(name), 'letter.txt'), '')
+  }
+  const { status, stderr } = await runProcess(['dev', '--data', folder.path, '--port', '0'])
+  assert.equal(status, 73)
+  assert.match(stderr, /error: DATA_DIRECTORY_FOREIGN: .*broker-[23]/)
 })
 
 test('every setting and its source can be printed', async () => {
