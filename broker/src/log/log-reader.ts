@@ -87,6 +87,7 @@ export class LogReader {
 
   async read(from: Offset, endOffset: Offset, maxBytes: number, options: ReadOptions = {}): Promise<ReadResult> {
     const core = this.#core
+    const enoughBytes = Math.min(options.enoughBytes ?? maxBytes, maxBytes)
     for (;;) {
       if (core.state.kind === 'closed') throw core.stateError()!
       if (from < core.logStartOffset || from > core.logEndOffset) {
@@ -94,10 +95,11 @@ export class LogReader {
       }
       // After a failed sync the page cache may differ from the disk.
       const readableEnd = core.state.kind === 'failed' ? core.flushedEndOffset : core.logEndOffset
-      const query: Query = { from, endOffset: toOffset(Math.min(endOffset, readableEnd)), maxBytes, ...options }
+      const end = toOffset(Math.min(endOffset, readableEnd))
+      const query: Query = { ...options, from, endOffset: end, maxBytes, enoughBytes }
       if (from >= query.endOffset) return new ReadResult([], from)
       core.tail.spare()
-      const cached = core.tail.read(from, query.endOffset, maxBytes, options.enoughBytes)
+      const cached = core.tail.read(from, query.endOffset, maxBytes, enoughBytes)
       if (cached !== null) return resultOf(cached, from)
       const found = await this.#readFiles(query)
       if (found !== null) return found

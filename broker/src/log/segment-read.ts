@@ -38,6 +38,8 @@ export interface Query extends ReadOptions {
   readonly from: Offset
   readonly endOffset: Offset
   readonly maxBytes: number
+  /** At most `maxBytes`. */
+  readonly enoughBytes: number
 }
 
 export class SegmentRead {
@@ -68,8 +70,7 @@ export class SegmentRead {
   async run(start: ReadStart): Promise<Buffer | null | 'anchor-mismatch'> {
     const { baseOffset = this.#segment.baseOffset } = start
     this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null
-    const { maxBytes, enoughBytes = maxBytes } = this.#query
-    const chunkBytes = this.#withSearch(Math.min(maxBytes, enoughBytes))
+    const chunkBytes = this.#withSearch(this.#query.enoughBytes)
     let { position } = start
     let wantBytes = (await this.#readEnd(position)) - position
     while (position < this.#limit) {
@@ -93,7 +94,7 @@ export class SegmentRead {
 
   /** Where the file is read to at first. */
   async #readEnd(position: number): Promise<number> {
-    const { maxBytes, enoughBytes = maxBytes } = this.#query
+    const { maxBytes, enoughBytes } = this.#query
     const bytesMax = this.#withSearch(maxBytes)
     if (enoughBytes < maxBytes) {
       const next = await this.#segment.offsetIndex.fromPosition(position + enoughBytes)
@@ -111,7 +112,7 @@ export class SegmentRead {
     buffer: Buffer,
     position: number,
   ): { bytes: Buffer | null; done: boolean; walkedBytes: number; nextBytes: number } {
-    const { from, endOffset, maxBytes, enoughBytes = maxBytes } = this.#query
+    const { from, endOffset, maxBytes, enoughBytes } = this.#query
     let at = 0
     let first = -1
     let nextBytes = RECORD_BATCH_OVERHEAD_BYTES

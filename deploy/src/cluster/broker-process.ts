@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { onAbort } from '@stratalog/client'
 import { CommandError } from '../command-error.ts'
 import type { Failure } from '../output/failure.ts'
 import type { BrokerMessage } from './broker-messages.ts'
@@ -78,11 +79,9 @@ export class BrokerProcess {
         resolve(endedBy === null ? `ended with status ${status}` : `was ended by ${endedBy}`),
       )
     })
-    const stop = (): void => void child.kill('SIGTERM')
-    if (signal?.aborted) stop()
-    signal?.addEventListener('abort', stop)
+    const stopListening = onAbort(signal, () => child.kill('SIGTERM'))
     const message = await Promise.race([firstMessage(child), exited])
-    signal?.removeEventListener('abort', stop)
+    stopListening()
     if (typeof message === 'string') {
       throw new CommandError(
         'BROKER_EXITED',
