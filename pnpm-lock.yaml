@@ -101,22 +101,22 @@ importers:
         specifier: 2.12.1
         version: 2.12.1
       '@stratalog/broker':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../broker
       '@stratalog/client':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto/client
       '@stratalog/consumer':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../consumer
       '@stratalog/kafka':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto/kafka
       '@stratalog/producer':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../producer
       '@stratalog/proto':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto
       cli-table3:
         specifier: 0.6.5
@@ -155,10 +155,10 @@ importers:
         specifier: 1.0.4
         version: 1.0.4(@grpc/grpc-js@1.14.7)
       '@stratalog/kafka':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto/kafka
       '@stratalog/proto':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto
       croner:
         specifier: 11.0.0
@@ -176,7 +176,7 @@ importers:
         specifier: 15.1.3
         version: 15.1.3
       raft-ts:
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:raft-ts
       re2js:
         specifier: 2.10.0
@@ -197,20 +197,20 @@ importers:
   consumer:
     dependencies:
       '@stratalog/client':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto/client
       '@stratalog/producer':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../producer
       '@stratalog/proto':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto
     devDependencies:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
       '@stratalog/broker':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../broker
       hyparquet:
         specifier: 1.31.5
@@ -226,22 +226,22 @@ importers:
   deploy:
     dependencies:
       '@stratalog/broker':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../broker
       '@stratalog/client':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto/client
       '@stratalog/consumer':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../consumer
       '@stratalog/kafka':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto/kafka
       '@stratalog/producer':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../producer
       '@stratalog/proto':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto
       commander:
         specifier: 15.1.0
@@ -266,13 +266,13 @@ importers:
         specifier: 2.11.4
         version: 2.11.4(preact@11.3.0)
       '@stratalog/broker':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../../broker
       '@stratalog/consumer':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../../consumer
       '@stratalog/proto':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../../proto
       axe-core:
         specifier: 4.14.1
@@ -309,14 +309,14 @@ importers:
   producer:
     dependencies:
       '@stratalog/client':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto/client
       '@stratalog/proto':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../proto
     devDependencies:
       '@stratalog/broker':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../broker
 
   proto:
@@ -354,11 +354,11 @@ importers:
         specifier: 1.14.7
         version: 1.14.7
       '@stratalog/proto':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:..
     devDependencies:
       '@stratalog/broker':
-        specifier: 0.2.0
+        specifier: 0.3.0
         version: link:../../broker
 
   proto/kafka: {}

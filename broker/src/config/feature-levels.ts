@@ -14,7 +14,7 @@
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
 
 /** The first release of each level, from level 1 on. */
-export const RELEASES: readonly string[] = ['0.1.0', '0.2.0']
+export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0']
 
 export type Feature =
   | 'balancing'
