@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { compareDecimals, isDecimal } from './compare-decimals.ts'
 
 test('numbers are compared by all of their digits, however they are written', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { jsonItems, jsonMembers } from './json-members.ts'
 
 const texts = (object: string): [string, string][] => jsonMembers(object).map(({ name, text }) => [name, text])

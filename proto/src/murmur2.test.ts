@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { murmur2, partitionForKey } from './murmur2.ts'
 
 test("murmur2 gives the values of Kafka's own test (UtilsTest.testMurmur2)", () => {

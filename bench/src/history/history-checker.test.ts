@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { AnomalyKind } from './anomaly.ts'
 import { HistoryChecker } from './history-checker.ts'
 import type { HistoryEvent, ValueRun } from './history-event.ts'

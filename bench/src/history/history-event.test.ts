@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { type HistoryEvent, HistoryFormatError, parseEvent } from './history-event.ts'
 import { mergeEvents } from './merge-events.ts'
 import { randomHistory } from './test/random-history.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { cycleIn, Graph, stronglyConnected } from './strongly-connected.ts'
 
 function graphOf(targets: readonly (readonly number[])[]): Graph {

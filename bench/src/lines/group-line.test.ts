@@ -1,11 +1,13 @@
 /** Several clients far from their broker, on one line: a group reads what a producer writes, and keeps its members. */
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { startDistantBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { testRandom } from '@stratalog/test-support'
+
+const random = testRandom('group-line')
 
 /** 2.4 Mbit/s each way. */
 const LINE = { bytesPerSecond: 300_000, delayMs: 50 }
@@ -37,7 +39,7 @@ test('a group on a busy slow line reads everything, once, and loses no member', 
     return { consumer, subscription, reading }
   }
   const members = await Promise.all([join(), join()])
-  const value = randomBytes(1_500)
+  const value = random.bytes(1_500)
   await Promise.all(
     Array.from({ length: RECORD_COUNT }, (_, index) => producer.send({ topic: 'far', value, partition: index % 4 })),
   )

@@ -1,12 +1,12 @@
 /**
- * The simulation of whole brokers in CI: seeds with every kind of fault, a few new ones each time, power losses of the whole
+ * The simulation of whole brokers in CI: seeds with every kind of fault, a few from `TEST_SEED`, power losses of the whole
  * cluster, and proof that a seed always runs the same way. `npm run sim -- --broker` runs more.
  */
 import assert from 'node:assert/strict'
-import { randomInt } from 'node:crypto'
 import { test } from 'node:test'
 import { BROKER_FAULT_KINDS } from '@stratalog/broker/simulation'
 import { runInThread } from '@stratalog/broker/testing'
+import { testSeedRange } from '@stratalog/test-support'
 import type { runSeeds, SimOutcome, SimTask } from './run-seeds.ts'
 import { EVERY_FAULT_SEEDS } from './simulator.ts'
 
@@ -36,10 +36,8 @@ test('seeds with every kind of fault violate nothing, and run the same way each 
   assert.equal(repeated?.hash, reports[REPEATED_SEED]?.hash)
 })
 
-test('new seeds violate nothing', async (t) => {
-  const first = randomInt(2 ** 40)
-  t.diagnostic(`seed ${first}`)
-  await run({ seeds: Array.from({ length: RANDOM_COUNT }, (_, i) => first + i), faults: 'drawn' })
+test('new seeds violate nothing', async () => {
+  await run({ seeds: testSeedRange(RANDOM_COUNT), faults: 'drawn' })
 })
 
 test('nothing acknowledged is lost when all brokers lose power at once, again and again', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { replay } from '../metadata/apply-records.ts'
 import { type BrokerImage, EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import type { Command, DecisionContext } from './commands.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { iterateBatches } from '@stratalog/proto/records'
+import { fixedSeeds } from '@stratalog/test-support'
 import { CompactedLog, type RoundOptions } from '../testing/compacted-log.ts'
 import { seededRandom } from '../testing/fake-disk.ts'
 import { FakeFileSystem } from '../testing/fake-file-system.ts'
@@ -72,7 +73,7 @@ test('a round ends before it removes what a replica needs that has joined meanwh
 })
 
 test('whatever producers did, the log has all records, no transaction without its marker, and a bounded size', async () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (const seed of fixedSeeds(30)) {
     const random = seededRandom(seed)
     const pick = (count: number): number => Math.floor(random() * count)
     const disk = new FakeFileSystem()

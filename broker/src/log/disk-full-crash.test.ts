@@ -1,6 +1,7 @@
 /** After a power loss truncated bytes must not be back at the end of a sealed segment. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fixedSeeds } from '@stratalog/test-support'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { dataBatch } from '../testing/batches.ts'
 import { FakeFileSystem } from '../testing/fake-file-system.ts'
@@ -47,7 +48,7 @@ async function settled(condition: () => boolean): Promise<void> {
   assert.ok(condition())
 }
 
-for (let seed = 0; seed < 20; seed++) {
+for (const seed of fixedSeeds(20)) {
   test(`the truncation after a write to a full disk is durable before the segment is sealed (seed ${seed})`, async () => {
     const host = new Host()
     await host.fileSystem.makeDirectory('/data')
@@ -71,7 +72,7 @@ for (let seed = 0; seed < 20; seed++) {
   })
 }
 
-for (let seed = 0; seed < 20; seed++) {
+for (const seed of fixedSeeds(20)) {
   test(`the truncation by a failed open is durable before the segment is sealed (seed ${seed})`, async () => {
     const host = new Host()
     await host.fileSystem.makeDirectory('/data')

@@ -2,11 +2,11 @@
  * Random commands on a log whose disk runs out of room again and again, for some files or for all.
  *
  * Acknowledged batches are never lost, and the log resumes by itself once there is room.
- * SHORTAGE_SEEDS=n runs more seeds (default 25), FIRST_SEED is the first one.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Offset, toOffset } from '@stratalog/proto'
+import { fixedSeeds } from '@stratalog/test-support'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { dataBatch } from '../testing/batches.ts'
 import { seededRandom } from '../testing/fake-disk.ts'
@@ -17,8 +17,7 @@ import { LogError } from './log-errors.ts'
 import { OpenFileCache } from './open-file-cache.ts'
 import { PartitionLog } from './partition-log.ts'
 
-const FIRST_SEED = Number(process.env['FIRST_SEED'] ?? 1)
-const SEED_COUNT = Number(process.env['SHORTAGE_SEEDS'] ?? 25)
+const SEED_COUNT = 25
 const COMMAND_COUNT = 60
 /** Turns of the event loop that suffice for all work that does not wait for room. */
 const TURNS_MAX = 500
@@ -180,6 +179,6 @@ class Run {
   }
 }
 
-for (let seed = FIRST_SEED; seed < FIRST_SEED + SEED_COUNT; seed++) {
+for (const seed of fixedSeeds(SEED_COUNT)) {
   test(`a log on a disk that runs out of room (seed ${seed})`, () => new Run(seed).all())
 }

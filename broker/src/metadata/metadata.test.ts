@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { InvariantError, StratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { Command, DecisionContext } from '../controller/commands.ts'
 import { decideOnce } from '../controller/decide.ts'
 import { checkFirstReleaseReads } from '../testing/first-release-schema.ts'

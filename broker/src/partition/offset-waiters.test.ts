@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { Histogram } from '../runtime/histogram.ts'
 import { NO_TIMEOUT, OffsetWaiters } from './offset-waiters.ts'
 import type { ProduceOutcome } from './produce-outcome.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeBatchSync, iterateBatches, patchProducer } from '@stratalog/proto/records'
+import { fixedSeeds } from '@stratalog/test-support'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { InlineCompactionEngine } from '../log/compaction-work.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
@@ -65,7 +66,7 @@ async function fill(set: ReplicaSet, count: number, label: string): Promise<void
 }
 
 test('replicas that compact at different times, or never, have the same last values', async () => {
-  for (const seed of [1, 2, 3]) {
+  for (const seed of fixedSeeds(3)) {
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], seed, config: CONFIG, tailBytes: 2_000 })
     const { random } = set
     await set.elected()

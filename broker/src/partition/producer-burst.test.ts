@@ -7,6 +7,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fixedSeeds } from '@stratalog/test-support'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { seededRandom } from '../testing/fake-disk.ts'
@@ -111,7 +112,7 @@ async function retry(world: World, producers: readonly Producer[]): Promise<void
 }
 
 test('the producer state matches the log after bursts, rolls, restarts and crashes', async () => {
-  for (let seed = 1; seed <= SEED_COUNT; seed++) {
+  for (const seed of fixedSeeds(SEED_COUNT)) {
     const random = seededRandom(seed)
     const fileSystem = new FakeFileSystem()
     const store = new MemoryStore()

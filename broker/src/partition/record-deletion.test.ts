@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { fixedSeeds } from '@stratalog/test-support'
 import { clientBatch } from '../testing/client-batches.ts'
 import { seededRandom } from '../testing/fake-disk.ts'
 import { ReplicaSet } from '../testing/replica-set.ts'
@@ -298,7 +299,7 @@ test('a deletion fails if the partition is closed meanwhile', async () => {
 })
 
 test('through crashes and leader changes acknowledged deletions last, and no other record is lost', async () => {
-  for (let seed = 1; seed <= 12; seed++) {
+  for (const seed of fixedSeeds(12)) {
     const random = seededRandom(seed)
     const draw = (count: number): number => Math.floor(random() * count)
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], seed, config: { segmentBytesMax: 2_000 } })

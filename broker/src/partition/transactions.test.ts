@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeBatchSync, iterateBatches } from '@stratalog/proto/records'
+import { fixedSeeds } from '@stratalog/test-support'
 import { clientBatch } from '../testing/client-batches.ts'
 import { ReplicaSet } from '../testing/replica-set.ts'
 import type { Partition } from './partition.ts'
@@ -293,7 +294,7 @@ class Run {
   }
 }
 
-for (const seed of [1, 2, 3, 4, 5, 6]) {
+for (const seed of fixedSeeds(6)) {
   test(`transactions have one outcome at every replica, whatever fails (seed ${seed})`, async () => {
     const config = { segmentBytesMax: 1_500, indexIntervalBytes: 200 }
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], seed, config, tailBytes: seed % 2 === 0 ? 0 : 1e6 })

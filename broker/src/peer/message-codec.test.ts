@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { stratalog } from '@stratalog/proto'
 import { crc32c, encodeVoters, RECORD_BATCH_OVERHEAD_BYTES, stampBatch } from '@stratalog/proto/records'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { Message } from 'raft-ts'
 import { entriesIn } from '../replication/entry-codec.ts'
 import { dataBatch, leaderChangeBatch } from '../testing/batches.ts'
@@ -10,7 +10,7 @@ import { anyMessage, appendMessage, groupOf, heartbeat } from '../testing/raft-m
 import { type DecodedFrame, decodeFrame, encodeFrame, FRAME_PREFIX_BYTES } from './frame-codec.ts'
 
 const ROUTE = { from: 1, to: 2 }
-const RUNS = Number(process.env['PROPERTY_RUNS'] ?? 500)
+const RUNS = 500
 
 function bytesOf(messages: readonly Message<Buffer>[]): { header: Buffer; payload: Buffer } {
   const { head, payload } = encodeFrame({ kind: 'raft', messages })

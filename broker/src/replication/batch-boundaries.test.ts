@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { BatchBoundaries, BOUNDARY_COUNT_MAX } from './batch-boundaries.ts'
 
 test('property: the newest ends are known exactly and older ones not at all, also after truncations', () => {

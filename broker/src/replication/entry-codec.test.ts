@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CorruptMessageError } from '@stratalog/proto/records'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { type ConfChange, confStateOf, type Entry, type Message } from 'raft-ts'
 import { dataBatch } from '../testing/batches.ts'
 import { EntryBatches, entriesDefect, entriesIn } from './entry-codec.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { type ConfState, changeMembership, confStateOf, type NodeId } from 'raft-ts'
 import { type MembershipPlan, planMembership } from './membership-plan.ts'
 

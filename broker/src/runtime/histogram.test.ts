@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { Histogram, REQUEST_SECONDS } from './histogram.ts'
 
 test('a duration is counted in the first bucket whose upper bound it does not exceed', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { Operation } from '../metadata/security-image.ts'
 import { type AccessRule, AccessRules, type AccessSettings, type Caller } from './access-rules.ts'
 import { AddressPattern } from './address-pattern.ts'

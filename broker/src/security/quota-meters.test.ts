@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { type Quota, type QuotaEntity, quotaKey } from '../metadata/security-image.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
 import type { QuotaKey } from './quota-check.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { RateQuota } from './rate-quota.ts'
 
 test('two unused requests of five seconds are free, the third waits five seconds, as with Kafka', () => {

@@ -1,20 +1,22 @@
 /** Groups that read topics by a pattern: members and others are told nothing of those that they may not describe. */
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { after, before, test } from 'node:test'
 import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, DescribeGroups, KAFKA_ERRORS } from '@stratalog/kafka'
 import { GroupsService, type stratalog } from '@stratalog/proto'
+import { testRandom } from '@stratalog/test-support'
 import type { Operation, ResourceType } from '../metadata/security-image.ts'
 import { GROUP, NEW_TOPIC as HIDDEN, TOPIC } from '../testing/rights/right-rows.ts'
 import { RightsCluster } from '../testing/rights/rights-cluster.ts'
 import { waitFor } from '../testing/wire-client.ts'
+
+const random = testRandom('hidden-topics')
 
 let cluster: RightsCluster
 
 async function allow(operation: Operation, resourceType: ResourceType, name: string): Promise<void> {
   const who = { principal: 'User:alice', host: '*', permission: 'allow' } as const
   const acl = {
-    id: randomBytes(16).toString('hex'),
+    id: random.bytes(16).toString('hex'),
     resourceType,
     pattern: 'literal',
     name,

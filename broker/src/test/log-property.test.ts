@@ -8,13 +8,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
 import { lastOffsetOf, maxTimestampOf } from '@stratalog/proto/records'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { dataBatch, leaderChangeBatch } from '../testing/batches.ts'
 import { FakeFileSystem } from '../testing/fake-file-system.ts'
 import { assertHolds, endOf, LogModel } from '../testing/log-model.ts'
 import { CRASH_CONFIG, type LogUnderTest, openLog } from './crash/log-workload.ts'
 
-const RUNS = Number(process.env['PROPERTY_RUNS'] ?? 300)
+const RUNS = 300
 
 interface Real {
   fileSystem: FakeFileSystem

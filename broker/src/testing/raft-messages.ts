@@ -1,6 +1,6 @@
 /** Raft messages of every type, random and well-formed, for tests of what carries them. */
 import { encodeVoters, NO_TIMESTAMP, stampBatch } from '@stratalog/proto/records'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { ConfChange, Message } from 'raft-ts'
 import { entriesIn } from '../replication/entry-codec.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'

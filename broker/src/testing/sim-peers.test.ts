@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { Message } from 'raft-ts'
 import { seededRandom } from './fake-disk.ts'
 import { ManualClock, settled } from './manual-clock.ts'
@@ -198,7 +198,7 @@ test('a broker that crashes is silent itself; the others are told at once', asyn
 
 test('every message type gets through, as a copy', async () => {
   const { clock, ends, listeners } = await pair()
-  const sample = fc.sample(anyMessage(ROUTE), { numRuns: 300, seed: 5 })
+  const sample = fc.sample(anyMessage(ROUTE), 300)
   for (const message of sample) ends[0].send(message)
   await pass(clock, 10)
   assert.equal(listeners[1].messages.length, sample.length)

@@ -8,6 +8,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { StratalogError } from '@stratalog/client'
+import { fixedSeeds } from '@stratalog/test-support'
 import type { Heartbeat, HeartbeatAnswer, MemberEffect, MemberPartition } from './member-effects.ts'
 import { Membership } from './membership.ts'
 
@@ -288,7 +289,7 @@ class Simulation {
 }
 
 it('settles from any faults, and never reports a partition as given up that it still reads', () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of fixedSeeds(SEEDS)) {
     try {
       new Simulation(seed).run()
     } catch (error) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { cutRange } from './split-cuts.ts'
 
 test('pieces cover the range, begin at points, and are about equal', () => {

@@ -1,13 +1,15 @@
 /** Readers compare the CRC of batches for the broker, which must hear of damage none the less. */
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startTestCluster } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
+import { testRandom } from '@stratalog/test-support'
 import { createConsumer } from '../index.ts'
 import { produceRaw } from './raw-produce.ts'
+
+const random = testRandom('damaged-log')
 
 /** More than brokers keep in memory. */
 const RECORDS = 160
@@ -26,7 +28,7 @@ async function damage(folder: string): Promise<void> {
 test('a reader gets all records although the disk of the leader has damaged one', async () => {
   await using cluster = await startTestCluster({ topics: [{ name: 't', partitionCount: 1 }] })
   await using client = createClient({ bootstrap: cluster.bootstrap })
-  const values = Array.from({ length: RECORDS }, () => randomBytes(VALUE_BYTES))
+  const values = Array.from({ length: RECORDS }, () => random.bytes(VALUE_BYTES))
   await produceRaw(client, { topic: 't', batches: values.map((value) => [{ value }]) })
   const { brokerId } = await client.metadata.leader('t', 0)
   await damage(join(cluster.brokers[brokerId! - 1]!.dataDir, 'topics', 't-0'))

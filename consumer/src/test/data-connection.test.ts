@@ -1,6 +1,5 @@
 /** Bulk data outside HTTP/2: over TCP and TLS, and where a host on the way lets only gRPC pass. */
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { describe, it } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import {
@@ -11,8 +10,11 @@ import {
   startTestBroker,
 } from '@stratalog/broker/testing'
 import { type ClientOptions, createClient } from '@stratalog/client'
+import { testRandom } from '@stratalog/test-support'
 import { createConsumer } from '../index.ts'
 import { produceRaw } from './raw-produce.ts'
+
+const random = testRandom('data-connection')
 
 const RECORDS = 400
 const VALUE_BYTES = 64 * 1024
@@ -21,7 +23,7 @@ const PARTITIONS = [0, 1]
 async function writeAndRead(options: ClientOptions): Promise<void> {
   await using client = createClient(options)
   await client.admin.createTopic({ name: 'bulk', partitionCount: PARTITIONS.length, replicationFactor: 1 })
-  const values = PARTITIONS.map(() => Array.from({ length: RECORDS }, () => randomBytes(VALUE_BYTES)))
+  const values = PARTITIONS.map(() => Array.from({ length: RECORDS }, () => random.bytes(VALUE_BYTES)))
   for (const partition of PARTITIONS) {
     await produceRaw(client, { topic: 'bulk', partition, batches: values[partition]!.map((value) => [{ value }]) })
   }

@@ -23,7 +23,7 @@ function manifestOf(folder: string): Manifest {
 
 const root = manifestOf('.')
 const installed = Object.keys(readLayers().packages)
-  .filter((folder) => folder !== 'bench')
+  .filter((folder) => folder !== 'bench' && folder !== 'deploy/test-support')
   .map(manifestOf)
 const ours = new Set(installed.map(({ name }) => name))
 

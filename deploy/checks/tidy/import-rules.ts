@@ -4,6 +4,8 @@ import { type Layers, packageOf, type WorkspacePackage } from './layers.ts'
 import { isTestFile, type SourceFile } from './source-tree.ts'
 import { importSpecifiers } from './syntax.ts'
 
+const TEST_SUPPORT = 'deploy/test-support'
+
 export interface FileImports {
   readonly path: string
   /** Files of the repository, by relative import, types included. */
@@ -48,6 +50,7 @@ export function packageViolations(
         if (!isTestFile(path)) problems.push(`${path} imports its own package by name`)
         continue
       }
+      if (target.folder === TEST_SUPPORT && (isTestFile(path) || path.includes('/testing/'))) continue
       const row = layers.packages[own.folder]
       const allowed = isTestFile(path) ? [...(row?.imports ?? []), ...(row?.testOnly ?? [])] : (row?.imports ?? [])
       if (!allowed.includes(target.folder)) problems.push(`${path} imports ${module}: ${own.folder} may not`)

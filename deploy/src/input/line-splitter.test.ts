@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { LineSplitter } from './line-splitter.ts'
 
 function split(chunks: readonly Buffer[], lineBytesMax = 1 << 20, newline?: Buffer): Buffer[] {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { after, before, test } from 'node:test'
@@ -7,8 +6,11 @@ import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { isStratalogError, partitionForKey } from '@stratalog/proto'
 import type { CompressionName } from '@stratalog/proto/records'
+import { testRandom } from '@stratalog/test-support'
 import { createProducer, jsonSerde, SendBatchError, STRING_SERDE } from '../index.ts'
 import { readBack, valuesByPartition } from './read-back.ts'
+
+const random = testRandom('end-to-end')
 
 let broker: TestBroker
 let client: Client
@@ -403,11 +405,11 @@ test('a batch over a limit that was lowered since is split; a record over it fai
   for (const compression of ['none', 'lz4'] satisfies CompressionName[]) {
     const name = await topic(`lowered-${compression}`, 1)
     await using producer = createProducer(client, { compression, batchBytesMax: 64 * 1024 })
-    const values = Array.from({ length: 600 }, (_, index) => `${index} ${randomBytes(index % 200).toString('hex')}`)
+    const values = Array.from({ length: 600 }, (_, index) => `${index} ${random.bytes(index % 200).toString('hex')}`)
     const headers = { source: 'test' }
     await producer.send({ topic: name, value: 'first' })
     await client.admin.alterTopicConfig(name, { set: { 'max.message.bytes': '1500' } })
-    const large = { topic: name, value: randomBytes(2_000).toString('hex') }
+    const large = { topic: name, value: random.bytes(2_000).toString('hex') }
     const records = values.map((value, index) => ({ topic: name, key: `${index}`, value, headers, timestamp: index }))
     const sends = records.slice(0, 300).map((record) => producer.send(record))
     const refused = assert.rejects(producer.send(large), { code: 'MESSAGE_TOO_LARGE' })

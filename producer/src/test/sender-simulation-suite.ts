@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { SILENT_LOGGER } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { BuilderPool } from '../builder-pool.ts'
 import { DrainRate } from '../drain-rate.ts'
 import { Idempotence } from '../idempotence.ts'

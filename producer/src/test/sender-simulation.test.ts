@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { runInThread } from '@stratalog/broker/testing'
 import type { underFaults } from './sender-simulation-suite.ts'
 
-const RUNS = Number(process.env['SIM_RUNS'] ?? 40)
+const RUNS = 40
 const SUITE = new URL('./sender-simulation-suite.ts', import.meta.url)
 const PROPERTIES = {
   underFaults:

@@ -1,10 +1,12 @@
 /** Producers far from their brokers: what is written arrives once, soon, and takes little memory. */
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { startDistantBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
+import { testRandom } from '@stratalog/test-support'
 import { createProducer } from '../index.ts'
+
+const random = testRandom('slow-line')
 
 /** 2.4 Mbit/s. */
 const BYTES_PER_SECOND = 300_000
@@ -18,7 +20,7 @@ test('a slow line is kept busy, carries each byte once, and holds up no record f
   await using producer = createProducer(client)
   const upBefore = broker.line.carriedBytes.up
   const startedMs = performance.now()
-  const values = Array.from({ length: 1_500 }, () => randomBytes(VALUE_BYTES))
+  const values = Array.from({ length: 1_500 }, () => random.bytes(VALUE_BYTES))
   const waitsMs: number[] = []
   let lastMs = startedMs
   await Promise.all(
@@ -48,7 +50,7 @@ test('a producer takes no more than the line carries in good time', async () => 
     deliveryTimeoutMs: 10_000,
     onError: ({ error }) => failures.push(error.message),
   })
-  const value = randomBytes(10 * KIB)
+  const value = random.bytes(10 * KIB)
   const sentUntilMs = performance.now() + 6_000
   while (performance.now() < sentUntilMs) {
     if (!producer.enqueue({ topic: 'far', value })) await producer.ready()

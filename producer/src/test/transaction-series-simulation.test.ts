@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { TransactionOffsets } from '../transactions/offset-source.ts'
 import type { Transaction } from '../transactions/transaction.ts'
 import type { SeriesInput, TransactionSeries } from '../transactions/transaction-series.ts'
@@ -13,7 +13,7 @@ import type { FaultRates } from './model-cluster.ts'
 import type { ModelCoordinator } from './model-coordinator.ts'
 import { NO_FAULTS, PARTITION_COUNT, TOPIC, TransactionWorld } from './transaction-world.ts'
 
-const RUNS = Number(process.env['SIM_RUNS'] ?? 60)
+const RUNS = 60
 const LANE_COUNT = 3
 const OUTPUTS_MAX = 3
 const IN_FLIGHT_MAX = 8

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { type TransactionOutcome, TransactionOutcomeError } from '../transactions/transaction-errors.ts'
 import type { FaultRates, ModelCluster } from './model-cluster.ts'
 import { NO_FAULTS, PARTITION_COUNT, TOPIC, TransactionWorld } from './transaction-world.ts'
 
-const RUNS = Number(process.env['SIM_RUNS'] ?? 60)
+const RUNS = 60
 const VALUE_LENGTH = 100
 /** A transaction may hold half of it; what has more flows. */
 const MEMORY_BYTES = 6_000

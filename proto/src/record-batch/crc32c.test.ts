@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { crc32c } from './crc32c.ts'
 import { crc32cJs } from './crc32c-js.ts'
 

@@ -1,7 +1,7 @@
 /** Bytes from an enemy: whatever they are, the codec answers with its own errors, soon, within its limits. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { Compression, type CompressionName, UnsupportedCompressionError } from './codec.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { decodeBatch, decodeBatchSync } from './decode.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { readInt64, writeInt64 } from './int64.ts'
 
 test('safe integers are written as BigInt would write them and read back', () => {

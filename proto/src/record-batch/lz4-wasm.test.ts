@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import { testRandom } from '@stratalog/test-support'
+import * as fc from '@stratalog/test-support/fast-check'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { lz4Codec } from './lz4-codec.ts'
 import { expandLz4Frame, LZ4_BLOCK_BYTES_MAX, type Lz4Frame, parseLz4Frame } from './lz4-frame.ts'
 import { WasmLz4 } from './lz4-wasm.ts'
+
+const random = testRandom('lz4-wasm')
 
 const wasm = new WasmLz4()
 
@@ -87,7 +89,7 @@ test('patterns of every length, repeated to every length', () => {
 })
 
 test('the largest block fits, also where it hardly shrinks, and its output is not changed by the next', () => {
-  const content = Buffer.concat([randomBytes(LZ4_BLOCK_BYTES_MAX - 30_000), Buffer.alloc(30_000)])
+  const content = Buffer.concat([random.bytes(LZ4_BLOCK_BYTES_MAX - 30_000), Buffer.alloc(30_000)])
   const outputs = [content, Buffer.alloc(LZ4_BLOCK_BYTES_MAX)].map((one) => {
     const input = lz4Codec.compressSync(one, undefined)
     return wasm.expand(input, parseLz4Frame(input), one.length)

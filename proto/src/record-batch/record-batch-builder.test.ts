@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { InvariantError } from '../invariant.ts'
 import { Compression, type CompressionName } from './codec.ts'
 import { decodeBatch, decodeBatchSync } from './decode.ts'

@@ -1,19 +1,21 @@
 import assert from 'node:assert/strict'
-import { randomBytes, randomInt } from 'node:crypto'
 import { test } from 'node:test'
+import { testRandom } from '@stratalog/test-support'
 import type { stratalog } from '../../generated/messages.js'
 import { DataFrameReader, dataFrame } from './data-frames.ts'
+
+const random = testRandom('data-frames')
 
 const BATCH_BYTES_MAX = 200_000
 
 const RESPONSES: readonly stratalog.v1.FetchResponse.$Properties[] = [
-  { data: [{ handle: 1, nextOffset: 7, recordBatches: randomBytes(150_000) }] },
+  { data: [{ handle: 1, nextOffset: 7, recordBatches: random.bytes(150_000) }] },
   { data: [{ handle: 2, highWatermark: 2 ** 40 }] },
   {
     data: [
-      { handle: 1, nextOffset: 9, recordBatches: randomBytes(10) },
+      { handle: 1, nextOffset: 9, recordBatches: random.bytes(10) },
       { handle: 2, endReached: true },
-      { handle: 3, recordBatches: randomBytes(20_000) },
+      { handle: 3, recordBatches: random.bytes(20_000) },
       { handle: 4, error: { code: 3, message: 'no' } },
     ],
   },
@@ -36,9 +38,9 @@ test('responses arrive whole, however the network cuts them', () => {
   for (let run = 0; run < 200; run++) {
     const received: stratalog.v1.FetchResponse.$Properties[] = []
     const reader = new DataFrameReader(BATCH_BYTES_MAX, (response) => received.push(response))
-    const pieceMax = 10 ** randomInt(1, 6)
+    const pieceMax = 10 ** random.integer(1, 6)
     for (let at = 0; at < bytes.length; ) {
-      const piece = bytes.subarray(at, at + randomInt(1, pieceMax + 1))
+      const piece = bytes.subarray(at, at + random.integer(1, pieceMax + 1))
       if (run % 2 === 0) {
         const count = piece.copy(reader.place())
         reader.placed(count)

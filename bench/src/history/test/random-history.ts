@@ -3,7 +3,7 @@
  * batches that take offsets, values of unknown outcome that were written or not, refused ones, seeks and final reads.
  * Deterministic by its random numbers.
  */
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { HistoryEvent } from '../history-event.ts'
 
 /** Draws from [0, 1). */

@@ -1,7 +1,7 @@
 /** Unit tests of log.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { MemoryStorage } from '../memory-storage.ts'
 import type { Entry } from './entry.ts'
 import { RaftInvariantError } from './invariant.ts'

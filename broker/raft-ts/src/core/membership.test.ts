@@ -1,7 +1,7 @@
 /** Unit tests of membership.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { type ConfState, confStateOf } from './conf-change.ts'
 import { changeMembership, confStateDefect, isVoter } from './membership.ts'
 import { majorityOf } from './quorum.ts'

@@ -1,7 +1,7 @@
 /** Unit tests of quorum.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { jointVoteResult, majorityOf, reachedByMajority, voteResult } from './quorum.ts'
 
 const positions = fc.array(fc.integer({ min: 0, max: 20 }), { minLength: 1, maxLength: 9 })

@@ -1,7 +1,7 @@
 /** Unit tests of snapshot-chunks.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { type SnapshotChunk, SnapshotReceiver, SnapshotSender } from './snapshot-chunks.ts'
 
 test('whatever is lost, repeated or reordered, the state arrives as it was', () => {

@@ -1,7 +1,7 @@
 /** Hostile and mistaken input: a typed refusal, never a throw, and never a broken invariant. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { confStateOf } from '../core/conf-change.ts'
 import { RaftInvariantError } from '../core/invariant.ts'
 import type { Message } from '../core/messages.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { BalancePlanner, brokerLoads } from './balance-planner.ts'
 import type { BalancedBroker, BalancedPartition, BalanceStep } from './balance-types.ts'
 

@@ -1,7 +1,7 @@
 /** What consumers write for each other, read by the broker: it comes back, and no bytes of other programs do harm. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { parts, topic } from '../consumer-groups/test/shard-fixture.ts'
 import { topicsOf } from '../consumer-groups/topic-catalog.ts'
 import { readAssignment, readSubscription, writeAssignment, writeSubscription } from './consumer-protocol.ts'

@@ -1,7 +1,7 @@
 /** Deadlines: each comes up when it is due, however it was moved. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { DeadlineQueue } from './deadline-queue.ts'
 
 test('property: what is taken is all that is due, and nothing else', () => {

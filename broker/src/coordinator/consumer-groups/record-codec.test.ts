@@ -1,7 +1,7 @@
 /** Bytes of coordinator records: they come back as they were, and hostile bytes are refused by name. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import type { ClassicValue } from '../classic-groups/classic-value.ts'
 import { type Assignment, assignmentOf } from './assignment.ts'
 import type { CoordinatorRecord } from './group-records.ts'

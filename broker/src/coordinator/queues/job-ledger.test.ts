@@ -1,7 +1,7 @@
 /** The ledger against a model, with a new coordinator at any moment that has only a beginning of what was written. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { GroupQueues } from '../consumer-groups/group-queues.ts'
 import { type Job, JobLedger } from './job-ledger.ts'
 

@@ -1,7 +1,7 @@
 /** Bytes of transaction records: they come back as they were, and hostile or newer ones are refused by name. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { decodeTransactionRecord, encodeTransactionRecord, TransactionRecordError } from './transaction-codec.ts'
 import type { Alias, ProducerValue, Registration, TransactionRecord } from './transaction-records.ts'
 import { type Participant, participantKey, type TransactionId } from './transaction-types.ts'

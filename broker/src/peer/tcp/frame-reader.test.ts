@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { FrameReader } from './frame-reader.ts'
 
 const LIMITS = { frameBytesMax: 10_000, headerBytesMax: 1_000 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
+import { testRandom } from '@stratalog/test-support'
 import pino from 'pino'
 import { groupOf, heartbeat } from '../../testing/raft-messages.ts'
 import { RawListener, RawPeer, rawHello, rawIdentity } from '../../testing/raw-peer.ts'
@@ -9,6 +10,8 @@ import { RecordingPeerListener } from '../../testing/recording-peer-listener.ts'
 import { waitFor } from '../../testing/wire-client.ts'
 import { PROTOCOL_VERSIONS, type ProtocolVersions } from '../protocol-version.ts'
 import { TcpPeers } from './tcp-peers.ts'
+
+const random = testRandom('protocol-versions')
 
 const FIRST_RELEASE: ProtocolVersions = { lowest: 1, highest: 1 }
 const NEWER: ProtocolVersions = { lowest: 1, highest: 7 }
@@ -25,7 +28,7 @@ async function start(t: TestContext): Promise<Subject> {
   const log: Record<string, unknown>[] = []
   const logger = pino({ level: 'info' }, { write: (line: string) => void log.push(JSON.parse(line)) })
   const identity = () => rawIdentity(1)
-  const peers = await TcpPeers.start({ host: '127.0.0.1', port: 0, identity, logger, random: Math.random })
+  const peers = await TcpPeers.start({ host: '127.0.0.1', port: 0, identity, logger, random: random.fraction })
   const listener = new RecordingPeerListener()
   peers.begin(listener)
   t.after(() => peers.close())

@@ -1,6 +1,7 @@
 /** Two brokers on a line that bulk data fill for longer than any silence is allowed to last. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { testRandom } from '@stratalog/test-support'
 import pino from 'pino'
 import { dataBatch } from '../../testing/batches.ts'
 import { appendMessage, groupOf } from '../../testing/raft-messages.ts'
@@ -10,6 +11,8 @@ import { SlowLine } from '../../testing/slow-line.ts'
 import { waitFor } from '../../testing/wire-client.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { TcpPeers } from './tcp-peers.ts'
+
+const random = testRandom('slow-peer-line')
 
 const GROUP = groupOf(1, 0)
 const MIB = 1024 * 1024
@@ -22,7 +25,7 @@ async function start(brokerId: number) {
     port: 0,
     identity: () => rawIdentity(brokerId),
     logger: pino({ level: 'silent' }),
-    random: Math.random,
+    random: random.fraction,
     limits: LIMITS,
   })
   const listener = new RecordingPeerListener()

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import { testRandom } from '@stratalog/test-support'
+import * as fc from '@stratalog/test-support/fast-check'
 import pino from 'pino'
 import { StartupError } from '../../runtime/startup-error.ts'
 import { dataBatch } from '../../testing/batches.ts'
@@ -15,6 +16,8 @@ import { encodeFrame } from '../frame-codec.ts'
 import { encodePause, PAUSE } from './pause-announcement.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { TcpPeers } from './tcp-peers.ts'
+
+const random = testRandom('tcp-connections')
 
 const GROUP = groupOf(1, 0)
 const ROUTE = { from: 1, to: 2 }
@@ -34,7 +37,7 @@ async function start(t: TestContext, brokerId: number, limits: Partial<PeerLimit
     { write: (line: string) => void reasons.push(JSON.parse(line).reason ?? line) },
   )
   const identity = () => rawIdentity(brokerId)
-  const peers = await TcpPeers.start({ host: '127.0.0.1', port: 0, identity, logger, random: Math.random, limits })
+  const peers = await TcpPeers.start({ host: '127.0.0.1', port: 0, identity, logger, random: random.fraction, limits })
   const listener = new RecordingPeerListener()
   peers.begin(listener)
   t.after(() => peers.close())
@@ -66,7 +69,7 @@ test('a port in use and a foreign address keep a broker from starting, and say s
   const { peers } = await start(t, 1)
   const logger = pino({ level: 'silent' })
   const startAt = (host: string, port: number) =>
-    TcpPeers.start({ host, port, identity: () => rawIdentity(2), logger, random: Math.random })
+    TcpPeers.start({ host, port, identity: () => rawIdentity(2), logger, random: random.fraction })
   await assert.rejects(startAt('127.0.0.1', peers.address.port), (error) => {
     assert.ok(error instanceof StartupError)
     assert.equal(error.code, 'PORT_IN_USE')
@@ -121,7 +124,7 @@ test('a refused broker gets the reason', async (t) => {
 
 test('random bytes after a good handshake close the connection and nothing else', async (t) => {
   const subject = await start(t, 1)
-  const bytes = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 200 }), { numRuns: 60, seed: 1 })
+  const bytes = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 200 }), 60)
   for (const [index, each] of bytes.entries()) {
     const raw = await shaken(subject, 2, index % 2 === 0 ? 'control' : 'bulk')
     const framed = Buffer.alloc(8 + each.length)
@@ -243,7 +246,7 @@ test('connections beyond the limit are closed; when one ends there is room again
 
 test('what comes before the beginning is held until then', async (t) => {
   const logger = pino({ level: 'silent' })
-  const options = { host: '127.0.0.1', port: 0, identity: () => rawIdentity(1), logger, random: Math.random }
+  const options = { host: '127.0.0.1', port: 0, identity: () => rawIdentity(1), logger, random: random.fraction }
   const peers = await TcpPeers.start(options)
   t.after(() => peers.close())
   const raw = await RawPeer.dial(peers.address)
@@ -384,7 +387,7 @@ test('a peer that appears is dialled when it dials, not after a pause', async (t
   one.peers.setPeers(new Map([[2, address]]))
   await waitFor(() => one.reasons.some((reason) => /ECONNREFUSED/.test(reason)), 'a failed attempt')
   const logger = pino({ level: 'silent' })
-  const two = await TcpPeers.start({ ...address, identity: () => rawIdentity(2), logger, random: Math.random })
+  const two = await TcpPeers.start({ ...address, identity: () => rawIdentity(2), logger, random: random.fraction })
   t.after(() => two.close())
   two.begin(new RecordingPeerListener())
   two.setPeers(new Map([[1, one.peers.address]]))

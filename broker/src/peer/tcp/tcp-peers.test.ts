@@ -1,3 +1,4 @@
+import { testRandom } from '@stratalog/test-support'
 import { peerName } from '../../config/peer-name.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { createClusterAuthority, issueBrokerCertificate } from '../../security/certificates/identities.ts'
@@ -7,6 +8,8 @@ import type { PeerIdentity } from '../peer-port.ts'
 import type { SocketFactory } from './socket-factory.ts'
 import { TcpPeers } from './tcp-peers.ts'
 import { TlsSockets } from './tls-sockets.ts'
+
+const random = testRandom('tcp-peers')
 
 const logger = createLogger({ level: 'silent', brokerId: 1 })
 const authority = createClusterAuthority('c')
@@ -26,7 +29,7 @@ function suite(name: string, sockets?: (identity: () => PeerIdentity) => SocketF
   peersConformance(name, async () => ({
     create: (identity) => {
       const given = sockets === undefined ? {} : { sockets: sockets(identity) }
-      return TcpPeers.start({ ...address, identity, logger, random: Math.random, ...given })
+      return TcpPeers.start({ ...address, identity, logger, random: random.fraction, ...given })
     },
     until: (what, holds) => waitFor(holds, what),
     passing: (promise) => promise,

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { connect } from 'node:tls'
+import { testRandom } from '@stratalog/test-support'
 import pino from 'pino'
 import { Listeners } from '../../runtime/listeners.ts'
 import { issueCertificate, type KeyedCertificate } from '../../security/certificates/certificate.ts'
@@ -16,6 +17,8 @@ import type { PeerLimits } from './peer-limits.ts'
 import { PLAIN_SOCKETS } from './socket-factory.ts'
 import { TcpPeers } from './tcp-peers.ts'
 import { TlsSockets, type TlsSocketsOptions } from './tls-sockets.ts'
+
+const random = testRandom('tls-peers')
 
 const CLUSTER = 'c'
 const authority = createClusterAuthority(CLUSTER)
@@ -84,7 +87,7 @@ async function start(t: TestContext, brokerId: number, options: SubjectOptions =
   const clusterId = () => identity().clusterId
   const sockets = mode === 'off' ? PLAIN_SOCKETS : new TlsSockets({ mode, isShared, credentials, clusterId })
   const address = { host: '127.0.0.1', port: 0 }
-  const peers = await TcpPeers.start({ ...address, identity, logger, random: Math.random, sockets, limits })
+  const peers = await TcpPeers.start({ ...address, identity, logger, random: random.fraction, sockets, limits })
   const listener = new RecordingPeerListener()
   peers.begin(listener)
   t.after(() => peers.close())

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, stratalog } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { checkRequestLimits, type RequestLimits } from './request-limits.ts'
 
 const SHAPE: RequestLimits = { bytesMax: 1000, fieldCountMax: 5, depth: 1 }

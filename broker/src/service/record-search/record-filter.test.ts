@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { LogRecord } from '@stratalog/proto/records'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { parseFilter } from './filter-text.ts'
 import { mayHaveMatches, recordTest } from './record-test.ts'
 

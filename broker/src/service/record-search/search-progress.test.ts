@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import {
   type Findings,
   type Match,

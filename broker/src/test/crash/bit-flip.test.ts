@@ -1,17 +1,18 @@
 /**
  * Damage of a partition's files is found or does no harm; see bit-flip-suite.ts.
  *
- * Prints its figures. FLIP_STRIDE=n flips every n-th byte of what is not a header (default 17; another bit each time).
+ * Prints its figures. Outside of headers it flips every 17th byte, another bit each time; `TEST_DEPTH=17` flips every byte.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { TEST_DEPTH } from '@stratalog/test-support'
 import { verifySegment } from '../../log/segment-verify.ts'
 import { readAll } from '../../testing/log-model.ts'
 import { runInThread } from '../../testing/suite-thread.ts'
 import { type flipBits, prepare } from './bit-flip-suite.ts'
 import { DIRECTORY, openLog } from './log-workload.ts'
 
-const STRIDE = Number(process.env['FLIP_STRIDE'] ?? 17)
+const STRIDE = Math.ceil(17 / TEST_DEPTH)
 const SUITE = new URL('./bit-flip-suite.ts', import.meta.url)
 
 for (const clean of [true, false]) {

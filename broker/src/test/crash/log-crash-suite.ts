@@ -13,8 +13,8 @@ import { DIRECTORY, LogWorkload, openLog } from './log-workload.ts'
 /** What one run of the suite does. */
 export interface CrashTask {
   readonly kind: 'workload' | 'recovery'
-  /** Workloads to run, by seed from 1 on. */
-  readonly seedCount: number
+  /** One workload for each. */
+  readonly seeds: readonly number[]
   /** Tries all losses at each point, and a killed process, instead of the loss of all that was not synced and one of the others in turn. */
   readonly allLosses: boolean
 }
@@ -101,7 +101,7 @@ async function crashEverywhere(task: CrashTask): Promise<string> {
   let points = 0
   let cases = 0
   const kinds = new Map<string, number>()
-  for (let seed = 1; seed <= task.seedCount; seed++) {
+  for (const seed of task.seeds) {
     const operations = await operationsOf(seed)
     for (const operation of operations) {
       const kind = operation.split(' ')[0]!

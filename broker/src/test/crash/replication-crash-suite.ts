@@ -10,11 +10,6 @@ import { MemoryStore } from '../../testing/memory-store.ts'
 import { ReplicaSet } from '../../testing/replica-set.ts'
 import { SetWorkload } from '../../testing/set-workload.ts'
 
-export interface Seeds {
-  readonly first: number
-  readonly count: number
-}
-
 const BROKERS = [1, 2, 3]
 const ALL_BROKERS = [1, 2, 3, 4, 5]
 
@@ -120,20 +115,20 @@ async function finish({ set, workload }: FaultRun, brokerIds: readonly number[])
   await set.close()
 }
 
-async function forEachSeed({ first, count }: Seeds, run: (seed: number) => Promise<number>): Promise<number> {
+async function forEachSeed(seeds: readonly number[], run: (seed: number) => Promise<number>): Promise<number> {
   let sum = 0
-  for (let seed = first; seed < first + count; seed++) {
+  for (const seed of seeds) {
     try {
       sum += await run(seed)
     } catch (error) {
-      throw new Error(`seed ${seed} (STRATALOG_SEED=${seed} runs from there)`, { cause: error })
+      throw new Error(`seed ${seed} (TEST_SEED=${seed} TEST_DEPTH=2 reproduces it)`, { cause: error })
     }
   }
   return sum
 }
 
 /** No acknowledged batch may be lost, repeated or reordered, and all logs must be the same bytes. @returns batches acknowledged. */
-export async function runFaults(seeds: Seeds): Promise<number> {
+export async function runFaults(seeds: readonly number[]): Promise<number> {
   return await forEachSeed(seeds, async (seed) => {
     const run = await startRun(seed, BROKERS)
     await injectFaults(run, async () => undefined)
@@ -195,7 +190,7 @@ function shuffled(ids: readonly number[], random: () => number): number[] {
 
 /** The same must hold while members change and disks are lost, and the change must be completed. */
 export async function runMemberChanges(
-  seeds: Seeds,
+  seeds: readonly number[],
 ): Promise<{ readonly acknowledged: number; readonly lostCount: number }> {
   let lostCount = 0
   const acknowledged = await forEachSeed(seeds, async (seed) => {

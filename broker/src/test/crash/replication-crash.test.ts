@@ -1,26 +1,28 @@
-/** Replicas under faults; see replication-crash-suite.ts. `STRATALOG_SEED_COUNT=1000 npm test -- replication-crash` runs more seeds. */
+/** Replicas under faults; see replication-crash-suite.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fixedSeeds } from '@stratalog/test-support'
 import { runInThread } from '../../testing/suite-thread.ts'
 import type { runFaults, runMemberChanges } from './replication-crash-suite.ts'
 
-const SEED_COUNT = Number(process.env['STRATALOG_SEED_COUNT'] ?? 9)
+const SEEDS = fixedSeeds(9)
 /** Runs in which the members change take longer. */
-const CHANGING_SEED_COUNT = Math.ceil(SEED_COUNT / 3)
-const FIRST_SEED = Number(process.env['STRATALOG_SEED'] ?? 1)
+const CHANGING_SEEDS = fixedSeeds(3)
 const SUITE = new URL('./replication-crash-suite.ts', import.meta.url)
 
 test('under random faults no acknowledged batch is lost, repeated or reordered, and all logs are the same bytes', async (t) => {
-  const seeds = { first: FIRST_SEED, count: SEED_COUNT }
-  const acknowledged = await runInThread<typeof runFaults>(SUITE, 'runFaults', seeds)
-  t.diagnostic(`${acknowledged} batches were acknowledged in ${SEED_COUNT} runs`)
-  assert.ok(acknowledged > SEED_COUNT * 5)
+  const acknowledged = await runInThread<typeof runFaults>(SUITE, 'runFaults', SEEDS)
+  t.diagnostic(`${acknowledged} batches were acknowledged in ${SEEDS.length} runs`)
+  assert.ok(acknowledged > SEEDS.length * 5)
 })
 
 test('the same holds while members change and disks are lost, and the change is completed', async (t) => {
-  const seeds = { first: FIRST_SEED, count: CHANGING_SEED_COUNT }
-  const { acknowledged, lostCount } = await runInThread<typeof runMemberChanges>(SUITE, 'runMemberChanges', seeds)
-  t.diagnostic(`${acknowledged} batches were acknowledged and ${lostCount} disks lost in ${CHANGING_SEED_COUNT} runs`)
-  assert.ok(acknowledged > CHANGING_SEED_COUNT * 5)
-  assert.ok(lostCount > CHANGING_SEED_COUNT / 10)
+  const { acknowledged, lostCount } = await runInThread<typeof runMemberChanges>(
+    SUITE,
+    'runMemberChanges',
+    CHANGING_SEEDS,
+  )
+  t.diagnostic(`${acknowledged} batches were acknowledged and ${lostCount} disks lost in ${CHANGING_SEEDS.length} runs`)
+  assert.ok(acknowledged > CHANGING_SEEDS.length * 5)
+  assert.ok(lostCount > CHANGING_SEEDS.length / 10)
 })

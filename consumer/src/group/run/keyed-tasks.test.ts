@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { KeyedTasks } from './keyed-tasks.ts'
 
 describe('tasks with keys', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { FakeFiles } from '../test/fake-files.ts'
 import { splitOf } from '../test/memory-source.ts'
 import { Collected, record } from '../test/sink-records.ts'

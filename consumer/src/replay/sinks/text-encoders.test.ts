@@ -1,16 +1,18 @@
 /** NDJSON and CSV against what other code makes of them, over any bytes. */
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
-import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { gunzipSync, zstdDecompressSync } from 'node:zlib'
 import type { LogRecord } from '@stratalog/proto/records'
-import fc from 'fast-check'
+import { testRandom } from '@stratalog/test-support'
+import * as fc from '@stratalog/test-support/fast-check'
 import { Collected, encodeAll, record } from '../test/sink-records.ts'
 import { type OutputSchema, parseFields } from './columns.ts'
 import { CsvEncoder } from './csv-encoder.ts'
 import { NdjsonEncoder } from './ndjson-encoder.ts'
 import { StreamCompressor } from './stream-compressor.ts'
+
+const random = testRandom('text-encoders')
 
 const PLACE = { topic: 'a"b', partition: 2 }
 const CSV_PLACE = { topic: 't', partition: 4 }
@@ -195,7 +197,7 @@ test('compressed text is one stream, and a target that fails is told', async () 
     await compressor.end()
     assert.ok(expand(target.bytes).equals(Buffer.from(text)), compression)
     const full = new StreamCompressor(failing, compression)
-    full.write(randomBytes(3_000_000))
+    full.write(random.bytes(3_000_000))
     await assert.rejects(full.end(), /full/)
     assert.throws(() => full.write(Buffer.from('more')), /full/)
   }

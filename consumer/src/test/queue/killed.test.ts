@@ -1,4 +1,4 @@
-/** Jobs whose outputs are committed with them, while the broker and the workers are killed: `KILLS=n` for more than a few. */
+/** Jobs whose outputs are committed with them, while the broker and the workers are killed. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -8,10 +8,13 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient } from '@stratalog/client'
+import { scaled, testRandom } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 import { numbersIn, range } from '../group/group-world.ts'
 
-const KILLS = Number(process.env['KILLS'] ?? 4)
+const random = testRandom('killed')
+
+const KILLS = scaled(4)
 const JOBS_EACH = 300
 
 function start(...args: readonly string[]): ChildProcess {
@@ -41,7 +44,7 @@ test('each job has its output once, whoever is killed with -9', async () => {
   for (let number = 0; number < KILLS; number++) {
     await jobs.putMany(range(count, count + JOBS_EACH))
     count += JOBS_EACH
-    await sleep(Math.random() * 100)
+    await sleep(random.fraction() * 100)
     if (number % 2 === 0) {
       await kill(broker)
       broker = await startBroker()

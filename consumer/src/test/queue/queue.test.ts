@@ -4,7 +4,10 @@ import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
+import { testRandom } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
+
+const random = testRandom('queue')
 
 let broker: TestBroker
 let client: Client
@@ -42,7 +45,7 @@ test('workers share the jobs, each job is done once, and join waits for the last
       concurrency: 4,
       signal: stop.signal,
       handler: async ({ value }) => {
-        await sleep(Math.random() * 5)
+        await sleep(random.fraction() * 5)
         done.set(value, (done.get(value) ?? 0) + 1)
       },
     }),

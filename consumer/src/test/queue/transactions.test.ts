@@ -5,8 +5,11 @@ import { startTestCluster, type TestCluster } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { QueuesService, TransactionsService } from '@stratalog/proto'
+import { testRandom } from '@stratalog/test-support'
 import { createQueue, type Queue } from '../../index.ts'
 import { numbersIn, range, until } from '../group/group-world.ts'
+
+const random = testRandom('transactions')
 
 let cluster: TestCluster
 let client: Client
@@ -149,7 +152,7 @@ test('a job whose output the cluster refuses fails alone, and a caller gets the 
     },
     handler: async (job, { tx }) => {
       await assert.rejects(job.done(), { code: 'INVALID_REQUEST' })
-      const padding = job.value === 7 ? Array.from({ length: 2000 }, () => Math.random()).join() : ''
+      const padding = job.value === 7 ? Array.from({ length: 2000 }, () => random.fraction()).join() : ''
       await tx.send({ topic: 'small', value: `${job.value} ${padding}` })
       return job.value * 2
     },

@@ -1,16 +1,18 @@
 /** A cluster is saved while it serves, by a command that is killed on the way, and compared with what is restored into a new one. */
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { cpSync, existsSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, it } from 'node:test'
 import { type Client, createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { testRandom } from '@stratalog/test-support'
 import { DevCluster } from '../../cluster/dev-cluster.ts'
 import { startCommand } from '../command-process.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
 import { TestCluster } from './test-cluster.ts'
+
+const random = testRandom('backup')
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 /** Compaction begins at once. */
@@ -190,7 +192,7 @@ it('the same restore again changes nothing; over other records it is refused', a
 it('a topic whose partition changes its leader during the restore is begun anew', async () => {
   await using producer = createProducer(source.client)
   await source.client.admin.createTopic({ name: 'large', partitionCount: 1 })
-  for (let index = 0; index < 40; index++) await producer.send({ topic: 'large', value: randomBytes(100_000) })
+  for (let index = 0; index < 40; index++) await producer.send({ topic: 'large', value: random.bytes(100_000) })
   await run(source, 'backup', folder, '--topic', 'large')
   const { admin } = target.client
   const restoring = run(target, 'restore', folder, '--topic', 'large', '--rate-limit', '1MiB')

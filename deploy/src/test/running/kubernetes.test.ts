@@ -9,11 +9,14 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { testRandom } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
 import { type EnvironmentVariable, environmentOf, KUBERNETES, mergedVariables, readStatefulSet } from './pods.ts'
 import { readYaml } from './read-yaml.ts'
 import { readRecipe } from './recipe.ts'
 import { BASE_ENVIRONMENT, Sandbox, sandboxObstacle } from './sandbox.ts'
+
+const random = testRandom('kubernetes')
 
 const START_MS = 180_000
 const NAMESPACE = 'default'
@@ -78,7 +81,7 @@ interface Pod {
 
 /** Each pod has an address of its own, all of them on the loopback interface. */
 function addressesOf(count: number): readonly string[] {
-  const [second, third] = [1 + Math.floor(Math.random() * 250), 1 + Math.floor(Math.random() * 250)]
+  const [second, third] = [random.integer(1, 251), random.integer(1, 251)]
   return Array.from({ length: count }, (_, i) => `127.${second}.${third}.${i + 1}`)
 }
 

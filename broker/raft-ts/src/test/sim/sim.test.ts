@@ -1,9 +1,9 @@
 /**
- * The simulator in CI: a fixed set of seeds, a few new ones each time, and proof that a seed always runs the same way.
+ * The simulator in CI: a fixed set of seeds, a few from `TEST_SEED`, and proof that a seed always runs the same way.
  */
 import assert from 'node:assert/strict'
-import { randomInt } from 'node:crypto'
 import { test } from 'node:test'
+import { testSeedRange } from '@stratalog/test-support'
 import { explainViolation, parseSeedArguments, SimTotals, simulate } from '../../testing/index.ts'
 import { raftSimulator } from './simulator.ts'
 
@@ -32,10 +32,8 @@ test('seeds that once found something violate nothing', async () => {
   await runAll(raftSimulator.regressionSeeds)
 })
 
-test('new seeds violate nothing', async (t) => {
-  const first = randomInt(2 ** 40)
-  t.diagnostic(`seeds ${first}..${first + RANDOM_COUNT - 1}`)
-  await runAll(Array.from({ length: RANDOM_COUNT }, (_, i) => first + i))
+test('new seeds violate nothing', async () => {
+  await runAll(testSeedRange(RANDOM_COUNT))
 })
 
 test('the same seed gives the same hash, another seed another', () => {

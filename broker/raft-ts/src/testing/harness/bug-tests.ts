@@ -1,6 +1,7 @@
-/** The tests of a catalogue of planted bugs: every edit still fits the sources, and a simulation finds a sample, or all with `MUTANTS=all`. */
+/** The tests of a catalogue of mutants: every edit still fits the sources, and a simulation catches a sample, or all if `TEST_DEPTH` is above 1. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { IS_DEEP } from '@stratalog/test-support'
 import { type BugHunt, checkBug, huntBug } from './bug-hunt.ts'
 
 export interface BugTests<Focus> extends BugHunt<Focus> {
@@ -11,8 +12,7 @@ export interface BugTests<Focus> extends BugHunt<Focus> {
 }
 
 export function testPlantedBugs<Focus>({ sample, budgetMs, ...hunt }: BugTests<Focus>): void {
-  const isHunted = ({ name }: { readonly name: string }): boolean =>
-    process.env['MUTANTS'] === 'all' || sample.includes(name)
+  const isHunted = ({ name }: { readonly name: string }): boolean => IS_DEEP || sample.includes(name)
 
   test('every planted bug still fits the sources', async () => {
     const names = new Set(hunt.bugs.map(({ name }) => name))

@@ -1,21 +1,17 @@
-/**
- * The tests of a simulation: a fixed set of seeds, those that once found something, and some that are new each time.
- *
- * `SIM_SEED=n` runs one seed, `SIM_SEEDS=n` as many new ones.
- */
+/** The tests of a simulation: a fixed set of seeds, regression seeds, and seeds from `TEST_SEED`. */
 import { test } from 'node:test'
+import { testSeedRange } from '@stratalog/test-support'
 
 export interface SeedTests {
   /** Throws, or rejects, when the seed finds something. */
   readonly run: (seed: number) => unknown
   /** Seeds from 1 on. */
   readonly fixedCount: number
+  /** Seeds from `TEST_SEED` on, multiplied by `TEST_DEPTH`. */
   readonly newCount: number
   /** Seeds that found something, and what. */
   readonly found?: readonly (readonly [number, string])[]
 }
-
-const SEEDS = 2 ** 32
 
 export function testSeeds({ run, fixedCount, newCount, found = [] }: SeedTests): void {
   const tryAll = async (seeds: Iterable<number>): Promise<void> => {
@@ -24,16 +20,11 @@ export function testSeeds({ run, fixedCount, newCount, found = [] }: SeedTests):
         await run(seed)
       } catch (cause) {
         const message = cause instanceof Error ? cause.message : String(cause)
-        throw new Error(`seed ${seed}: ${message} (SIM_SEED=${seed} runs it again)`, { cause })
+        throw new Error(`seed ${seed}: ${message} (TEST_SEED=${seed} reproduces it)`, { cause })
       }
     }
   }
-  const { SIM_SEED: only, SIM_SEEDS: count = newCount } = process.env
-  if (only !== undefined) {
-    test(`seed ${only}`, () => tryAll([Number(only)]))
-    return
-  }
   test('fixed seeds', () => tryAll(Array.from({ length: fixedCount }, (_, index) => index + 1)))
   for (const [seed, what] of found) test(`seed ${seed}: ${what}`, () => tryAll([seed]))
-  test('new seeds', () => tryAll(Array.from({ length: Number(count) }, () => Math.floor(Math.random() * SEEDS))))
+  test('new seeds', () => tryAll(testSeedRange(newCount)))
 }

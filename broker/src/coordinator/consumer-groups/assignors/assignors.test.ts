@@ -1,7 +1,7 @@
 /** Properties of the assignors: coverage, balance, stickiness, racks. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '@stratalog/test-support/fast-check'
 import { type Assignment, EMPTY_ASSIGNMENT, hasPartition, partitionCount, sameAssignment } from '../assignment.ts'
 import { topic } from '../test/shard-fixture.ts'
 import type { TopicSummary } from '../topic-catalog.ts'

@@ -1,10 +1,11 @@
 /**
  * All that can happen to the first transactions of one producer at two partitions. Every message that was sent may arrive at any later time,
- * any number of times, or never; the coordinator and the partitions do one thing at a time. `TRANSACTION_COUNT=3` takes half a minute.
+ * any number of times, or never; the coordinator and the partitions do one thing at a time. A deep run explores three transactions.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
+import { IS_DEEP } from '@stratalog/test-support'
 import type { TransactionRecord } from '../transaction-records.ts'
 import type { TransactionConfig } from '../transaction-requests.ts'
 import { TransactionShard } from '../transaction-shard.ts'
@@ -18,7 +19,7 @@ const CONFIG: TransactionConfig = {
   producerCountMax: 1,
   producerEpochMax: 100,
 }
-const TRANSACTION_COUNT = Number(process.env['TRANSACTION_COUNT'] ?? 2)
+const TRANSACTION_COUNT = IS_DEEP ? 3 : 2
 const PARTITIONS: readonly Participant[] = [0, 1].map((partition) => {
   return { kind: 'partition', topicId: 'a'.repeat(32), partition }
 })

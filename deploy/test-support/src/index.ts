@@ -1,0 +1,5 @@
+/** `@stratalog/test-support`: the seed and depth of a test run, seeded random values, and skip reasons. */
+export { type TestRandom, testRandom } from './random.ts'
+export { fixedSeeds, IS_DEEP, scaled, TEST_DEPTH, TEST_SEED, testSeedRange } from './seeds.ts'
+export { readStrict, SEED_MAX } from './settings.ts'
+export { isMissingTool, missingTool } from './skips.ts'
