@@ -137,7 +137,7 @@ test('an open cluster is secured by rolling restarts, and no client fails or mis
   const open: Access = { bootstrap: [...brokers.addresses.values()].join(',') }
   await using stranger = openClient(open)
   await healthy(stranger)
-  await stranger.admin.upgradeCluster({ featureLevel: 2 })
+  await stranger.admin.upgradeCluster()
   await stranger.admin.createTopic({ name: TOPIC, partitionCount: 3, replicationFactor: 3 })
   const administrator = await initSecurity(brokers, stranger)
 

@@ -73,7 +73,22 @@ test('the level is raised once every broker knows it, and then for good', () => 
   )
   assert.deepEqual(brokers.accept(upgrade(2)), { records: [], result: { featureLevel: 2, previousFeatureLevel: 2 } })
   brokers.refuse(upgrade(1), 'FEATURE_UPDATE_FAILED', /at feature level 2; a level is never lowered/)
-  brokers.refuse(upgrade(99), 'FEATURE_UPDATE_FAILED', /feature level is 99; .* knows 1 to 2/)
+  brokers.refuse(
+    upgrade(99),
+    'FEATURE_UPDATE_FAILED',
+    new RegExp(`feature level is 99; .* knows 1 to ${FEATURE_LEVEL_MAX}`),
+  )
+})
+
+test('a cluster at level 2 stays there until its last broker of release 0.2.0 is upgraded', () => {
+  const brokers = new Brokers(2)
+  for (const id of [1, 2]) brokers.register(id, 3)
+  brokers.register(3, 2)
+  assert.deepEqual(brokers.accept(upgrade()).records, [])
+  brokers.refuse(upgrade(3), 'FEATURE_UPDATE_FAILED', /broker 3 knows levels up to 2: install release 0.3.0 or later/)
+  brokers.register(3, 3)
+  assert.deepEqual(brokers.accept(upgrade()).result, { featureLevel: 3, previousFeatureLevel: 2 })
+  brokers.refuse(registration(4, 2), 'INVALID_REQUEST', /at feature level 3, and broker 4 knows levels up to 2/)
 })
 
 test('brokers that do not know the level, or are not up, are named', () => {
@@ -124,6 +139,9 @@ test('a cluster begins at the highest level that all its controllers know', () =
   assert.equal(foundingLevel([2], 0), 2)
   assert.equal(foundingLevel([2, 2, 2], 0), 2)
   assert.equal(foundingLevel([2, 1, 2], 0), 1)
+  assert.equal(foundingLevel([3, 3, 3], 0), 3)
+  assert.equal(foundingLevel([3, 2, 3], 0), 2)
+  assert.equal(foundingLevel([3, null, 3], FOUNDING_WAIT_MS, 2), 2)
   assert.equal(foundingLevel([99, 99], 0), FEATURE_LEVEL_MAX)
   assert.equal(foundingLevel([2, null, 2], FOUNDING_WAIT_MS - 1), null)
   assert.equal(foundingLevel([2, null, 2], FOUNDING_WAIT_MS), 1)

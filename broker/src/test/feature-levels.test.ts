@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { test } from 'node:test'
 import { AdminService, MetadataService } from '@stratalog/proto'
+import { FEATURE_LEVEL_MAX, releaseFor } from '../config/feature-levels.ts'
 import type { PeerFrame } from '../peer/frame-codec.ts'
 import { RawPeer, rawHello, rawIdentity } from '../testing/raw-peer.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
@@ -37,17 +38,18 @@ test('a new cluster begins at the newest level, and takes in only brokers that k
   const port = await freePort()
   await using server = await startTestBroker({ settings: { 'peer.listen': `127.0.0.1:${port}` } })
   using client = new WireClient(server.bootstrap)
-  assert.equal((await client.call(MetadataService.describeCluster, {})).featureLevel, 2)
-  const refusal = await register(port, 1)
+  assert.equal((await client.call(MetadataService.describeCluster, {})).featureLevel, FEATURE_LEVEL_MAX)
+  const refusal = await register(port, FEATURE_LEVEL_MAX - 1)
   assert.ok(refusal.kind === 'error')
   assert.equal(refusal.error.code, 'INVALID_REQUEST')
-  assert.match(refusal.error.message, /broker 7 knows levels up to 1: install release 0.2.0 or later on it/)
+  const advice = `broker 7 knows levels up to ${FEATURE_LEVEL_MAX - 1}: install ${releaseFor(FEATURE_LEVEL_MAX)} on it`
+  assert.ok(refusal.error.message.includes(advice), refusal.error.message)
   assert.equal((await client.call(MetadataService.describeCluster, {})).brokers.length, 1)
-  assert.equal((await register(port, 2)).kind, 'answer')
+  assert.equal((await register(port, FEATURE_LEVEL_MAX)).kind, 'answer')
   const { brokers } = await client.call(MetadataService.describeCluster, {})
   assert.deepEqual(
     brokers.map(({ featureLevelMax }) => featureLevelMax),
-    [2, 0],
+    [FEATURE_LEVEL_MAX, 0],
   )
   await assert.rejects(client.call(AdminService.upgradeCluster, { featureLevel: 1 }), /never lowered/)
   await server.restart()

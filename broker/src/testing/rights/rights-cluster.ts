@@ -58,7 +58,7 @@ export class RightsCluster implements KafkaTarget, GrpcTarget {
   static async start(): Promise<RightsCluster> {
     const parts = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock: SYSTEM_CLOCK }
     const rights = { mode: 'on', superUsers: new Set(['User:admin']), allowsWithoutRules: false } as const
-    return new RightsCluster(await BrokerCore.start({ ...parts, featureLevelMax: 2, clients: { rights } }))
+    return new RightsCluster(await BrokerCore.start({ ...parts, clients: { rights } }))
   }
 
   /** Paths of all methods that are bound. */

@@ -24,10 +24,10 @@ test('a cluster whose third controller may run any release begins at level 1, an
     const early = await upgrade('--dry-run')
     const { code, message } = JSON.parse(early.stderr).error
     assert.equal(code, 'FEATURE_UPDATE_FAILED')
-    assert.match(message, /^feature level 2 has to wait: broker 3, a controller, has never been up: start it$/)
+    assert.match(message, /^feature level 3 has to wait: broker 3, a controller, has never been up: start it$/)
 
     brokers = [...brokers, await start(2)]
-    const change = { featureLevel: 2, previousFeatureLevel: 1 }
+    const change = { featureLevel: 3, previousFeatureLevel: 1 }
     assert.deepEqual(JSON.parse(String((await upgrade('--dry-run')).stdout)), { ...change, validateOnly: true })
     assert.deepEqual(JSON.parse(String((await upgrade()).stdout)), { ...change, validateOnly: false })
     assert.match((await upgrade('--level', '1')).stderr, /a level is never lowered/)
@@ -37,8 +37,8 @@ test('a cluster whose third controller may run any release begins at level 1, an
     for (const { address } of brokers) {
       await using client = createClient({ bootstrap: address })
       const { featureLevel, brokers: described } = await client.admin.describeCluster()
-      assert.equal(featureLevel, 2)
-      assert.deepEqual(new Set(described.map(({ featureLevelMax }) => featureLevelMax)), new Set([2]))
+      assert.equal(featureLevel, 3)
+      assert.deepEqual(new Set(described.map(({ featureLevelMax }) => featureLevelMax)), new Set([3]))
     }
   } finally {
     await Promise.all(brokers.map((broker) => broker.stop()))
