@@ -48,7 +48,10 @@ export interface ProducerOptions<K, V> {
   /** How long `close` waits unless the call has a time; 0..3,600,000 ms. Default: the client's `closeTimeoutMs`. */
   readonly closeTimeoutMs?: number
   readonly partitioner?: Partitioner<K, V>
-  /** Called for failed batches with records given to `enqueue`. Default: they are logged as errors. */
+  /**
+   * Called for failures that no promise reports: batches with records given to `enqueue`, and with `acks: 'none'` records that
+   * counted as sent but were rejected or not confirmed. Default: they are logged as errors, or without a logger warnings of Node.
+   */
   readonly onError?: (failure: DeliveryFailure) => void
   /** Called once for each kind of probable mistake. Default: they are logged, or without a logger warnings of Node. */
   readonly onWarning?: (warning: ClientWarning) => void

@@ -11,6 +11,7 @@ import type { ProduceHandlers, SenderPort } from './sender-port.ts'
 const BROKER = { brokerId: 0, host: 'none', port: 1 }
 const BYTES = Buffer.from('batch')
 const FRAME_BYTES = 100_000
+const RECORDS_PER_BATCH = 3
 
 const ignore = (): void => {}
 
@@ -20,6 +21,8 @@ class Harness {
   readonly written: (() => void)[] = []
   readonly link: LeaderStream
   handlers: ProduceHandlers | null = null
+  nowMs = 0
+  readonly #timers = new Set<{ atMs: number; callback: () => void }>()
   readonly frame = Buffer.allocUnsafeSlow(FRAME_BYTES)
   readonly #queue: PartitionQueue
 
@@ -36,6 +39,7 @@ class Harness {
         onAck: (awaited, ack) => tell(ack.durability, awaited),
         onError: (awaited, error) => tell(error.code, awaited),
         onRefused: (error) => this.log.push(`refused ${error.code} ${error.topic}-${error.partition}`),
+        onUndelivered: ({ recordCount, error }) => this.log.push(`undelivered ${recordCount} ${error.code}`),
         onLost: (lost, error) => {
           for (const awaited of lost) tell(`lost ${error.code}`, awaited)
         },
@@ -46,15 +50,25 @@ class Harness {
 
   send(ordinal: number, bytes: Buffer = BYTES): void {
     const batch = new ProducerBatch('t', 0, ordinal, 0, new BuilderPool('none', undefined).acquire())
+    Object.defineProperty(batch, 'recordCount', { value: RECORDS_PER_BATCH })
     this.link.add(this.#queue, batch, bytes, Buffer.alloc(16))
     this.link.flush()
   }
 
+  advance(ms: number): void {
+    this.nowMs += ms
+    for (const timer of [...this.#timers]) if (timer.atMs <= this.nowMs && this.#timers.delete(timer)) timer.callback()
+  }
+
   #port(): SenderPort {
     return {
-      now: () => 0,
+      now: () => this.nowMs,
       soon: (callback) => setImmediate(callback),
-      after: () => () => {},
+      after: (ms, callback) => {
+        const timer = { atMs: this.nowMs + ms, callback }
+        this.#timers.add(timer)
+        return () => void this.#timers.delete(timer)
+      },
       random: () => 0,
       leaderOf: () => ({ kind: 'unknown' }),
       refresh: () => Promise.resolve(null),
@@ -78,14 +92,14 @@ class Harness {
   }
 }
 
-test('without acknowledgements a batch is settled when it was written, and finish waits for the broker', async () => {
+test('without acknowledgements a batch is settled when it was written, and confirm waits for the broker', async () => {
   const harness = new Harness('none')
   harness.send(0)
   assert.deepEqual(harness.log, [])
   harness.written[0]?.()
   assert.deepEqual(harness.log, ['0 none'])
   let finished = false
-  const finish = harness.link.finish().then(() => {
+  const finish = harness.link.confirm().then(() => {
     finished = true
   })
   await new Promise((resolve) => setImmediate(resolve))
@@ -96,35 +110,91 @@ test('without acknowledgements a batch is settled when it was written, and finis
   assert.deepEqual(harness.log, ['0 none', 'end'])
 })
 
-test('what was not written when the stream broke is lost, and finish waits for it no longer', async () => {
+test('a stream that fails reports its written batches as undelivered and returns the others', async () => {
   const harness = new Harness('none')
   harness.send(0)
   harness.send(1)
   harness.written[0]?.()
-  const finish = harness.link.finish()
+  const finish = harness.link.confirm()
   harness.handlers?.onEnd(new StratalogError('NETWORK_EXCEPTION'))
   await finish
   harness.written[1]?.()
-  assert.deepEqual(harness.log, ['0 none', 'end', '1 lost NETWORK_EXCEPTION'])
+  assert.deepEqual(harness.log, ['0 none', 'end', 'undelivered 3 NETWORK_EXCEPTION', '1 lost NETWORK_EXCEPTION'])
 })
 
-test('a refusal that nobody waits for is told by its partition', () => {
+test('only a clean end after confirm confirms: errors, an early end and close report the records', () => {
+  const endings: [string, (harness: Harness) => void][] = [
+    ['SHUTTING_DOWN', ({ handlers }) => handlers?.onEnd(new StratalogError('SHUTTING_DOWN'))],
+    ['NETWORK_EXCEPTION', ({ handlers }) => handlers?.onEnd(null)],
+    ['CLIENT_CLOSED', ({ link }) => link.close()],
+    [
+      'SESSION_ENDED',
+      ({ link, handlers }) => {
+        void link.confirm()
+        handlers?.onEnd(new StratalogError('SESSION_ENDED'))
+      },
+    ],
+  ]
+  for (const [code, end] of endings) {
+    const harness = new Harness('none')
+    harness.send(0)
+    harness.send(1)
+    for (const written of harness.written) written()
+    end(harness)
+    assert.equal(harness.log.at(-1), `undelivered 6 ${code}`)
+  }
+})
+
+test('a periodic confirmation holds back new batches, and limits what a later failure reports', () => {
+  const harness = new Harness('none')
+  harness.send(0)
+  harness.written[0]?.()
+  harness.advance(10_000)
+  assert.equal(harness.link.hasRoom(harness.nowMs), false)
+  harness.handlers?.onEnd(null)
+  assert.equal(harness.link.hasRoom(harness.nowMs), true)
+  harness.send(1)
+  harness.written[1]?.()
+  harness.handlers?.onEnd(new StratalogError('NETWORK_EXCEPTION'))
+  assert.deepEqual(harness.log, ['0 none', 'end', '1 none', 'undelivered 3 NETWORK_EXCEPTION'])
+})
+
+test('a confirmation times out, but not while the broker throttles the client', async () => {
+  const harness = new Harness('none')
+  harness.send(0)
+  harness.written[0]?.()
+  const confirmed = harness.link.confirm()
+  harness.handlers?.onMessage({ throttleMs: 5_000 })
+  harness.advance(3_000)
+  harness.advance(3_000)
+  assert.deepEqual(harness.log, ['0 none', 'end'])
+  harness.advance(3_000)
+  await confirmed
+  assert.deepEqual(harness.log, ['0 none', 'end', 'close', 'undelivered 3 NETWORK_EXCEPTION'])
+})
+
+test('a rejected batch is reported once, with its records and partition', () => {
   const harness = new Harness('none')
   harness.send(0)
   harness.written[0]?.()
   const error = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic: 't', partition: 0 })
   harness.handlers?.onMessage({ acks: [{ correlationId: 1, error: toErrorDetail(error) }] })
-  assert.deepEqual(harness.log, ['0 none', 'refused NOT_LEADER_OR_FOLLOWER t-0'])
+  harness.link.close()
+  assert.deepEqual(harness.log.slice(1), [
+    'undelivered 3 NOT_LEADER_OR_FOLLOWER',
+    'refused NOT_LEADER_OR_FOLLOWER t-0',
+    'close',
+  ])
 })
 
-test('with acknowledgements only the answer settles a batch, and there is nothing to finish', async () => {
+test('with acknowledgements only the answer settles a batch, and there is nothing to confirm', async () => {
   const harness = new Harness('all')
   harness.send(0)
   harness.written[0]?.()
   assert.deepEqual(harness.log, [])
   const durability = stratalog.v1.Durability.DURABILITY_FSYNCED
   harness.handlers?.onMessage({ acks: [{ correlationId: 1, baseOffset: 7, durability }] })
-  await harness.link.finish()
+  await harness.link.confirm()
   assert.deepEqual(harness.log, ['0 fsynced'])
 })
 

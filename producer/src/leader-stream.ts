@@ -3,8 +3,8 @@
  * correlation id.
  *
  * Invariant: a batch is in `#awaited` from the message that carries it to its answer, or to the end of the stream. With
- * `acks: 'none'` it counts as answered once the message was handed to the socket; `finish` then waits until the broker
- * has taken it, as cancelling the call discards what the socket has not sent.
+ * `acks: 'none'` it counts as answered once the message was handed to the socket, and moves to `#unconfirmed`.
+ * Invariant: every batch in `#unconfirmed` is either confirmed (see `confirm`) or reported by `onUndelivered`.
  * Invariant: after a failure the next stream is opened no sooner than a capped, jittered backoff allows, unless the
  * broker has been elected since.
  */
@@ -17,7 +17,7 @@ import {
   RETRY_BACKOFF,
   type WriteListeners,
 } from '@stratalog/client'
-import { fromErrorDetail, invariant, StratalogError, stratalog } from '@stratalog/proto'
+import { type ErrorDetailProperties, fromErrorDetail, invariant, StratalogError, stratalog } from '@stratalog/proto'
 import { BatchLimit } from './batch-limit.ts'
 import type { AcksName, ProducerConfig } from './config.ts'
 import type { PartitionQueue } from './partition-queue.ts'
@@ -25,6 +25,7 @@ import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
 import { type BatchBound, SendWindow } from './send-window.ts'
 import type { ProduceStream, SenderPort } from './sender-port.ts'
+import { type LostRecords, UnconfirmedBatches } from './unconfirmed-batches.ts'
 
 export interface AwaitedBatch {
   readonly queue: PartitionQueue
@@ -41,8 +42,10 @@ interface SentBatch extends AwaitedBatch {
 export interface LeaderStreamEvents {
   readonly onAck: (awaited: AwaitedBatch, ack: BatchAck) => void
   readonly onError: (awaited: AwaitedBatch, error: StratalogError) => void
-  /** The broker refused a batch that it was not asked to acknowledge. */
+  /** With `acks: 'none'`: the broker rejected a batch that counted as sent. `onUndelivered` reports its records. */
   readonly onRefused: (error: StratalogError) => void
+  /** With `acks: 'none'`: records that counted as sent were rejected, or their stream ended without a confirmation. */
+  readonly onUndelivered: (lost: LostRecords) => void
   /** The stream has ended; these batches may or may not have been written. */
   readonly onLost: (awaited: readonly AwaitedBatch[], error: StratalogError) => void
   readonly onRoom: () => void
@@ -65,6 +68,11 @@ const BUSY_BYTES = 4 * 1024 * 1024
 const BUSY_BATCH_COUNT = 100
 /** Bytes that a request has for each batch besides its records: topic, id, lengths. */
 const BATCH_OVERHEAD_BYTES = 64
+/** With `acks: 'none'` a confirmation is requested after this time or this many batches, which bounds what a failure puts in doubt. */
+const CONFIRM_INTERVAL_MS = 10_000
+const UNCONFIRMED_BATCHES_MAX = 50_000
+/** Request timeouts that a confirmation may take while data still arrives from the broker, as on a slow link. */
+const CONFIRM_TIMEOUTS_MAX = 4
 
 const ACKS: Readonly<Record<AcksName, stratalog.v1.Acks>> = {
   all: stratalog.v1.Acks.ACKS_ALL,
@@ -95,8 +103,12 @@ export class LeaderStream {
   #batches: stratalog.v1.ProduceBatch.$Properties[] = []
   #messageBytes = 0
   #frame = new FrameLease()
-  /** Called when the stream that `finish` has ended is over. */
-  #onFinished: (() => void) | null = null
+  readonly #unconfirmed = new UnconfirmedBatches()
+  /** Not null while the writing side is closed and the end of the stream is awaited. */
+  #confirmation: Promise<void> | null = null
+  #resolveConfirmation: () => void = () => {}
+  /** Cancels the timer that requests the next confirmation, or that limits the one in progress. */
+  #cancelConfirmTimer: (() => void) | null = null
   #failureCount = 0
   /** Not 0: V8 would store it as an integer until the first failure, and then discard the sender's code again and again. */
   #retryAtMs = -Infinity
@@ -133,6 +145,11 @@ export class LeaderStream {
     // A batch that was sent to a silent broker shows that another one may lead its partition by now.
     if (isBusy && nowMs < this.silentAtMs) return BUSY_GROWTH_MS
     return isBusy || this.#window.isBusy ? GROWTH_MS : 0
+  }
+
+  /** Lowest number among the unconfirmed records of `enqueue`; Infinity without any. */
+  get oldestUnconfirmed(): number {
+    return this.#unconfirmed.oldestUnawaited
   }
 
   get batchBound(): BatchBound {
@@ -176,6 +193,7 @@ export class LeaderStream {
   }
 
   hasRoom(nowMs: number): boolean {
+    if (this.#confirmation !== null) return false
     return (
       this.#room && this.#window.hasRoom(this.#messageBytes) && this.#limit.hasRoom(nowMs) && nowMs >= this.retryAtMs
     )
@@ -219,19 +237,54 @@ export class LeaderStream {
     this.#lost(this.#networkError(`did not answer within ${limitMs} ms`))
   }
 
-  /** Ends the writing side. Resolves when the broker has taken all that was written, or the stream is lost. */
-  finish(): Promise<void> {
+  /**
+   * With `acks: 'none'`: closes the writing side, upon which the broker ends the stream once it has appended or rejected every batch.
+   * Later batches wait, and then open a new stream. Resolves when all written batches are confirmed or reported; never rejects.
+   */
+  confirm(): Promise<void> {
     const stream = this.#stream
     if (stream === null || this.#options.acks !== 'none') return Promise.resolve()
-    return new Promise((resolve) => {
-      this.#onFinished = resolve
+    this.#confirmation ??= new Promise((resolve) => {
+      this.#resolveConfirmation = resolve
+      this.#limitConfirmation(stream, 1)
       stream.end()
+    })
+    return this.#confirmation
+  }
+
+  /** Cancels the stream, which discards what the broker has not read. */
+  close(): void {
+    this.#stream?.close({ discardConnection: false })
+    const hint = 'Close with a longer timeoutMs, or await flush() first.'
+    const undelivered = this.#undelivered(new StratalogError('CLIENT_CLOSED', 'the producer was closed', { hint }))
+    this.#reset()
+    for (const each of undelivered) this.#events.onUndelivered(each)
+  }
+
+  /** Fails the stream if the broker does not end it in time. Time for which the broker throttles the client does not count. */
+  #limitConfirmation(stream: ProduceStream, timeoutCount: number): void {
+    const limitMs = this.#options.requestTimeoutMs + ANSWER_GRACE_MS
+    const startMs = this.#port.now()
+    const { receivedBytes } = stream
+    this.#cancelConfirmTimer?.()
+    this.#cancelConfirmTimer = this.#port.after(limitMs, () => {
+      if (this.#throttledUntilMs > startMs) this.#limitConfirmation(stream, timeoutCount)
+      else if (stream.receivedBytes !== receivedBytes && timeoutCount < CONFIRM_TIMEOUTS_MAX) {
+        this.#limitConfirmation(stream, timeoutCount + 1)
+      } else {
+        stream.close({ discardConnection: true })
+        this.#lost(this.#networkError(`did not respond within ${timeoutCount * limitMs} ms`))
+      }
     })
   }
 
-  close(): void {
-    this.#stream?.close({ discardConnection: false })
-    this.#reset()
+  #undelivered(cause: StratalogError): LostRecords[] {
+    const broker = formatAddress(this.broker)
+    const text = `some or all may be lost, because broker ${broker} has not confirmed them (acks 'none'): ${cause.message}`
+    const { code, hint } = cause
+    return this.#unconfirmed.asLost(
+      (topic, partition) => new StratalogError(code, text, { topic, partition, hint, cause }),
+    )
   }
 
   /** Acknowledges the batches of a message once it is written, for `acks: 'none'`. */
@@ -244,8 +297,13 @@ export class LeaderStream {
         const awaited = this.#awaited.get(correlationId)
         if (awaited === undefined) continue
         this.#settle(correlationId)
-        if (!awaited.batch.done) this.#events.onAck(awaited, NO_ACK)
+        if (awaited.batch.done) continue
+        this.#unconfirmed.add(correlationId, awaited.batch)
+        this.#events.onAck(awaited, NO_ACK)
       }
+      if (this.#stream !== stream) return
+      if (this.#unconfirmed.size >= UNCONFIRMED_BATCHES_MAX) void this.confirm()
+      else this.#cancelConfirmTimer ??= this.#port.after(CONFIRM_INTERVAL_MS, () => void this.confirm())
     }
   }
 
@@ -265,8 +323,10 @@ export class LeaderStream {
       },
       onEnd: (error) => {
         if (this.#stream !== stream) return
-        if (this.#onFinished !== null && this.#awaited.size === 0) this.#reset()
-        else this.#lost(error ?? this.#networkError('ended the stream'))
+        if (error === null && this.#confirmation !== null && this.#awaited.size === 0) {
+          this.#reset()
+          this.#events.onRoom()
+        } else this.#lost(error ?? this.#networkError('ended the stream'))
       },
     })
     return stream
@@ -276,7 +336,7 @@ export class LeaderStream {
     const correlationId = answer.correlationId ?? 0
     const awaited = this.#awaited.get(correlationId)
     if (awaited === undefined) {
-      if (answer.error && this.#options.acks === 'none') this.#events.onRefused(fromErrorDetail(answer.error))
+      if (answer.error) this.#onRejected(correlationId, answer.error)
       return
     }
     this.#settle(correlationId)
@@ -298,6 +358,14 @@ export class LeaderStream {
     })
   }
 
+  #onRejected(correlationId: number, detail: ErrorDetailProperties): void {
+    const batch = this.#unconfirmed.take(correlationId)
+    if (batch === undefined) return
+    const error = fromErrorDetail(detail, { topic: batch.topic, partition: batch.partition })
+    this.#events.onUndelivered({ ...batch, error })
+    this.#events.onRefused(error)
+  }
+
   /** The batch is answered, or will not be. */
   #settle(correlationId: number): void {
     const { sizeBytes, round } = this.#awaited.get(correlationId)!
@@ -308,23 +376,28 @@ export class LeaderStream {
 
   #lost(error: StratalogError): void {
     invariant(this.#batches.length === 0, 'a message is written in the turn in which it is begun')
-    this.#room = true
     this.#failureCount++
     this.#retryAtMs = this.#port.now() + backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#port.random)
     const lost = [...this.#awaited.values()].filter(({ batch }) => !batch.done)
+    const undelivered = this.#undelivered(error)
     this.#reset()
+    for (const each of undelivered) this.#events.onUndelivered(each)
     this.#events.onLost(lost, error)
   }
 
   #reset(): void {
     this.#stream = null
+    this.#room = true
     this.#throttledUntilMs = 0
     this.#awaited.clear()
     this.#awaitedBytes = 0
     this.#limit.clear()
     this.#window.abandonAll()
-    this.#onFinished?.()
-    this.#onFinished = null
+    this.#unconfirmed.clear()
+    this.#cancelConfirmTimer?.()
+    this.#cancelConfirmTimer = null
+    this.#resolveConfirmation()
+    this.#confirmation = null
   }
 
   #networkError(problem: string): StratalogError {

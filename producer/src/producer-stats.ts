@@ -6,6 +6,8 @@ import type { BatchAck } from './record-ack.ts'
 export interface ProducerStats {
   readonly recordsAcknowledged: number
   readonly recordsFailed: number
+  /** With `acks: 'none'`: those of `recordsAcknowledged` that the broker then rejected, or whose stream failed before it confirmed them. */
+  readonly recordsUnconfirmed: number
   readonly batchesAcknowledged: number
   readonly batchesFailed: number
   /** Batches whose retry found that an earlier attempt had been written. */
@@ -17,13 +19,17 @@ export interface ProducerStats {
   readonly outstandingBatchCount: number
   /** Sends that wait for room. */
   readonly waitingSendCount: number
-  /** Records of `enqueue` that are acknowledged without a gap: where to continue with an input after a failure. */
+  /**
+   * Records of `enqueue` that are acknowledged (with `acks: 'none'`: confirmed) without a gap: where to continue with an input after a
+   * failure.
+   */
   readonly enqueuedAcknowledgedEnd: number
 }
 
 export class ProducerCounters {
   recordsAcknowledged = 0
   recordsFailed = 0
+  recordsUnconfirmed = 0
   batchesAcknowledged = 0
   batchesFailed = 0
   batchesDuplicate = 0

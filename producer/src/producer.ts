@@ -39,6 +39,7 @@ import type { PreparedRecord, TopicBuffer } from './topic-buffer.ts'
 import { TopicDirectory } from './topic-directory.ts'
 import type { Transaction } from './transactions/transaction.ts'
 import { openTransactions, type TransactionOptions, type Transactions } from './transactions/transactions.ts'
+import type { LostRecords } from './unconfirmed-batches.ts'
 
 export interface SendOptions {
   /** Ends the waiting with CANCELLED. A record that is in the buffer by then may still be written. */
@@ -118,7 +119,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
         return this.#memory.waiterCount > 0 ? 'for-room' : null
       },
       logger: this.#logger,
-      refused: (error) => this.#lostRecords.refused(error),
+      undelivered: (lost) => this.#onUndelivered(lost),
     })
     this.#topics = new TopicDirectory({
       metadata: client.metadata,
@@ -282,7 +283,10 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     return new RecordWritable<K, V>(this, topic)
   }
 
-  /** Sends all records without lingering; resolves once each has succeeded or failed (`acks: 'none'`: is written). */
+  /**
+   * Sends all records without lingering; resolves once each has succeeded or failed. With `acks: 'none'` that means: its broker has
+   * confirmed that it received the record, or the record was reported to `onError`.
+   */
   async flush(options: SendOptions = NO_OPTIONS): Promise<void> {
     const signal = signalOf('flush', options)
     throwIfAborted(signal)
@@ -291,7 +295,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /**
-   * Takes no more records, sends the others, and ends; fails what is not acknowledged by then with CLIENT_CLOSED.
+   * Takes no more records, sends the others, and ends; fails what is not acknowledged by then with CLIENT_CLOSED. With
+   * `acks: 'none'`, records that no broker has confirmed by then are reported to `onError`.
    *
    * @param options how long to wait for acknowledgements. Default: 30 s while brokers answer, and until none has
    * answered for 3 s. A later call returns the same promise, and may shorten the time.
@@ -314,13 +319,14 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   stats(): ProducerStats {
+    const oldestOutstanding = Math.min(this.#accumulator.oldestUnawaited, this.#sender.oldestUnconfirmed)
     return {
       ...this.#counters,
       retryCount: this.#sender.retryCount,
       bufferedBytes: this.#memory.usedBytes + this.#memory.heldBytes,
       outstandingBatchCount: this.#accumulator.outstandingCount,
       waitingSendCount: this.#memory.waiterCount,
-      enqueuedAcknowledgedEnd: this.#enqueued.acknowledgedEnd(this.#accumulator.oldestUnawaited),
+      enqueuedAcknowledgedEnd: this.#enqueued.acknowledgedEnd(oldestOutstanding),
     }
   }
 
@@ -414,6 +420,12 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     if (unawaitedCount > 0) this.#onError({ topic, partition, recordCount: unawaitedCount, error })
   }
 
+  #onUndelivered({ firstUnawaited, ...failure }: LostRecords): void {
+    this.#counters.recordsUnconfirmed += failure.recordCount
+    this.#enqueued.lost(firstUnawaited)
+    this.#onError(failure)
+  }
+
   #makeIdempotence(): Idempotence {
     return new Idempotence({
       init: async (previous) => {
@@ -440,6 +452,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     } finally {
       this.#flushCount--
     }
+    await this.#sender.confirm()
   }
 
   /** Time without a sign of life from the brokers that owe answers, ms. */
@@ -452,7 +465,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       const timeOver = new Promise<void>((resolve) => {
         this.#closingTime = new ClosingTime(timeoutMs, { silentMs: () => this.#unservedMs(), onOver: resolve })
       })
-      const finished = Promise.all([this.#flushAll().then(() => this.#sender.finish()), this.#transactions?.idle()])
+      const finished = Promise.all([this.#flushAll(), this.#transactions?.idle()])
       await Promise.race([finished, timeOver])
       this.#closingTime?.end()
     }

@@ -17,7 +17,7 @@ export interface RecordAck {
   readonly duplicate: boolean
 }
 
-/** A failed batch with records of `enqueue`. */
+/** Failed records that no promise reports: those of `enqueue`, and those that are lost with `acks: 'none'`. */
 export interface DeliveryFailure {
   readonly topic: string
   /** `null` when the topic's partitions are not known. */

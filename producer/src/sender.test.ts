@@ -33,7 +33,12 @@ class Bench {
     const events = { sealed: ignore, acknowledged: ignore, failed: ignore }
     const accumulator = new RecordAccumulator(pool, { ...options, random: () => 0 }, events)
     this.#accumulator = accumulator
-    const rest = { drainRate: new DrainRate(60_000), idempotence: null, waiting: () => this.waiting, refused: ignore }
+    const rest = {
+      drainRate: new DrainRate(60_000),
+      idempotence: null,
+      waiting: () => this.waiting,
+      undelivered: ignore,
+    }
     this.sender = new Sender({
       ...{ accumulator, pool, ...rest },
       config: { acks: 'all', requestTimeoutMs: 30_000 },

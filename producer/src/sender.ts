@@ -20,6 +20,7 @@ import type { PartitionQueue } from './partition-queue.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
 import type { SenderPort, SenderQueues } from './sender-port.ts'
+import type { LostRecords } from './unconfirmed-batches.ts'
 
 /** Whom batches that could linger would keep waiting: callers that want room, or those that want all sent. Null = nobody. */
 export type WaitingCallers = 'for-room' | 'for-all' | null
@@ -34,8 +35,8 @@ export interface SenderOptions {
   readonly config: Pick<ProducerConfig, 'acks' | 'requestTimeoutMs'>
   readonly waiting: () => WaitingCallers
   readonly logger: Logger
-  /** Called when a broker refuses a batch that nobody waits for: its records are lost. */
-  readonly refused: (error: StratalogError) => void
+  /** With `acks: 'none'`: called for records that counted as sent, and were then rejected or not confirmed. */
+  readonly undelivered: (lost: LostRecords) => void
 }
 
 const TICK_MS = 250
@@ -116,9 +117,14 @@ export class Sender {
     this.#lookups.succeeded(queue)
   }
 
-  /** Resolves when the brokers have taken what they do not acknowledge. Nothing may be outstanding or be added. */
-  async finish(): Promise<void> {
-    await Promise.all(Array.from(this.#streams.values(), (stream) => stream.finish()))
+  /** With `acks: 'none'`: resolves when every batch written so far is confirmed by its broker, or reported as undelivered. */
+  async confirm(): Promise<void> {
+    await Promise.all(Array.from(this.#streams.values(), (stream) => stream.confirm()))
+  }
+
+  /** Lowest number among the records of `enqueue` that are written but not confirmed; Infinity without any. */
+  get oldestUnconfirmed(): number {
+    return Math.min(...Array.from(this.#streams.values(), (stream) => stream.oldestUnconfirmed))
   }
 
   close(): void {
@@ -192,6 +198,7 @@ export class Sender {
         onAck: (awaited, ack) => this.#onAck(awaited, ack),
         onError: (awaited, error) => this.#onError(broker, awaited, error),
         onRefused: (error) => this.#onRefused(broker, error),
+        onUndelivered: this.#options.undelivered,
         onLost: (awaited, error) => this.#onStreamLost(broker, awaited, error),
         onRoom: () => this.wake(),
       })
@@ -227,7 +234,6 @@ export class Sender {
   /** Only for `acks: 'none'`. The batch is lost; those that come after it need not be. */
   #onRefused(broker: BrokerAddress, error: StratalogError): void {
     const { topic, partition } = error
-    this.#options.refused(error)
     if (topic === null) return
     const queue = this.#options.accumulator.queuesOf(topic).find((each) => each.partition === partition)
     if (queue !== undefined) this.#noteLeader(queue, broker, error)

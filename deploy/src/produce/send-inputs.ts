@@ -3,7 +3,7 @@
  *
  * After an error or Ctrl-C outstanding records have a few seconds to be acknowledged, so that the line to continue after is exact.
  */
-import { type Client, delay, isStratalogError, StratalogError } from '@stratalog/client'
+import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { createProducer, type Producer, type ProducerRecord } from '@stratalog/producer'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
@@ -17,8 +17,6 @@ const RECORD_BYTES_MAX = 48 * 1024 * 1024
 const LINGER_MS = 5
 /** How long an interrupted or failed command waits for outstanding acknowledgements. */
 const GRACE_MS = 4_000
-/** With `--acks none`: how long the brokers have to receive everything. */
-const CLOSE_TIMEOUT_MS = 120_000
 const LEDGER_SIZE_MAX = 4_096
 
 export interface ProduceOptions extends ClusterOptions {
@@ -91,25 +89,14 @@ export class InputSender {
     try {
       await this.#sendAll()
       await this.#producer.flush({ signal })
-      await this.#close(CLOSE_TIMEOUT_MS)
     } catch (error) {
       // Records before an invalid line are still sent.
       if (this.#failure === null) await this.#producer.flush({ signal }).catch(() => {})
-      await this.#close(GRACE_MS)
       throw error
+    } finally {
+      await this.#producer.close({ timeoutMs: GRACE_MS })
     }
     this.#throwIfFailed()
-  }
-
-  /** Waits at most GRACE_MS once the signal is aborted: the brokers may be unreachable. */
-  async #close(timeoutMs: number): Promise<void> {
-    const { signal } = this.#request
-    const closed = this.#producer.close({ timeoutMs })
-    const isStopped = new Promise<void>((resolve) => {
-      if (signal.aborted) resolve()
-      else signal.addEventListener('abort', () => resolve(), { once: true })
-    })
-    await Promise.race([closed, isStopped.then(() => delay(GRACE_MS))])
   }
 
   async #sendAll(): Promise<void> {

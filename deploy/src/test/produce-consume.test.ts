@@ -248,6 +248,14 @@ test('without acknowledgements everything still goes out before the end', async 
   assert.equal(read, 'one\ntwo\n')
 })
 
+test('without acknowledgements a rejected record fails the command, which does not count its line as sent', async () => {
+  await output(['topic', 'create', 'unanswered-small', '--partitions', '1', '--config', 'max.message.bytes=2000'])
+  const input = `${'x'.repeat(10_000)}\n`
+  const { status, stderr } = await command(['produce', 'unanswered-small', '--acks', 'none'], { input })
+  assert.notEqual(status, 0)
+  assert.match(stderr, /MESSAGE_TOO_LARGE.*nothing is sent/s)
+})
+
 test('segment dump and verify read what the broker wrote, and see damage', async () => {
   await createTopic('inspected')
   await output(['produce', 'inspected', '--key-separator', ':'], { input: 'k:first\nk:second\n' })

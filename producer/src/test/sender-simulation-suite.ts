@@ -72,7 +72,7 @@ async function simulate(
     config: { acks: 'all', requestTimeoutMs: 500 },
     waiting: () => null,
     logger: SILENT_LOGGER,
-    refused: () => {},
+    undelivered: () => {},
   })
   const sent: Sent[] = []
   const sendNext = (): void => {

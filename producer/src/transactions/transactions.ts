@@ -80,7 +80,7 @@ export class Transactions<K, V> {
       config: { acks: 'all', requestTimeoutMs: config.requestTimeoutMs },
       waiting: () => 'for-all',
       logger,
-      refused: () => {},
+      undelivered: () => {},
     })
     const writers: WriterContext = { port, sender: this.#sender, queues, pool, drainRate, config }
     const identities = new IdentityPool({ calls, port, logger })

@@ -32,7 +32,7 @@ export interface CopyProducer {
   /** Writes records in order and resolves when all are acknowledged. */
   sendBatch(
     records: readonly CopiedRecord[],
-  ): Promise<readonly { readonly partition: number; readonly offset: number }[]>
+  ): Promise<readonly { readonly partition: number; readonly offset: number; readonly durability?: string }[]>
 }
 
 export interface TopicCopyOptions {
@@ -147,7 +147,17 @@ class TopicCopy implements RecordSink {
   }
 
   async #send(batch: readonly CopiedRecord[]): Promise<void> {
-    for (const { partition, offset } of await this.#options.producer.sendBatch(batch)) {
+    for (const { partition, offset, durability } of await this.#options.producer.sendBatch(batch)) {
+      if (durability === 'none') {
+        throw new StratalogError(
+          'INVALID_CONFIG',
+          "the producer of topicCopy has acks 'none', so the copy could lose records",
+          {
+            metadata: { field: 'producer' },
+            hint: "Use a producer with acks 'all', which is the default.",
+          },
+        )
+      }
       this.#ends.set(partition, Math.max(this.#ends.get(partition) ?? 0, offset + 1))
     }
   }

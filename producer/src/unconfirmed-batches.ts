@@ -1,0 +1,65 @@
+/**
+ * Batches that were written to a stream with `acks: 'none'` and that the broker may not have received yet. The broker confirms
+ * them only by ending the stream without an error; after any other end they may be lost.
+ */
+import type { StratalogError } from '@stratalog/proto'
+import type { ProducerBatch } from './producer-batch.ts'
+import type { DeliveryFailure } from './record-ack.ts'
+
+/** Records that counted as sent, and were then rejected or not confirmed. */
+export interface LostRecords extends DeliveryFailure {
+  readonly partition: number
+  /** Lowest number among the records of `enqueue`; Infinity without any. */
+  readonly firstUnawaited: number
+}
+
+type WrittenBatch = Pick<ProducerBatch, 'topic' | 'partition' | 'recordCount' | 'firstUnawaited'>
+
+export class UnconfirmedBatches {
+  /** By correlation id. Only counts are kept, so that the memory of the batches is released. */
+  readonly #batches = new Map<number, WrittenBatch>()
+  #oldestUnawaited = Infinity
+
+  get size(): number {
+    return this.#batches.size
+  }
+
+  /** Lowest number among the records of `enqueue` that were added since the last `clear`; Infinity without any. */
+  get oldestUnawaited(): number {
+    return this.#oldestUnawaited
+  }
+
+  add(correlationId: number, { topic, partition, recordCount, firstUnawaited }: WrittenBatch): void {
+    this.#batches.set(correlationId, { topic, partition, recordCount, firstUnawaited })
+    this.#oldestUnawaited = Math.min(this.#oldestUnawaited, firstUnawaited)
+  }
+
+  /** Removes one batch; undefined if it is not here. */
+  take(correlationId: number): WrittenBatch | undefined {
+    const batch = this.#batches.get(correlationId)
+    this.#batches.delete(correlationId)
+    return batch
+  }
+
+  /** All batches as losses, one per partition. */
+  asLost(errorOf: (topic: string, partition: number) => StratalogError): LostRecords[] {
+    const byPartition = new Map<string, WrittenBatch>()
+    for (const batch of this.#batches.values()) {
+      const { topic, partition } = batch
+      const key = `${topic}/${partition}`
+      const before = byPartition.get(key)
+      byPartition.set(key, {
+        topic,
+        partition,
+        recordCount: batch.recordCount + (before?.recordCount ?? 0),
+        firstUnawaited: Math.min(batch.firstUnawaited, before?.firstUnawaited ?? Infinity),
+      })
+    }
+    return Array.from(byPartition.values(), (sum) => ({ ...sum, error: errorOf(sum.topic, sum.partition) }))
+  }
+
+  clear(): void {
+    this.#batches.clear()
+    this.#oldestUnawaited = Infinity
+  }
+}
