@@ -13,8 +13,8 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import {
   type BatchHeader,
   CorruptMessageError,
-  decodeBatch,
   decodeBatchSync,
+  decodeClientBatch,
   RecordCheck,
   type RecordFault,
   skimRecords,
@@ -99,7 +99,7 @@ async function checkCompressed(
   outcomeOf: (check: RecordCheck) => CheckedBatch,
 ): Promise<CheckedBatch> {
   try {
-    return outcomeOf(await finish(new RecordCheck(await decodeBatch(batch), { needsKeys })))
+    return outcomeOf(await finish(new RecordCheck(await decodeClientBatch(batch), { needsKeys })))
   } catch (error) {
     if (!(error instanceof CorruptMessageError)) throw error
     const text = `the records of the batch cannot be read: ${error.reason}`

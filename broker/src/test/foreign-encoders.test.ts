@@ -37,6 +37,11 @@ function compressed(header: Buffer, records: Buffer, codec: CompressionName): Bu
   return sealed(batch)
 }
 
+/** A valid batch, with these bytes after its compressed records. */
+function followedBy(codec: CompressionName, bytes: Buffer): Buffer {
+  return sealed(Buffer.concat([batchOf(['a'.repeat(100)], codec), bytes]))
+}
+
 /** A record is: length, attributes, timestamp delta, offset delta, key (2), value (2), header count, key (2), value (2). */
 const UNREADABLE: readonly { readonly what: string; readonly batch: Buffer; readonly reason: RegExp }[] = [
   { what: 'a record longer than the batch', batch: changed(0, 0x7e), reason: /^record 1 .*record length is 63/ },
@@ -63,6 +68,16 @@ const UNREADABLE: readonly { readonly what: string; readonly batch: Buffer; read
     what: 'more records than counted',
     batch: compressed(batchOf(['a']).subarray(0, HEADER_BYTES), batchOf(['a', 'b']).subarray(HEADER_BYTES), 'snappy'),
     reason: /^the end of the batch .*bytes after the last record/,
+  },
+  {
+    what: 'a second zstd frame',
+    batch: followedBy('zstd', compressSync('zstd', Buffer.from('more'))),
+    reason: /zstd data continues after the first frame/,
+  },
+  {
+    what: 'padding after gzip',
+    batch: followedBy('gzip', Buffer.alloc(8)),
+    reason: /8 bytes follow the last gzip member/,
   },
   {
     what: 'records beyond what consumers expand',

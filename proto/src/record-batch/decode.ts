@@ -1,4 +1,5 @@
 /** Reads the records of a batch, decompressed if need be. The CRC is not verified (see `verifyBatchCrc`). */
+import { checkClientFraming } from './client-framing.ts'
 import { DECOMPRESSED_BYTES_MAX, decompress, decompressSync } from './compression.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { type BatchHeader, readBatchHeader } from './header.ts'
@@ -27,6 +28,16 @@ export async function decodeBatch(buffer: Buffer, position = 0, options: DecodeO
   if (isPlain(header, start, end)) return new RecordReader(header, buffer, start, end)
   const limit = options.maxDecompressedBytes ?? DECOMPRESSED_BYTES_MAX
   const section = await decompress(header.codec, buffer.subarray(start, end), limit)
+  return new RecordReader(header, section, 0, section.length)
+}
+
+/** Like {@link decodeBatch} for a new compressed batch from a producer: also rejects framing that not every client reads alike. */
+export async function decodeClientBatch(batch: Buffer): Promise<RecordReader> {
+  const header = readBatchHeader(batch, 0)
+  const { start, end } = recordsRange(batch, 0, header)
+  const compressed = batch.subarray(start, end)
+  const section = await decompress(header.codec, compressed)
+  await checkClientFraming(header.codec, compressed, section.length)
   return new RecordReader(header, section, 0, section.length)
 }
 

@@ -77,6 +77,30 @@ export function expandLz4Block(
   throw broken('block ends without literals', end)
 }
 
+/**
+ * The size of a block's output, without expanding it. Also enforces the end-of-block conditions as liblz4 does; our decoders do not.
+ *
+ * @param capacityBytes the block size of the frame. Errors: CORRUPT_MESSAGE.
+ */
+export function measureLz4Block(source: Buffer, start: number, end: number, capacityBytes: number): number {
+  const cursor = { at: start }
+  let out = 0
+  while (cursor.at < end) {
+    const token = source[cursor.at++]!
+    const literals = readLength(source, cursor, end, token >>> 4)
+    cursor.at += literals
+    out += literals
+    if (cursor.at === end) return out
+    // The distance, and a token with the last literals, must still follow.
+    const isLate = end - cursor.at < 3 + LAST_LITERAL_BYTES || out > capacityBytes - MATCH_SAFE_BYTES
+    cursor.at += 2
+    out += readLength(source, cursor, end, token & 15) + MIN_MATCH_BYTES
+    if (isLate || out > capacityBytes - LAST_LITERAL_BYTES)
+      throw broken('match is too close to the end of its block', cursor.at)
+  }
+  throw broken('block ends without literals', end)
+}
+
 function matchLength(source: Buffer, candidate: number, at: number): number {
   const end = source.length - LAST_LITERAL_BYTES
   let length = MIN_MATCH_BYTES

@@ -33,6 +33,8 @@ export interface Lz4Frame {
   readonly blocks: readonly Lz4FrameBlock[]
   /** Upper bound of the whole output. */
   readonly outputBytesMax: number
+  /** Largest output of a block that the header allows. */
+  readonly blockBytesMax: number
   /** Whether blocks may refer to earlier ones. */
   readonly linked: boolean
   readonly contentSizeBytes: number | null
@@ -79,6 +81,7 @@ export function parseLz4Frame(input: Buffer): Lz4Frame {
   return {
     blocks,
     outputBytesMax,
+    blockBytesMax: sizes.blockBytesMax,
     linked: (flags & 0x20) === 0,
     contentSizeBytes,
     contentChecksum: hasContentChecksum ? input.readUInt32LE(end) : null,

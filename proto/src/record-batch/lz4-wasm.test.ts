@@ -45,6 +45,7 @@ function frameOf(blocks: readonly (readonly [Buffer, boolean])[], linked: boolea
       return { start: end - bytes.length, end, compressed, sizeMax }
     }),
     outputBytesMax: blocks.length * sizeMax,
+    blockBytesMax: sizeMax,
     linked,
     contentSizeBytes: null,
     contentChecksum: null,

@@ -1,0 +1,139 @@
+/**
+ * Rejects compressed sections that we can decompress, but that other Kafka clients would read differently or not at all.
+ *
+ * Only new batches from producers are checked. Readers stay lenient, because earlier releases stored such batches.
+ *
+ * | Codec | Rejected | Otherwise |
+ * |---|---|---|
+ * | gzip | records after the first member; padding | librdkafka skips those records; Go's gzip fails on padding |
+ * | zstd | anything after the first frame but skippable and empty frames | node:zlib ignores it; libzstd reads it or fails |
+ * | lz4 | linked blocks, empty blocks, a block that ends too soon after a match | the Java client or liblz4 fails |
+ *
+ * The snappy and lz4 readers themselves reject trailing bytes and further frames.
+ */
+import { promisify } from 'node:util'
+import { gunzip, inflateRaw, type Zlib } from 'node:zlib'
+import type { CompressionName } from './codec.ts'
+import { decompressSync } from './compression.ts'
+import { CorruptMessageError } from './corrupt-message-error.ts'
+import { measureLz4Block } from './lz4-block.ts'
+import { parseLz4Frame } from './lz4-frame.ts'
+
+/** RFC 1952, section 2.3. */
+const GZIP_MEMBER_START = Buffer.from('1f8b08', 'hex')
+const GZIP_FIXED_HEADER_BYTES = 10
+const GZIP_TRAILER_BYTES = 8
+const GZIP_FLAG = { headerCrc: 2, extra: 4, name: 8, comment: 16 } as const
+
+/** RFC 8878, section 3.1. */
+const ZSTD_MAGIC = 0xfd2f_b528
+const ZSTD_SKIPPABLE_MAGIC = 0x184d_2a50
+const ZSTD_RLE_BLOCK = 1
+/** Each frame after the first costs a decompression context. */
+const ZSTD_FRAMES_MAX = 16
+
+/** What node:zlib returns with the option `info`. `bytesWritten` is the input that it consumed. */
+interface ZlibResult {
+  readonly buffer: Buffer
+  readonly engine: Pick<Zlib, 'bytesWritten'>
+}
+type Inflate = (input: Buffer, options: { readonly info: true }) => Promise<ZlibResult>
+
+const inflateWithInfo = promisify(inflateRaw) as unknown as Inflate
+const gunzipWithInfo = promisify(gunzip) as unknown as Inflate
+
+/** @param section has been decompressed without an error, to `expandedBytes`. Errors: CORRUPT_MESSAGE. */
+export async function checkClientFraming(
+  codec: CompressionName,
+  section: Buffer,
+  expandedBytes: number,
+): Promise<void> {
+  if (codec === 'gzip') await checkGzip(section, expandedBytes)
+  else if (codec === 'zstd') checkZstd(section)
+  else if (codec === 'lz4') checkLz4(section)
+}
+
+async function checkGzip(section: Buffer, expandedBytes: number): Promise<void> {
+  // The usual section is recognised without inflating it again: a size that occurs only once ends the only member.
+  const size = Buffer.alloc(4)
+  size.writeUInt32LE(expandedBytes)
+  const start = gzipHeaderEnd(section)
+  if (section.indexOf(size, start) === section.length - size.length && !section.includes(GZIP_MEMBER_START, 1)) return
+  const first = await inflateWithInfo(section.subarray(start), { info: true })
+  const end = start + first.engine.bytesWritten + GZIP_TRAILER_BYTES
+  if (first.buffer.length !== expandedBytes) {
+    throw new CorruptMessageError('gzip records continue after the first member, where some clients stop reading', end)
+  }
+  const rest = section.subarray(end)
+  const restBytes =
+    rest[0] === GZIP_MEMBER_START[0] ? (await gunzipWithInfo(rest, { info: true })).engine.bytesWritten : 0
+  if (restBytes < rest.length) {
+    throw new CorruptMessageError(`${rest.length - restBytes} bytes follow the last gzip member`, end + restBytes)
+  }
+}
+
+function gzipHeaderEnd(section: Buffer): number {
+  const flags = section[3]!
+  let at = GZIP_FIXED_HEADER_BYTES
+  if (flags & GZIP_FLAG.extra) at += 2 + section.readUInt16LE(at)
+  if (flags & GZIP_FLAG.name) at = section.indexOf(0, at) + 1
+  if (flags & GZIP_FLAG.comment) at = section.indexOf(0, at) + 1
+  return flags & GZIP_FLAG.headerCrc ? at + 2 : at
+}
+
+function checkZstd(section: Buffer): void {
+  let at = zstdFrameEnd(section, 0)
+  for (let frameCount = 1; at < section.length; frameCount++) {
+    if (frameCount === ZSTD_FRAMES_MAX) throw new CorruptMessageError(`more than ${ZSTD_FRAMES_MAX} zstd frames`, at)
+    const end = zstdFrameEnd(section, at)
+    if (!isEmptyZstdFrame(section.subarray(at, end))) {
+      throw new CorruptMessageError('zstd data continues after the first frame, where some clients stop reading', at)
+    }
+    at = end
+  }
+}
+
+function isEmptyZstdFrame(frame: Buffer): boolean {
+  try {
+    return decompressSync('zstd', frame, 1).length === 0
+  } catch (error) {
+    if (error instanceof CorruptMessageError) return false
+    throw error
+  }
+}
+
+/** Walks the block headers, because versions of node:zlib differ in whether they notice a truncated frame. */
+function zstdFrameEnd(section: Buffer, start: number): number {
+  const within = (end: number): number => {
+    if (end > section.length) throw new CorruptMessageError('zstd frame is truncated', start)
+    return end
+  }
+  const magic = section.length - start < 4 ? 0 : section.readUInt32LE(start)
+  if (magic >>> 4 === ZSTD_SKIPPABLE_MAGIC >>> 4) return within(within(start + 8) + section.readUInt32LE(start + 4))
+  if (magic !== ZSTD_MAGIC) {
+    throw new CorruptMessageError(`${section.length - start} bytes follow the last zstd frame`, start)
+  }
+  const descriptor = section[within(start + 5) - 1]!
+  const isSingleSegment = (descriptor & 0x20) !== 0
+  const windowBytes = isSingleSegment ? 0 : 1
+  const dictionaryBytes = [0, 1, 2, 4][descriptor & 3]!
+  const contentSizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][descriptor >>> 6]!
+  const checksumBytes = descriptor & 4
+  let at = start + 5 + windowBytes + dictionaryBytes + contentSizeBytes
+  for (let isLast = false; !isLast; ) {
+    const header = section.readUIntLE(within(at + 3) - 3, 3)
+    isLast = (header & 1) === 1
+    at += 3 + (((header >>> 1) & 3) === ZSTD_RLE_BLOCK ? 1 : header >>> 3)
+  }
+  return within(at + checksumBytes)
+}
+
+function checkLz4(section: Buffer): void {
+  const { blocks, linked, blockBytesMax } = parseLz4Frame(section)
+  if (linked) throw new CorruptMessageError('lz4 blocks are linked; Kafka clients need independent blocks', 4)
+  for (const [index, { start, end, compressed }] of blocks.entries()) {
+    const sizeBytes = compressed ? measureLz4Block(section, start, end, blockBytesMax) : end - start
+    // The Java client stops at an empty block, which is harmless only after the last record.
+    if (sizeBytes === 0 && index < blocks.length - 1) throw new CorruptMessageError('lz4 block is empty', start)
+  }
+}
