@@ -50,7 +50,7 @@ export interface GroupSettings {
 }
 
 export interface BrokerCoreOptions {
-  /** The cluster id is set once it is known. */
+  /** The cluster id and the founding id are set once they are known. */
   readonly identity: () => PeerIdentity
   readonly rack: string
   /** The first controllers of the cluster, with peer addresses. */
@@ -87,6 +87,8 @@ export interface BrokerCoreOptions {
    * on. The cluster id is durable when it resolves. Errors: as DataDirectory.belongTo.
    */
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
+  /** See FoundingOptions.storeFoundingId. */
+  readonly storeFoundingId: (foundingId: string) => Promise<void>
   /** The broker must stop. */
   readonly onFatal: (error: unknown) => void
   /** Must end the process, which can no longer vouch for its data. Default: {@link onFatal}. */

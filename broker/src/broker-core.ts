@@ -15,6 +15,8 @@ import { BrokerDirectory } from './cluster/broker-directory.ts'
 import type { TopicIdPartition } from './cluster/cluster-types.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
 import { transferAllLeaderships } from './cluster/controlled-shutdown.ts'
+import { ForeignBrokers } from './cluster/foreign-brokers.ts'
+import { Founding } from './cluster/founding.ts'
 import { HostResources } from './cluster/host-resources.ts'
 import { LeaderAnnouncements } from './cluster/leader-announcements.ts'
 import { isLeaving, LeaderBalancer } from './cluster/leader-balancer.ts'
@@ -38,6 +40,7 @@ import type { MetadataLog } from './metadata/metadata-log.ts'
 import type { Partition } from './partition/partition.ts'
 import type { LedPartition, PartitionContext } from './partition/partition-types.ts'
 import { BrokerTraffic } from './partition/traffic.ts'
+import type { ForeignPeer } from './peer/peer-port.ts'
 import { PeerRequests } from './peer/peer-requests.ts'
 import { PeerRouter } from './peer/peer-router.ts'
 import { CommittedOffsetsFile } from './replicas/committed-offsets-file.ts'
@@ -77,6 +80,10 @@ export class BrokerCore {
   readonly #leaders = new LeaderTable()
   readonly #announcements: LeaderAnnouncements
   readonly #directory: BrokerDirectory
+  readonly #founding: Founding
+  readonly #foreign: ForeignBrokers
+  /** Another founding has replaced the controllers, and the broker is stopping. */
+  #isReplaced = false
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
   readonly #lost: ReplicaReplacer
@@ -115,6 +122,8 @@ export class BrokerCore {
     })
     this.#rebuild = new RebuildNotice({ brokerId, dataDirectory, logger, partitions: () => this.registry.all() })
     this.#lostFolders = new LostFolderWatch(logger)
+    this.#founding = new Founding(options)
+    this.#foreign = new ForeignBrokers(clock)
     this.status = this.#newClusterView()
     this.#directory = new BrokerDirectory({
       brokerId,
@@ -122,11 +131,15 @@ export class BrokerCore {
       introduced: () => this.#member.introduced,
       image,
       clusterId: () => options.identity().clusterId,
+      foundingId: () => options.identity().foundingId,
     })
     const survey = new LeaderSurvey(clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
     this.#member = new QuorumMember(this.#context, {
       ...options,
-      ...{ environment: this.environment, cluster: this.status },
+      environment: this.environment,
+      cluster: this.status,
+      founding: this.#founding,
+      foundingIdOf: (id) => this.#router.foundingIdOf(id),
       extraWrites: (records, before) => this.#follower.extraWrites(records, before),
       addresses: () => this.#directory.addresses(),
       isUpAs: (id, run) => this.#router.isUpAs(id, run),
@@ -139,17 +152,7 @@ export class BrokerCore {
     this.#coordinators = this.#newCoordinators()
     this.clients = this.#newClients()
     this.groups = this.clients.groups
-    this.#router = new PeerRouter({
-      admission: this.#directory,
-      ...{ groups: this.environment.groups, ticks: this.environment.ticks },
-      requests,
-      onAnnouncement: (kind, body, from) =>
-        kind === LEADERS.kind ? this.#announcements.receive(body, from) : `of unknown kind ${kind}`,
-      onUp: (id) => this.#announcements.sendAllTo(id),
-      listeners: options.listeners,
-      onChange: () => this.status.changed(),
-      logger,
-    })
+    this.#router = this.#newRouter(requests)
     this.#reconciler = new ReplicaReconciler(this.#context, (topicId, partition, target) =>
       this.controller.completeReassignment(topicId, partition, target),
     )
@@ -261,6 +264,7 @@ export class BrokerCore {
         this.#rebuild.update()
       }),
     )
+    await this.#founding.recover()
     network.begin(this.#router, this.#options.peerAddress)
     network.setPeers(this.#directory.addresses())
     const registration = await this.#member.enter()
@@ -337,6 +341,15 @@ export class BrokerCore {
     return brokerId === own.brokerId ? own.featureLevelMax : this.#router.featureLevelMaxOf(brokerId)
   }
 
+  #onForeignPeer(peer: ForeignPeer): void {
+    this.#foreign.add(peer)
+    const error = this.#foreign.replacedQuorum(this.image.controllers.map(({ brokerId }) => brokerId))
+    if (error === null || this.#isReplaced) return
+    this.#isReplaced = true
+    if (this.#options.identity().registeredAt === null) this.#member.cancelEntry(error)
+    else this.#options.onFatal(error)
+  }
+
   #onMetadata(): void {
     const { topicsById } = this.image
     this.#options.dynamicSettings?.refresh()
@@ -379,6 +392,26 @@ export class BrokerCore {
     }
   }
 
+  #newRouter(requests: PeerRequests): PeerRouter {
+    const { listeners, logger } = this.#options
+    return new PeerRouter({
+      admission: this.#directory,
+      groups: this.environment.groups,
+      ticks: this.environment.ticks,
+      requests,
+      onAnnouncement: (kind, body, from) =>
+        kind === LEADERS.kind ? this.#announcements.receive(body, from) : `of unknown kind ${kind}`,
+      onUp: (id) => {
+        this.#foreign.remove(id)
+        this.#announcements.sendAllTo(id)
+      },
+      onForeign: (peer) => this.#onForeignPeer(peer),
+      listeners,
+      onChange: () => this.status.changed(),
+      logger,
+    })
+  }
+
   #newClusterView(): ClusterView {
     const { network, process, clients } = this.#options
     return new ClusterView(this.#context, {
@@ -388,6 +421,7 @@ export class BrokerCore {
       peers: network,
       leaders: this.#leaders,
       featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
+      foundingId: () => this.#options.identity().foundingId,
       process: () => {
         const facts = process()
         const notices = [...(facts.notices ?? []), ...aclNotices(this.#context.image(), clients.rights)]
@@ -397,6 +431,7 @@ export class BrokerCore {
         ...this.#resources.diskTroubles,
         rebuild: this.#rebuild.problem(),
         others: [
+          ...this.#foreign.problems(),
           ...this.#resources.shortages(),
           ...this.#coordinators.problems(),
           ...storeProblems(this.#options.store),

@@ -302,7 +302,8 @@ async function startParts(
   isStopping = () => !server.isServing
   teardown.add('server', () => server.stop(0))
   server.admit()
-  logger.info({ ...address, clusterId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
+  const { foundingId } = directory.properties
+  logger.info({ ...address, clusterId, foundingId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
   return started(addresses, clusterId, server, core)
 }
 
@@ -341,10 +342,11 @@ async function startCore(
   const brokerId = settings['broker.id']
   let registeredAt: number | null = null
   const identity = (): PeerIdentity => {
-    const { directoryId } = directory.properties
+    const { directoryId, foundingId } = directory.properties
     // The folder of a start that failed may not have it yet.
     const clusterId = directory.properties.clusterId ?? (settings['cluster.id'] || null)
-    return { clusterId, brokerId, directoryId, runs, registeredAt, listeners: addresses.listeners, ...RELEASE }
+    const { listeners } = addresses
+    return { clusterId, foundingId, brokerId, directoryId, runs, registeredAt, listeners, ...RELEASE }
   }
   const network = await startNetwork(config, dependencies, { identity, logger, clock, random })
   teardown.add('peers', () => network.close())
@@ -379,6 +381,7 @@ async function startCore(
       await directory.belongTo(clusterId)
       registeredAt = metadataOffset
     },
+    storeFoundingId: (foundingId) => directory.storeFoundingId(foundingId),
     onFatal: dependencies.onFatal ?? ((error) => failStop(logger, error)),
     process: parts.process,
     // Clients and brokers may be shown the same certificate.

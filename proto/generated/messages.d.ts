@@ -6023,6 +6023,9 @@ export namespace stratalog {
             /** DescribeClusterResponse causes. */
             causes: stratalog.v1.ClusterProblem.$Properties[];
 
+            /** DescribeClusterResponse foundingId. */
+            foundingId: string;
+
             /**
              * Creates a new DescribeClusterResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -6090,6 +6093,9 @@ export namespace stratalog {
 
                 /** DescribeClusterResponse causes */
                 causes?: (stratalog.v1.ClusterProblem.$Properties[]|null);
+
+                /** DescribeClusterResponse foundingId */
+                foundingId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -15700,6 +15706,9 @@ export namespace stratalog {
             /** PeerHello listeners. */
             listeners: stratalog.v1.PeerClientListener.$Properties[];
 
+            /** PeerHello foundingId. */
+            foundingId: string;
+
             /**
              * Creates a new PeerHello instance using the specified properties.
              * @param [properties] Properties to set
@@ -15770,6 +15779,9 @@ export namespace stratalog {
 
                 /** PeerHello listeners */
                 listeners?: (stratalog.v1.PeerClientListener.$Properties[]|null);
+
+                /** PeerHello foundingId */
+                foundingId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -20429,4 +20441,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 027a1d39864654f4dbe15f829c4e04a09b2ef12990cdeb6b99ff65d841da6e98
+// Seal: ca854ceb2176164445dbfbe8a067a6100fc485300c8ffd373940a11a12bc3866

@@ -7881,6 +7881,7 @@ DescribeClusterResponse.prototype.untoldProblemCount = 0;
 DescribeClusterResponse.prototype.featureLevel = 0;
 DescribeClusterResponse.prototype.notices = $util.emptyArray;
 DescribeClusterResponse.prototype.causes = $util.emptyArray;
+DescribeClusterResponse.prototype.foundingId = "";
 DescribeClusterResponse.create = function(properties) {
 return new DescribeClusterResponse(properties);
 };
@@ -7919,6 +7920,8 @@ writer.uint32(/* id 11, wireType 2 =*/90).string(message.notices[i]);
 if (message.causes != null && message.causes.length)
 for (let i = 0; i < message.causes.length; ++i)
 $root.stratalog.v1.ClusterProblem.encode(message.causes[i], writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
+if (message.foundingId != null && $Object.hasOwnProperty.call(message, "foundingId") && message.foundingId !== "")
+writer.uint32(/* id 13, wireType 2 =*/106).string(message.foundingId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -8050,6 +8053,15 @@ break;
 if (!(message.causes && message.causes.length))
 message.causes = [];
 message.causes.push($root.stratalog.v1.ClusterProblem.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 13: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.foundingId = value;
+else
+delete message.foundingId;
 continue;
 }
 }
@@ -21367,6 +21379,7 @@ PeerHello.prototype.featureLevelMax = 0;
 PeerHello.prototype.host = "";
 PeerHello.prototype.port = 0;
 PeerHello.prototype.listeners = $util.emptyArray;
+PeerHello.prototype.foundingId = "";
 PeerHello.create = function(properties) {
 return new PeerHello(properties);
 };
@@ -21405,6 +21418,8 @@ writer.uint32(/* id 12, wireType 0 =*/96).uint32(message.port);
 if (message.listeners != null && message.listeners.length)
 for (let i = 0; i < message.listeners.length; ++i)
 $root.stratalog.v1.PeerClientListener.encode(message.listeners[i], writer.uint32(/* id 13, wireType 2 =*/106).fork(), _depth + 1).ldelim();
+if (message.foundingId != null && $Object.hasOwnProperty.call(message, "foundingId") && message.foundingId !== "")
+writer.uint32(/* id 14, wireType 2 =*/114).string(message.foundingId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -21550,6 +21565,15 @@ break;
 if (!(message.listeners && message.listeners.length))
 message.listeners = [];
 message.listeners.push($root.stratalog.v1.PeerClientListener.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 14: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.foundingId = value;
+else
+delete message.foundingId;
 continue;
 }
 }
@@ -27697,4 +27721,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 369070a54d63169ed2ec0f035b1ef79e598e0afd7c025da5f7895d509ad61959
+// Seal: ccdaa6778bf3e3a698d952aeef901f2a54100445dc64ffd1207adb4eaa7f0ed1

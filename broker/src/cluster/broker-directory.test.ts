@@ -39,6 +39,7 @@ function mayReplicate(peer: Partial<PeerIdentity>, image: MetadataImage = IMAGE)
     introduced: () => new Map(),
     image: () => image,
     clusterId: () => 'c',
+    foundingId: () => 'first',
   })
   const identity = {
     clusterId: 'c',
@@ -46,6 +47,7 @@ function mayReplicate(peer: Partial<PeerIdentity>, image: MetadataImage = IMAGE)
     directoryId: 'folder',
     runs: ['third'],
     registeredAt: null,
+    foundingId: null,
     version: '0',
     featureLevelMax: 1,
   }
@@ -56,6 +58,12 @@ test('a peer may replicate if its folder has the run that the metadata names, or
   assert.equal(mayReplicate({}), true)
   assert.equal(mayReplicate({ runs: ['second', 'third', 'fourth'] }), true)
   assert.equal(mayReplicate({ brokerId: 3, directoryId: 'another', runs: ['any'] }), true)
+})
+
+test('a peer of another founding never replicates, however far its own metadata log is', () => {
+  assert.equal(mayReplicate({ foundingId: 'first' }), true)
+  assert.equal(mayReplicate({ foundingId: 'second', registeredAt: METADATA_OFFSET + 1 }), false)
+  assert.equal(mayReplicate({ foundingId: 'second', brokerId: 3 }), false)
 })
 
 test('a peer whose folder has lost data may not replicate before it has registered', () => {
@@ -79,6 +87,7 @@ function addresses(configured: readonly [number, PeerAddress][], image: Metadata
     introduced: () => new Map([[4, at(9504)]]),
     image: () => image,
     clusterId: () => 'c',
+    foundingId: () => 'first',
   })
   return [...directory.addresses()]
 }

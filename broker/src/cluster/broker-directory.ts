@@ -18,6 +18,8 @@ export interface BrokerDirectoryOptions {
   readonly image: () => MetadataImage
   /** Null while this broker belongs to no cluster. */
   readonly clusterId: () => string | null
+  /** Null while this broker does not know it. */
+  readonly foundingId: () => string | null
 }
 
 export class BrokerDirectory {
@@ -68,9 +70,11 @@ export class BrokerDirectory {
    * Whether a peer's Raft messages are accepted. A folder that was wiped, or restored from an old backup, has lost its votes and
    * acknowledged records: its broker must register first, which gives its replicas new ids. A broker that has only restarted
    * knows the run that is in the image here. One that has registered later than this image is trusted, as its messages may
-   * carry that very part of the metadata log.
+   * carry that very part of the metadata log. Offsets of another founding mean nothing here: its brokers are never accepted.
    */
   mayReplicate(peer: PeerIdentity): boolean {
+    const foundingId = this.#options.foundingId()
+    if (foundingId !== null && peer.foundingId !== null && peer.foundingId !== foundingId) return false
     const { brokers, removedBrokers } = this.#options.image()
     const known = brokers.get(peer.brokerId)
     if (known === undefined) return removedBrokers.get(peer.brokerId)?.directoryIds.includes(peer.directoryId) !== true

@@ -49,6 +49,7 @@ export interface ClusterViewOptions {
   readonly leaders: LeaderTable
   /** The highest feature level that a broker knows, this one too; null for one that is not up. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
+  readonly foundingId: () => string | null
   readonly process: () => ProcessInfo
   /** What is wrong with this broker apart from its partitions. */
   readonly troubles: () => BrokerTroubles
@@ -140,6 +141,11 @@ export class ClusterView implements PartitionLeaders {
     const { image, clock } = this.#context
     this.#lost.update(image().brokers.keys(), (id) => this.#isUp(id), clock.nowMs())
     this.#listeners.notify()
+  }
+
+  /** See PeerIdentity.foundingId. */
+  get foundingId(): string | null {
+    return this.#options.foundingId()
   }
 
   /** The disk of this broker's data folder; null until it was measured. */

@@ -7,7 +7,7 @@
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../controller/controller-client.ts'
-import { foundingLevel } from '../controller/feature-decisions.ts'
+import { FOUNDING_WAIT_MS, foundingLevel } from '../controller/feature-decisions.ts'
 import { metadataMembers } from '../metadata/metadata-image.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PeerAddress, PeerIdentity } from '../peer/peer-port.ts'
@@ -25,6 +25,8 @@ export interface ControllerDutiesOptions {
   readonly neededLevel?: number
   /** The highest feature level that a broker knows, this one too; null for one that is not up. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
+  /** The founding id of another broker; null if it has none or is not up. */
+  readonly foundingIdOf: (brokerId: number) => string | null
   /** Transfers the leadership of the metadata log if this broker should not have it. */
   readonly maybeTransferLeadership: () => void
 }
@@ -41,6 +43,7 @@ export class ControllerDuties {
   #foundingSinceMs: number | null = null
   /** The same at each attempt: an earlier one may have succeeded without an answer. */
   #newClusterId: string | null = null
+  #hasReportedEarlierFounding = false
   #isBusy = false
   #roundCount = 0
 
@@ -56,19 +59,34 @@ export class ControllerDuties {
 
   /**
    * Writes the cluster's first records: its id, its feature level, and who its controllers are. Does nothing while it has to
-   * wait for some of them, see {@link foundingLevel}.
+   * wait for some of them (see {@link foundingLevel}), or while one of them has the metadata of an earlier founding.
    */
   async foundCluster(): Promise<void> {
     const { controller, controllers, identity, newClusterId, featureLevelMaxOf, neededLevel } = this.#options
     const nowMs = this.#context.clock.monotonicMs()
     const ids = [...controllers.keys()].sort((a, b) => a - b)
     this.#foundingSinceMs ??= nowMs
-    const featureLevel = foundingLevel(ids.map(featureLevelMaxOf), nowMs - this.#foundingSinceMs, neededLevel)
+    const waitedMs = nowMs - this.#foundingSinceMs
+    const founded = ids.filter((id) => this.#options.foundingIdOf(id) !== null)
+    if (founded.length > 0) {
+      // A new leader of that same founding gets here too, until it has applied its log.
+      if (waitedMs >= FOUNDING_WAIT_MS) this.#reportEarlierFounding(founded)
+      return
+    }
+    const featureLevel = foundingLevel(ids.map(featureLevelMaxOf), waitedMs, neededLevel)
     if (featureLevel === null) return
     this.#newClusterId ??= newClusterId()
     const clusterId = identity().clusterId ?? this.#newClusterId
     const first = ids.map((brokerId) => ({ brokerId, generation: 0 }))
     await controller.foundCluster({ clusterId, controllers: first, featureLevel })
+  }
+
+  #reportEarlierFounding(controllerIds: readonly number[]): void {
+    if (this.#hasReportedEarlierFounding) return
+    this.#hasReportedEarlierFounding = true
+    const hint = 'Mount the data directories of the other controllers and restart them. See docs/runbook.md.'
+    const text = 'not founding a new cluster: a majority of the controllers is empty, but others still have metadata'
+    this.#context.logger.error({ controllerIds, hint }, text)
   }
 
   #run(): void {

@@ -1,5 +1,5 @@
 /** How this broker enters its cluster at start, and what it answers to others that do. */
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import { addressesOf, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer/peer-port.ts'
@@ -42,18 +42,22 @@ export class JoinCluster {
     const { identity, addresses, peerAddress } = options
     requests.serve(WHO_AM_I, (_, { brokerId }) => ({
       clusterId: identity().clusterId,
+      foundingId: identity().foundingId,
       directoryId: image().brokers.get(brokerId)?.directoryId ?? null,
       controllerIds: image().controllers.map((each) => each.brokerId),
     }))
     // The level is in the hello and not in the request: a leader of release 0.1.0 would write one more field into the metadata
     // log, and could not read it again.
-    requests.serve(REGISTER, async (registration, { featureLevelMax }) => {
-      const answer = await controller().registerBroker(registration, featureLevelMax)
-      return { ...answer, peers: [...new Map(addresses()).set(identity().brokerId, peerAddress)] }
+    requests.serve(REGISTER, async (registration, from) => {
+      this.#checkFoundingKnown(from)
+      const answer = await controller().registerBroker(registration, from.featureLevelMax)
+      const { foundingId, brokerId } = identity()
+      return { ...answer, foundingId, peers: [...new Map(addresses()).set(brokerId, peerAddress)] }
     })
-    requests.serve(RENEW_METADATA_REPLICA, async (lost) => ({
-      generation: await controller().renewReplica(METADATA_TOPIC_ID, METADATA_PARTITION, lost),
-    }))
+    requests.serve(RENEW_METADATA_REPLICA, async (lost, from) => {
+      this.#checkFoundingKnown(from)
+      return { generation: await controller().renewReplica(METADATA_TOPIC_ID, METADATA_PARTITION, lost) }
+    })
   }
 
   /** Addresses that came with the registration, for as long as the image is behind it. */
@@ -94,9 +98,16 @@ export class JoinCluster {
     return this.#client.renewMetadataReplica({ brokerId: this.#options.identity().brokerId, generation })
   }
 
-  /** What waits for other brokers rejects with SHUTTING_DOWN. */
-  close(): void {
-    this.#client.close()
+  /** What waits for other brokers rejects with `reason`, by default SHUTTING_DOWN. */
+  close(reason?: StratalogError): void {
+    this.#client.close(reason)
+  }
+
+  /** A broker that has not applied the founding yet cannot tell whether it would forward the request to another founding. */
+  #checkFoundingKnown(from: PeerIdentity): void {
+    const { brokerId, foundingId } = this.#options.identity()
+    if (from.foundingId === null || foundingId !== null || this.#context.image().clusterId !== null) return
+    throw new StratalogError('LEADER_NOT_AVAILABLE', `broker ${brokerId} has no metadata of the cluster`)
   }
 
   /** Null when the other controller does not answer. */

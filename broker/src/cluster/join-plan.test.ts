@@ -11,6 +11,7 @@ const identity = {
   directoryId: 'mine',
   runs: ['first'],
   registeredAt: null,
+  foundingId: null,
   version: '0',
   featureLevelMax: 1,
 }
@@ -46,6 +47,8 @@ test('controllers without their disks do not wait for one another', async () => 
     assert.match(error.message, /mine, in place of older, .* 1, 2 of 1, 2, 3 have not\. Mount their disks/)
     return true
   })
+  const withClusterId = { ...EMPTY, clusterId: 'c', foundingId: null }
+  await assert.rejects(plan({}, { 2: withClusterId, 3: knowing }), { code: 'QUORUM_WOULD_BE_LOST' })
   assert.equal((await plan({}, { 3: knowing })).kind, 'join', 'the other one may have its disk')
   const elsewhere = { ...knowing, controllerIds: [3, 4, 5] }
   assert.equal((await plan({}, { 2: EMPTY, 3: elsewhere })).kind, 'join', 'others are the controllers by now')

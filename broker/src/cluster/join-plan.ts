@@ -12,7 +12,7 @@
  * ```
  * A controller whose disk was lost while none of the others could be asked begins like a first one. That does no harm: the
  * others ignore its Raft messages (BrokerDirectory.mayReplicate), and its registration, which comes next, gives it another
- * generation.
+ * generation. If a majority begins like that, it founds another cluster, which brokers of the first one refuse (founding.ts).
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
@@ -54,6 +54,11 @@ export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
   return { kind: 'found', voters: brokerIds.map((brokerId) => ({ brokerId, generation: 0 })) }
 }
 
+/** With `cluster.id` set, a controller has a cluster id even when its data directory is empty. */
+function isEmpty(controller: KnownBroker | null | undefined): boolean {
+  return controller?.clusterId === null || controller?.foundingId === null
+}
+
 /** Controllers that have lost their disks must not wait for one another: only a majority of them can register a broker. */
 function checkControllersLeft(
   { brokerId, directoryId }: PeerIdentity,
@@ -61,7 +66,7 @@ function checkControllersLeft(
   answers: ReadonlyMap<number, KnownBroker | null>,
 ): void {
   const { controllerIds } = knowing
-  const emptied = controllerIds.filter((id) => id === brokerId || answers.get(id)?.clusterId === null)
+  const emptied = controllerIds.filter((id) => id === brokerId || isEmpty(answers.get(id)))
   if (!emptied.includes(brokerId) || controllerIds.length - emptied.length >= quorumOf(controllerIds.length)) return
   const text =
     `broker ${brokerId} comes with a new data folder, ${directoryId}, in place of ${knowing.directoryId}, and too few ` +

@@ -25,6 +25,8 @@ import type {
 } from './cluster-types.ts'
 
 export interface Registration extends RegistrationAnswer {
+  /** Null if the broker that responds does not know it, or runs a release before 0.3.0. */
+  readonly foundingId: string | null
   /** The brokers of the cluster. */
   readonly peers: readonly (readonly [brokerId: number, address: PeerRoute])[]
 }
@@ -33,6 +35,8 @@ export interface Registration extends RegistrationAnswer {
 export interface KnownBroker {
   /** The cluster of the broker that answers; null while it has none. */
   readonly clusterId: string | null
+  /** Null while it has no metadata; absent before release 0.3.0. */
+  readonly foundingId?: string | null | undefined
   /** The data folder under which it knows the other broker; null when it does not. */
   readonly directoryId: string | null
   /** The controllers, as it knows them; none when it knows no cluster, or runs release 0.1.0. */
@@ -75,6 +79,7 @@ export const REGISTER: PeerRequestType<BrokerRegistration, Registration> = {
   answer: jsonBody(
     v.object({
       clusterId: text,
+      foundingId: text.nullable().optional(() => null),
       metadataOffset: count,
       metadataGeneration: count,
       storageLost: flag,
@@ -101,6 +106,7 @@ export const WHO_AM_I: PeerRequestType<null, KnownBroker> = {
   answer: jsonBody(
     v.object({
       clusterId: text.nullable().optional(() => null),
+      foundingId: text.nullable().optional(),
       directoryId: text.nullable().optional(() => null),
       controllerIds: list(count).optional(() => []),
     }),

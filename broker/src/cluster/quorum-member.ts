@@ -8,6 +8,7 @@ import { InvariantError, StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { ControllerClient, type ControllerClientOptions } from '../controller/controller-client.ts'
 import { CONTROLLER } from '../controller/peer-requests.ts'
+import { foundingIdOf } from '../metadata/founding-id.ts'
 import { type BrokerImage, EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import { type MetadataChange, MetadataLog, type MetadataLogOptions } from '../metadata/metadata-log.ts'
 import { MetadataStore } from '../metadata/metadata-store.ts'
@@ -24,6 +25,7 @@ import { ClusterBalancer, type ClusterBalancerOptions } from './balance/cluster-
 import type { BrokerContext } from './broker-context.ts'
 import { ControllerDuties, type ControllerDutiesOptions } from './controller-duties.ts'
 import { bestSuccessor } from './eligible-leaders.ts'
+import type { Founding } from './founding.ts'
 import { JoinCluster, type JoinClusterOptions } from './join-cluster.ts'
 import { isLeaving } from './leader-balancer.ts'
 import { MetadataReplica } from './metadata-replica.ts'
@@ -34,7 +36,8 @@ const NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
 export interface QuorumMemberOptions
   extends JoinClusterOptions,
     Pick<ControllerClientOptions, 'random' | 'randomBytes' | 'hasLeader' | 'askLeaders' | 'featureLevelMaxOf'>,
-    Pick<ControllerDutiesOptions, 'newClusterId' | 'neededLevel'> {
+    Pick<ControllerDutiesOptions, 'newClusterId' | 'neededLevel' | 'foundingIdOf'> {
+  readonly founding: Founding
   readonly environment: PartitionContext
   /** What the brokers and leaders say. */
   readonly cluster: ClusterBalancerOptions['cluster']
@@ -105,13 +108,13 @@ export class QuorumMember {
   async enter(): Promise<Registration> {
     const { network, onRegistered, addresses, environment } = this.#options
     const plan = await this.#join.plan(MetadataReplica.storedGeneration(environment))
-    let registration = plan.kind === 'join' ? await this.#join.register() : null
+    let registration = plan.kind === 'join' ? await this.#register() : null
     network.setPeers(addresses())
     const generation = plan.kind === 'resume' ? plan.generation : (registration?.metadataGeneration ?? 0)
     await this.#open(await this.#openReplica(generation, plan.kind === 'found' ? plan.voters : null))
     // A first controller that is alone need not wait for the next round of its duties.
     if (this.metadataLog.isLeader && this.image.clusterId === null) await this.#duties?.foundCluster()
-    registration ??= await this.#join.register(() => this.metadataLog.isLeader)
+    registration ??= await this.#register(() => this.metadataLog.isLeader)
     // A replica that is opened again learns what is committed from the others only, and so their addresses.
     network.setPeers(addresses())
     await onRegistered(registration.clusterId, registration.metadataOffset)
@@ -120,9 +123,9 @@ export class QuorumMember {
     return registration
   }
 
-  /** Ends an {@link enter} that waits for other brokers: it rejects with SHUTTING_DOWN. */
-  cancelEntry(): void {
-    this.#join.close()
+  /** Ends an {@link enter} that waits for other brokers: it rejects with `reason`, by default SHUTTING_DOWN. */
+  cancelEntry(reason?: StratalogError): void {
+    this.#join.close(reason)
   }
 
   /**
@@ -152,6 +155,21 @@ export class QuorumMember {
     await this.#metadataLog?.close()
     await this.#replacing
     await this.#replica?.close()
+  }
+
+  async #register(isLeader?: () => boolean): Promise<Registration> {
+    const registration = await this.#join.register(isLeader)
+    if (registration.foundingId !== null) await this.#adoptFounding(registration.foundingId)
+    return registration
+  }
+
+  /** Presents a new founding id to the connected brokers immediately: those of another founding then close their connections. */
+  #adoptFounding(foundingId: string): Promise<void> {
+    const { founding, identity, network } = this.#options
+    const isNew = identity().foundingId === null
+    const stored = founding.adopt(foundingId)
+    if (isNew) network.sendHello()
+    return stored
   }
 
   async #reopenIfFailed(): Promise<void> {
@@ -216,9 +234,11 @@ export class QuorumMember {
     })
   }
 
-  #onChange({ before, after }: MetadataChange): void {
+  #onChange({ before, after, records }: MetadataChange): void {
     const { onChange, onFatal } = this.#options
     const { brokerId, logger } = this.#context
+    const foundingId = foundingIdOf(records)
+    if (foundingId !== null) this.#adoptFounding(foundingId).catch(onFatal)
     onChange()
     if (after.featureLevel !== before.featureLevel) {
       const levels = { featureLevel: after.featureLevel, known: FEATURE_LEVEL_MAX }

@@ -12,6 +12,7 @@ import { RegistrationClient } from './registration.ts'
 
 const REGISTRATION: Registration = {
   clusterId: 'c',
+  foundingId: null,
   metadataOffset: 7,
   metadataGeneration: 0,
   storageLost: false,

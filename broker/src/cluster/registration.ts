@@ -25,7 +25,7 @@ const UNCERTAIN_ERRORS: ReadonlySet<string> = new Set(['DUPLICATE_BROKER_REGISTR
 export class RegistrationClient {
   readonly #context: Pick<BrokerContext, 'clock' | 'logger' | 'requests'>
   readonly #addresses: () => readonly PeerAddress[]
-  #closed = false
+  #closedBy: StratalogError | null = null
 
   /** @param addresses of the brokers to ask, in turn. */
   constructor(context: Pick<BrokerContext, 'clock' | 'logger' | 'requests'>, addresses: () => readonly PeerAddress[]) {
@@ -54,9 +54,9 @@ export class RegistrationClient {
     return (await this.#untilAnswered(RENEW_METADATA_REPLICA, lost, () => null)).generation
   }
 
-  /** What is under way rejects. */
-  close(): void {
-    this.#closed = true
+  /** Requests in progress reject with `reason`. */
+  close(reason: StratalogError = new StratalogError('SHUTTING_DOWN')): void {
+    this.#closedBy ??= reason
   }
 
   async #untilAnswered<Request, Answer>(
@@ -72,7 +72,7 @@ export class RegistrationClient {
       const attempts =
         own === null ? this.#addresses().map((address) => () => requests.askAt(address, type, request)) : [own]
       for (const attempt of attempts) {
-        if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
+        if (this.#closedBy !== null) throw this.#closedBy
         try {
           return await attempt()
         } catch (error) {
@@ -80,7 +80,7 @@ export class RegistrationClient {
           errors.push(error)
         }
       }
-      if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
+      if (this.#closedBy !== null) throw this.#closedBy
       const duplicate = errors.find(({ code }) => code === 'DUPLICATE_BROKER_REGISTRATION')
       duplicateSinceMs = duplicate === undefined ? null : (duplicateSinceMs ?? clock.monotonicMs())
       if (duplicate !== undefined && clock.monotonicMs() - duplicateSinceMs! >= DUPLICATE_WAIT_MS) throw duplicate

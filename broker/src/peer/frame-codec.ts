@@ -179,6 +179,7 @@ function helloFields({ versions, channel, identity, address }: Hello): stratalog
     ...{ protocolVersion: versions.lowest, protocolVersionMax: versions.highest },
     ...{ channel: channelNumber, clusterId: clusterId ?? '' },
     ...{ brokerId, directoryId, version },
+    foundingId: identity.foundingId ?? '',
     runs: [...runs],
     registeredAt: registeredAt ?? 0,
     featureLevelMax,
@@ -206,6 +207,7 @@ function helloOf(fields: stratalog.v1.PeerHello.$Properties): Hello {
     channel: CHANNELS.find(([, number]) => number === fields.channel)?.[0] ?? null,
     identity: {
       clusterId: clusterId ? clusterId : null,
+      foundingId: fields.foundingId ? fields.foundingId : null,
       brokerId,
       directoryId: directoryId ?? '',
       runs: [...runs],

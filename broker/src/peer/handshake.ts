@@ -21,6 +21,9 @@ export interface HelloExpectation {
   readonly refusal: (peer: PeerIdentity) => string | null
 }
 
+/** Part of the protocol: these words tell another founding from another cluster, as both refusals have the same code. */
+const FOUNDED_TWICE = 'was founded twice'
+
 /** Null when the hello is accepted. */
 export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection | null {
   const { own } = expected
@@ -48,8 +51,29 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
     const reason = `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, broker ${own.brokerId} to ${own.clusterId}`
     return { reason, code: 'INCONSISTENT_CLUSTER_ID' }
   }
+  const otherFounding = foundingRejection(peer, own)
+  if (otherFounding !== null) return otherFounding
   const reason = expected.refusal(peer)
   return reason === null ? null : unavailable(reason)
+}
+
+/**
+ * Rejects a peer that has this cluster's id but belongs to another founding; null for any other peer. A broker may learn its
+ * founding id after the handshake, so this is checked for open connections too.
+ */
+export function foundingRejection(peer: PeerIdentity, own: PeerIdentity): Rejection | null {
+  if (peer.foundingId === null || own.foundingId === null || peer.foundingId === own.foundingId) return null
+  if (peer.clusterId !== null && own.clusterId !== null && peer.clusterId !== own.clusterId) return null
+  const reason =
+    `cluster ${own.clusterId ?? peer.clusterId} ${FOUNDED_TWICE}, probably by controllers with empty data directories: broker ` +
+    `${peer.brokerId} has founding id ${peer.foundingId} and broker ${own.brokerId} has ${own.foundingId}. Keep both data ` +
+    'directories, and see "The cluster was founded twice" in docs/runbook.md'
+  return { reason, code: 'INCONSISTENT_CLUSTER_ID' }
+}
+
+/** Whether a rejection, by either side, is that of {@link foundingRejection}. */
+export function isFoundingRejection({ code, reason }: Rejection): boolean {
+  return code === 'INCONSISTENT_CLUSTER_ID' && reason.includes(FOUNDED_TWICE)
 }
 
 /** Why a certificate does not allow its owner to be the broker of a hello, else null. */

@@ -35,6 +35,8 @@ export function isReachable({ host }: PeerAddress): boolean {
 export interface PeerIdentity {
   /** Null while it belongs to no cluster yet. */
   readonly clusterId: string | null
+  /** Identifies the founding of its cluster. Null while it does not know it, and for releases before 0.3.0. */
+  readonly foundingId: string | null
   readonly brokerId: number
   /** Names its data folder: a wiped one has another. */
   readonly directoryId: string
@@ -48,6 +50,16 @@ export interface PeerIdentity {
   readonly featureLevelMax: number
   /** Where clients reach it at each further listener, by the listener's name. */
   readonly listeners?: ReadonlyMap<string, PeerAddress>
+}
+
+/** A broker that was refused: one of another cluster at a peer's address, or one of another founding of this cluster. */
+export interface ForeignPeer {
+  readonly brokerId: number
+  readonly reason: string
+  /** Whether this broker opened the connection, to an address of `brokerId`. */
+  readonly isDialled: boolean
+  /** Whether it has this cluster's id. */
+  readonly isOtherFounding: boolean
 }
 
 /** Receives what peers send. Called synchronously, must not throw. */
@@ -70,6 +82,7 @@ export interface PeerListener {
   onPeerUp(peer: PeerIdentity): void
   /** A peer cannot be reached: its connection broke, or it has not answered for too long. */
   onPeerDown(brokerId: number): void
+  onForeignPeer?(peer: ForeignPeer): void
 }
 
 /** One for each broker. */

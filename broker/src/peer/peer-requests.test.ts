@@ -13,7 +13,7 @@ const DOUBLE: PeerRequestType<{ number: number }, { doubled: number }> = {
 }
 
 const PEER: PeerIdentity = {
-  ...{ clusterId: null, brokerId: 2, directoryId: 'd', runs: ['r'], registeredAt: null },
+  ...{ clusterId: null, brokerId: 2, directoryId: 'd', runs: ['r'], registeredAt: null, foundingId: null },
   ...{ version: '0.1.0', featureLevelMax: 1 },
 }
 

@@ -8,7 +8,7 @@ import type { RaftGroupTable } from '../replication/raft-group-table.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { TickLoop } from '../runtime/tick-loop.ts'
 import type { ListenerAddresses } from './listener-addresses.ts'
-import type { PeerIdentity, PeerListener } from './peer-port.ts'
+import type { ForeignPeer, PeerIdentity, PeerListener } from './peer-port.ts'
 import type { PeerRequests } from './peer-requests.ts'
 
 /** Answers one kind of request. */
@@ -27,6 +27,7 @@ export interface PeerRouterOptions {
   readonly onAnnouncement: (kind: string, body: Buffer, from: number) => string | null
   /** A broker can be reached (again). */
   readonly onUp: (brokerId: number) => void
+  readonly onForeign: (peer: ForeignPeer) => void
   readonly listeners?: ListenerAddresses | undefined
   /** The set of brokers that can be reached has changed. */
   readonly onChange: () => void
@@ -59,6 +60,11 @@ export class PeerRouter implements PeerListener {
   /** The highest feature level that a broker knows; null when it cannot be reached. */
   featureLevelMaxOf(brokerId: number): number | null {
     return this.#up.get(brokerId)?.featureLevelMax ?? null
+  }
+
+  /** The founding id that a broker presented when it connected; null if it had none or cannot be reached. */
+  foundingIdOf(brokerId: number): string | null {
+    return this.#up.get(brokerId)?.foundingId ?? null
   }
 
   mayReplicate(peer: PeerIdentity): boolean {
@@ -99,6 +105,10 @@ export class PeerRouter implements PeerListener {
     groups.peerUp(peer.brokerId)
     onUp(peer.brokerId)
     onChange()
+  }
+
+  onForeignPeer(peer: ForeignPeer): void {
+    this.#options.onForeign(peer)
   }
 
   onPeerDown(brokerId: number): void {

@@ -31,6 +31,8 @@ export type { Problem } from './health/problem.ts'
 
 export interface ClusterDescription {
   readonly clusterId: string
+  /** Empty while this broker does not know it. */
+  readonly foundingId: string
   /** -1 when no controller is known. */
   readonly controllerId: number
   /** The broker that answers, and what it runs. */
@@ -184,6 +186,7 @@ export class ClusterApi {
     const { clusterId, metadataOffset, featureLevel } = controller().image
     return {
       clusterId: clusterId ?? '',
+      foundingId: cluster.foundingId ?? '',
       controllerId: cluster.controllerId() ?? -1,
       brokerId,
       version,

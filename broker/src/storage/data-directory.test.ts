@@ -106,7 +106,7 @@ test('only its owner can read what checks passwords, also in a folder of an earl
 
 test('properties are read back as written; other text gives null', () => {
   for (const clusterId of ['c', null]) {
-    const properties = { version: 1, clusterId, brokerId: 0, directoryId: 'd' }
+    const properties = { version: 1, clusterId, foundingId: clusterId && 'f', brokerId: 0, directoryId: 'd' }
     assert.deepEqual(parseMetaProperties(renderMetaProperties(properties)), properties)
   }
   for (const text of ['', 'version=1', '\0\0\0', 'version=x\ncluster.id=c\nbroker.id=0\ndirectory.id=d']) {

@@ -33,7 +33,7 @@ const DATA_FORMAT_VERSION = 1
 /**
  * Says which broker and cluster the folder belongs to, as `key=value` lines.
  *
- * Written at the first start; only an unknown cluster id is added later. The directory id identifies the data: a wiped
+ * Written at the first start; the cluster id and the founding id are added once they are known. The directory id identifies the data: a wiped
  * disk gets another, so that it is never taken for the voter it was (Kafka KIP-853).
  */
 const META_PROPERTIES_FILE = 'meta.properties'
@@ -48,6 +48,8 @@ export interface MetaProperties {
   readonly version: number
   /** Null until the broker has created or joined a cluster. */
   readonly clusterId: string | null
+  /** Identifies the founding of that cluster; null until it is known. Releases before 0.3.0 ignore it. */
+  readonly foundingId: string | null
   readonly brokerId: number
   readonly directoryId: string
 }
@@ -67,6 +69,8 @@ export class DataDirectory {
   /** Its lock is the folder's lock. */
   readonly store: KeyValueStore
   readonly #realPath: string
+  /** The last write of the properties; never rejects. */
+  #writing: Promise<void> = Promise.resolve()
 
   private constructor(path: string, realPath: string, properties: MetaProperties, store: KeyValueStore) {
     this.path = path
@@ -128,14 +132,29 @@ export class DataDirectory {
     const known = this.#properties.clusterId
     if (known === clusterId) return
     if (known !== null) throw mismatch(path, `belongs to cluster ${known}, not to cluster ${clusterId}`)
-    this.#properties = { ...this.#properties, clusterId }
-    const temporary = join(path, `${META_PROPERTIES_FILE}.${process.pid}.tmp`)
-    await writeSynced(temporary, renderMetaProperties(this.#properties))
-    await rename(temporary, join(path, META_PROPERTIES_FILE))
-    await syncFolder(path)
+    await this.#update({ clusterId })
+  }
+
+  /** `properties` has the founding id immediately. Durability: synced when it resolves. */
+  storeFoundingId(foundingId: string): Promise<void> {
+    return this.#update({ foundingId })
+  }
+
+  #update(change: Partial<MetaProperties>): Promise<void> {
+    const { path } = this
+    this.#properties = { ...this.#properties, ...change }
+    const written = this.#writing.then(async () => {
+      const temporary = join(path, `${META_PROPERTIES_FILE}.${process.pid}.tmp`)
+      await writeSynced(temporary, renderMetaProperties(this.#properties))
+      await rename(temporary, join(path, META_PROPERTIES_FILE))
+      await syncFolder(path)
+    })
+    this.#writing = written.catch(() => undefined)
+    return written
   }
 
   async close(): Promise<void> {
+    await this.#writing
     await rm(join(this.path, PID_FILE), { force: true })
     await this.store.close()
     OPEN_FOLDERS.delete(this.#realPath)
@@ -239,7 +258,7 @@ function mismatch(path: string, what: string): StartupError {
 }
 
 export function newMetaProperties(brokerId: number, clusterId: string | null): MetaProperties {
-  return { version: DATA_FORMAT_VERSION, clusterId, brokerId, directoryId: randomUUID() }
+  return { version: DATA_FORMAT_VERSION, clusterId, foundingId: null, brokerId, directoryId: randomUUID() }
 }
 
 export function renderMetaProperties(properties: MetaProperties): string {
@@ -247,6 +266,7 @@ export function renderMetaProperties(properties: MetaProperties): string {
     '# Written by Stratalog; do not edit.',
     `version=${properties.version}`,
     `cluster.id=${properties.clusterId ?? ''}`,
+    ...(properties.foundingId === null ? [] : [`founding.id=${properties.foundingId}`]),
     `broker.id=${properties.brokerId}`,
     `directory.id=${properties.directoryId}`,
     '',
@@ -266,5 +286,6 @@ export function parseMetaProperties(text: string): MetaProperties | null {
   const directoryId = values.get('directory.id') ?? ''
   if (!Number.isSafeInteger(version) || version < 1 || !Number.isSafeInteger(brokerId) || brokerId < 0) return null
   if (directoryId === '') return null
-  return { version, clusterId: clusterId === '' ? null : clusterId, brokerId, directoryId }
+  const foundingId = values.get('founding.id') || null
+  return { version, clusterId: clusterId === '' ? null : clusterId, foundingId, brokerId, directoryId }
 }

@@ -7,7 +7,10 @@ import { MemoryStore } from './memory-store.ts'
 
 /** What a broker needs of a data folder. */
 export interface BrokerDirectory
-  extends Pick<DataDirectory, 'path' | 'properties' | 'metadataPath' | 'topicsPath' | 'store' | 'belongTo' | 'close'> {
+  extends Pick<
+    DataDirectory,
+    'path' | 'properties' | 'metadataPath' | 'topicsPath' | 'store' | 'belongTo' | 'storeFoundingId' | 'close'
+  > {
   /** Its files, where they are not on the disk. */
   readonly fileSystem?: FileSystem
 }
@@ -34,6 +37,10 @@ export class MemoryDirectory implements BrokerDirectory {
 
   async belongTo(clusterId: string): Promise<void> {
     this.#properties = { ...this.#properties, clusterId }
+  }
+
+  async storeFoundingId(foundingId: string): Promise<void> {
+    this.#properties = { ...this.#properties, foundingId }
   }
 
   async close(): Promise<void> {}

@@ -12,6 +12,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { LostReplica, PartitionContext } from '../partition/partition-types.ts'
 import type { Acks, ProduceOutcome } from '../partition/produce-outcome.ts'
 import { noPeers } from '../peer/no-peers.ts'
+import type { PeerIdentity } from '../peer/peer-port.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { ClientServices, ClientSettings } from '../service/client-services.ts'
@@ -81,16 +82,9 @@ export class BrokerCore {
     const randomBytes = (count: number) => Buffer.from(Array.from({ length: count }, () => Math.floor(random() * 256)))
     const runs = await newIncarnation(store, randomBytes)
     const network = noPeers()
+    let foundingId: string | null = null
     const core = await ProductionCore.start({
-      identity: () => ({
-        clusterId: 'test',
-        brokerId: 1,
-        directoryId: 'test-directory',
-        runs,
-        registeredAt: null,
-        version: '0',
-        featureLevelMax: options.featureLevelMax ?? FEATURE_LEVEL_MAX,
-      }),
+      identity: () => identityOf(runs, foundingId, options.featureLevelMax),
       rack: '',
       controllers: new Map([[1, network.address]]),
       join: [],
@@ -108,6 +102,9 @@ export class BrokerCore {
       randomBytes,
       newClusterId: () => 'test',
       onRegistered: async () => undefined,
+      storeFoundingId: async (id) => {
+        foundingId = id
+      },
       onFatal: (error) => log('error')({ err: error }, 'the broker cannot go on'),
       onReplicaLost: (copy) => lost.push(copy),
       process: () => ({ isStopping: false, pid: 1, version: '0', startedAtMs: 0 }),
@@ -157,5 +154,22 @@ export class BrokerCore {
   /** Disk and store stay with the test. */
   stop(): Promise<void> {
     return this.#core.close()
+  }
+}
+
+function identityOf(
+  runs: readonly string[],
+  foundingId: string | null,
+  featureLevelMax = FEATURE_LEVEL_MAX,
+): PeerIdentity {
+  return {
+    clusterId: 'test',
+    foundingId,
+    brokerId: 1,
+    directoryId: 'test-directory',
+    runs,
+    registeredAt: null,
+    version: '0',
+    featureLevelMax,
   }
 }

@@ -143,5 +143,14 @@ export function registrationOf(brokerId: number): BrokerRegistration {
 
 export function identityOf(brokerId: number): PeerIdentity {
   const { directoryId, runs } = registrationOf(brokerId)
-  return { clusterId: CLUSTER_ID, brokerId, directoryId, runs, registeredAt: null, version: 'test', featureLevelMax: 1 }
+  return {
+    clusterId: CLUSTER_ID,
+    brokerId,
+    directoryId,
+    runs,
+    registeredAt: null,
+    foundingId: null,
+    version: 'test',
+    featureLevelMax: 1,
+  }
 }

@@ -58,6 +58,9 @@ export class CutPeers implements PeerNetwork {
         this.update()
       },
       onPeerDown: () => this.update(),
+      onForeignPeer: (peer) => {
+        if (!this.#isCut(peer.brokerId)) listener.onForeignPeer?.(peer)
+      },
     }
     this.#inner.begin(filtered, advertised)
   }

@@ -86,6 +86,7 @@ function identityOf(brokerId: number, parts: Partial<PeerIdentity> = {}): PeerId
     directoryId: `directory-${brokerId}`,
     runs: ['first'],
     registeredAt: null,
+    foundingId: null,
     version: '0.1.0',
     featureLevelMax: 1,
     ...parts,
@@ -272,6 +273,14 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     one.peers.setPeers(new Map([[2, two.peers.address]]))
     await cluster.subject.passing(one.peers.requestAt(two.peers.address, 'echo', body(''), 300).catch(() => null))
     assert.deepEqual([one.peers.isUp(2), one.listener.events, two.listener.events], [false, [], []])
+  },
+
+  'another founding of the same cluster is refused, with the reason': async (cluster) => {
+    const [one, two] = [await cluster.add(1, { foundingId: 'a' }), await cluster.add(2, { foundingId: 'b' })]
+    const asked = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
+    await rejectsWith(cluster.subject.passing(asked), 'INCONSISTENT_CLUSTER_ID', /founded twice/)
+    // As from a broker with an empty data directory, or of a release before 0.3.0.
+    await cluster.connect(await cluster.add(3), two)
   },
 
   'a broker does not talk to itself, nor to another with its id': async (cluster) => {

@@ -19,6 +19,7 @@ export function rawIdentity(brokerId: number, parts: Partial<PeerIdentity> = {})
     directoryId: `directory-${brokerId}`,
     runs: ['first'],
     registeredAt: null,
+    foundingId: null,
     version: '0.1.0',
     featureLevelMax: 1,
     ...parts,

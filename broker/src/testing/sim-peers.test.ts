@@ -72,6 +72,7 @@ async function pair(seed = 1): Promise<Pair> {
       directoryId: `d${brokerId}`,
       runs: ['first'],
       registeredAt: null,
+      foundingId: null,
       version: '0.1.0',
       featureLevelMax: 1,
     }))

@@ -123,7 +123,7 @@ function lineOf(a: number, b: number): string {
 }
 
 /** If another process takes it meanwhile, the broker says so. */
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const address = server.address()

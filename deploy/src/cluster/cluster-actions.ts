@@ -106,6 +106,7 @@ export async function showQuorum(options: ClusterOptions): Promise<void> {
 function renderCluster(cluster: ClusterDescription): string {
   const head = renderPairs([
     ['cluster', cluster.clusterId],
+    ['founding id', cluster.foundingId ?? `not reported by broker ${cluster.brokerId}`],
     ['controller', cluster.controllerId === null ? 'none known' : `broker ${cluster.controllerId}`],
     ['answered by', `broker ${cluster.brokerId}, version ${cluster.version}`],
     ['feature level', levelText(cluster)],

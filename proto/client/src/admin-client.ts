@@ -227,6 +227,7 @@ export class AdminClient {
     const cluster = await this.#client.call(MetadataService.describeCluster, {}, options)
     return {
       clusterId: cluster.clusterId,
+      ...(cluster.foundingId === '' ? {} : { foundingId: cluster.foundingId }),
       controllerId: cluster.controllerId < 0 ? null : cluster.controllerId,
       brokerId: cluster.brokerId,
       version: cluster.version,

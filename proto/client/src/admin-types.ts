@@ -167,6 +167,11 @@ export interface PartitionCounts {
 /** The cluster as one broker sees it. */
 export interface ClusterDescription {
   readonly clusterId: string
+  /**
+   * The random identity of this founding of the cluster. It never changes, and tells apart clusters that have the same `cluster.id`.
+   * Absent if the broker that responded runs a release before 0.3.0.
+   */
+  readonly foundingId?: string
   /** The active controller; `null` when unknown. */
   readonly controllerId: number | null
   /** The broker that answered. */

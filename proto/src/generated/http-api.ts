@@ -264,6 +264,8 @@ export interface CheckAccessParameters {
 }
 export interface Cluster {
   clusterId: string
+  /** Random identity of this founding; it tells apart clusters with the same id. */
+  foundingId?: string
   /** Of the setting `cluster.name`; empty for none. */
   name: string
   /** The broker that answers. */

@@ -4,7 +4,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
 import { type ChannelKind, encodeFrame, type Hello, type PeerFrame } from '../frame-codec.ts'
-import { type Rejection, rejectionOf } from '../handshake.ts'
+import { foundingRejection, isFoundingRejection, type Rejection, rejectionOf } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerIdentity } from '../peer-port.ts'
 import { errorToSend } from '../request-errors.ts'
@@ -86,6 +86,11 @@ export class IncomingConnection {
   }
 
   #onPeerFrame(frame: PeerFrame, peer: PeerIdentity): void {
+    const otherFounding = foundingRejection(peer, this.#context.identity())
+    if (otherFounding !== null) {
+      this.#refuse(otherFounding, peer)
+      return
+    }
     if (!this.#hasBegun) {
       this.#hasBegun = true
       this.#listener.onFirstFrame(this)
@@ -195,6 +200,14 @@ export class IncomingConnection {
     const { reason, code } = refusal
     const details = { remote: this.#connection.remote, ...(peer === null ? {} : { peer }) }
     this.#context.refusals.warn('refused a connection of a broker', reason, details)
+    if (peer !== null && isFoundingRejection(refusal)) {
+      this.#context.listener.onForeignPeer?.({
+        brokerId: peer.brokerId,
+        reason,
+        isDialled: false,
+        isOtherFounding: true,
+      })
+    }
     this.#connection.sendLast({ kind: 'refusal', reason, code }, REFUSED)
   }
 

@@ -6,7 +6,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Message } from 'raft-ts'
-import type { Rejection } from '../handshake.ts'
+import { isFoundingRejection, type Rejection } from '../handshake.ts'
 import { addressesOf, isReachable, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer-port.ts'
 import { LinkSession } from './link-session.ts'
 import type { PeerContext } from './peer-context.ts'
@@ -111,7 +111,12 @@ export class PeerLink {
     if (wasUp) this.#listener.onDown()
   }
 
-  #report({ reason }: Rejection, wasUp: boolean): void {
+  #report(refusal: Rejection, wasUp: boolean): void {
+    const { reason, code } = refusal
+    if (code === 'INCONSISTENT_CLUSTER_ID') {
+      const isOtherFounding = isFoundingRejection(refusal)
+      this.#context.listener.onForeignPeer?.({ brokerId: this.brokerId, reason, isDialled: true, isOtherFounding })
+    }
     const details = { peerId: this.brokerId, ...this.#address }
     if (wasUp) this.#context.logger.warn({ ...details, reason }, 'the connection with a broker broke')
     else this.#context.refusals.warn(`cannot connect with broker ${this.brokerId}`, reason, details)

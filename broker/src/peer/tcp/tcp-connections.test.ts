@@ -30,13 +30,17 @@ interface Subject {
   readonly reasons: string[]
 }
 
-async function start(t: TestContext, brokerId: number, limits: Partial<PeerLimits> = {}): Promise<Subject> {
+async function start(
+  t: TestContext,
+  brokerId: number,
+  limits: Partial<PeerLimits> = {},
+  identity = () => rawIdentity(brokerId),
+): Promise<Subject> {
   const reasons: string[] = []
   const logger = pino(
     { level: 'warn' },
     { write: (line: string) => void reasons.push(JSON.parse(line).reason ?? line) },
   )
-  const identity = () => rawIdentity(brokerId)
   const peers = await TcpPeers.start({ host: '127.0.0.1', port: 0, identity, logger, random: random.fraction, limits })
   const listener = new RecordingPeerListener()
   peers.begin(listener)
@@ -64,6 +68,20 @@ async function rawBroker(t: TestContext, onPing: (peer: RawPeer) => void): Promi
   t.after(() => listener.close())
   return listener
 }
+
+test('an open connection carries nothing more once this broker learns that it belongs to another founding', async (t) => {
+  let foundingId: string | null = null
+  const subject = await start(t, 2, {}, () => rawIdentity(2, { foundingId }))
+  const raw = await RawPeer.dial(subject.peers.address)
+  raw.say(rawHello(rawIdentity(1, { foundingId: 'first' }), 'control'))
+  await raw.heard('hello')
+  foundingId = 'second'
+  raw.say({ kind: 'raft', messages: [heartbeat(GROUP, ROUTE)] })
+  raw.say({ kind: 'announcement', announcement: 'leaders', body: Buffer.alloc(0) })
+  assert.match((await raw.heard('refusal')).reason, /founded twice/)
+  await raw.closed()
+  assert.deepEqual([subject.listener.messages, subject.listener.announcements], [[], []])
+})
 
 test('a port in use and a foreign address keep a broker from starting, and say so', async (t) => {
   const { peers } = await start(t, 1)

@@ -25,6 +25,7 @@ class World {
       directoryId: `d${brokerId}`,
       runs: ['r'],
       registeredAt: null,
+      foundingId: null,
       version: '0',
       featureLevelMax: 2,
     } as never)

@@ -38,6 +38,7 @@ function sampleFrames(): Buffer[] {
     directoryId: 'folder',
     runs: ['one'],
     registeredAt: 5,
+    foundingId: 'f',
     version: '0.1.0',
     featureLevelMax: 2,
   }

@@ -62,8 +62,11 @@ export async function openCore(
   const randomBytes = (count: number) => Buffer.from(Array.from({ length: count }, () => random.below(256)))
   const runs = await newIncarnation(store, randomBytes)
   let registeredAt: number | null = null
+  // Not kept on the simulated disk, so that every start recovers it from the metadata log.
+  let foundingId: string | null = null
   const identity = (): PeerIdentity => ({
     clusterId: disk.clusterId,
+    foundingId,
     brokerId: id,
     directoryId: disk.directoryId,
     runs,
@@ -93,6 +96,9 @@ export async function openCore(
     onRegistered: async (clusterId, metadataOffset) => {
       registeredAt = metadataOffset
       disk.clusterId = clusterId
+    },
+    storeFoundingId: async (id) => {
+      foundingId = id
     },
     onFatal: (error) => process.fail(error as Error),
     process: () => ({ pid: startCount, version: 'simulated', startedAtMs: 0, isStopping: false }),

@@ -47,6 +47,7 @@ function clusterAsJson(
   const controller = controllerId < 0 ? null : controllerId
   return {
     ...{ clusterId, name, brokerId, version, controllerId: controller, featureLevel, partitions, notices },
+    ...(description.foundingId === '' ? {} : { foundingId: description.foundingId }),
     brokers: brokers.map((broker) => brokerAsJson(broker, controller, rates.get(broker.brokerId) ?? null)),
     problems: causes.map(({ sinceAtMs, ...problem }) => ({ ...problem, sinceAtMs: whole(sinceAtMs) })),
   }

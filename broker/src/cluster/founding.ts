@@ -1,0 +1,68 @@
+/**
+ * Binds this broker's data directory to one founding of its cluster (see metadata/founding-id.ts).
+ *
+ * Invariant: a broker that has applied metadata knows its founding id before it accepts or opens a peer connection, unless the start
+ * of its metadata log is unreadable. Invariant: a founding id that is known never changes.
+ */
+import { InvariantError, StratalogError } from '@stratalog/proto'
+import { readFoundingId } from '../metadata/founding-id.ts'
+import { MetadataStore } from '../metadata/metadata-store.ts'
+import { METADATA_PARTITION, METADATA_TOPIC } from '../metadata/metadata-topic.ts'
+import { partitionDirectory } from '../partition/replica-folder.ts'
+import type { PeerIdentity } from '../peer/peer-port.ts'
+import type { EventLog } from '../runtime/event-log.ts'
+import type { FileSystem } from '../storage/file-system.ts'
+import type { KeyValueStore } from '../storage/key-value-store.ts'
+
+export interface FoundingOptions {
+  readonly identity: () => PeerIdentity
+  /** Stores the founding id. `identity` has it as soon as this is called; it is durable when this resolves. */
+  readonly storeFoundingId: (foundingId: string) => Promise<void>
+  readonly fileSystem: FileSystem
+  readonly store: KeyValueStore
+  /** `<data>/metadata`. */
+  readonly metadataDirectory: string
+  readonly logger: EventLog
+}
+
+export class Founding {
+  readonly #options: FoundingOptions
+
+  constructor(options: FoundingOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Takes the founding id from the metadata log if none is stored: after an upgrade from a release without founding ids, or a
+   * crash before it was stored. Errors: those of MetadataStore.load.
+   */
+  async recover(): Promise<void> {
+    const { identity, store, fileSystem, metadataDirectory, logger } = this.#options
+    if (identity().foundingId !== null) return
+    // A founding that is only in the log may be uncommitted, and another leader may still replace it.
+    if ((await new MetadataStore(store).load()).clusterId === null) return
+    const directory = partitionDirectory(metadataDirectory, METADATA_TOPIC, METADATA_PARTITION)
+    const foundingId = await readFoundingId(fileSystem, directory).catch((err: unknown) => {
+      if (err instanceof InvariantError) throw err
+      logger.warn({ err }, 'the start of the metadata log cannot be read')
+      return null
+    })
+    if (foundingId !== null) await this.adopt(foundingId)
+    else logger.warn({ directory }, 'the founding id is unknown until another broker reports it')
+  }
+
+  /** Takes effect immediately. Errors: INCONSISTENT_CLUSTER_ID if this broker belongs to another founding. */
+  async adopt(foundingId: string): Promise<void> {
+    const { identity, storeFoundingId, logger } = this.#options
+    const { foundingId: known, brokerId } = identity()
+    if (known === foundingId) return
+    if (known !== null) {
+      const text = `the data directory of broker ${brokerId} belongs to founding ${known} of the cluster, but the metadata to founding ${foundingId}`
+      throw new StratalogError('INCONSISTENT_CLUSTER_ID', text)
+    }
+    // A full disk must not stop the broker: the next start recovers the id from the metadata log.
+    await storeFoundingId(foundingId).catch((err: unknown) => {
+      logger.warn({ foundingId, err }, 'the founding id could not be stored')
+    })
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * The founding id: the random identity of one founding of a cluster.
+ *
+ * The cluster id cannot tell two foundings apart, because `cluster.id` may fix it. The founding id is derived from the id of the
+ * command that wrote `cluster-founded`. Every release has drawn that id at random and stored it next to the record, and the metadata
+ * log is never trimmed. So clusters of earlier releases have a founding id too, and it needs neither a record nor a feature level.
+ */
+import { createHash } from 'node:crypto'
+import { join } from 'node:path'
+import { decodeBatchSync, RECORD_BATCH_OVERHEAD_BYTES, verifyBatchCrc } from '@stratalog/proto/records'
+import { nextBatch, parseSegmentFileName } from '@stratalog/proto/segment-files'
+import type { FileHandle, FileSystem } from '../storage/file-system.ts'
+import { decodeMetadataRecord } from './metadata-codec.ts'
+import type { MetadataRecord } from './metadata-records.ts'
+
+const FOUNDING_ID_DIGITS = 32
+
+/** The founding id, as 32 hexadecimal digits; null if the records do not include the founding. The derivation never changes. */
+export function foundingIdOf(records: readonly MetadataRecord[]): string | null {
+  const foundedAt = records.findIndex(({ type }) => type === 'cluster-founded')
+  if (foundedAt === -1) return null
+  const command = records.slice(foundedAt).find((record) => record.type === 'command-executed')
+  if (command === undefined) return null
+  return createHash('sha256').update(command.commandId).digest('hex').slice(0, FOUNDING_ID_DIGITS)
+}
+
+/**
+ * Reads the founding id from the files of a metadata replica that is not open. The caller must know that the founding is committed.
+ *
+ * @returns null if the replica is missing, or ends or is corrupt before the founding.
+ * Errors: those of the file system; MetadataError.
+ */
+export async function readFoundingId(fileSystem: FileSystem, replicaDirectory: string): Promise<string | null> {
+  if (!(await fileSystem.exists(replicaDirectory))) return null
+  const names = await fileSystem.readDirectory(replicaDirectory)
+  const firstSegment = names.find((name) => parseSegmentFileName(name)?.kind === 'log')
+  if (firstSegment === undefined) return null
+  const file = await fileSystem.open(join(replicaDirectory, firstSegment), { readonly: true })
+  try {
+    return await scanForFounding(file)
+  } finally {
+    await file.close()
+  }
+}
+
+async function scanForFounding(file: FileHandle): Promise<string | null> {
+  const fileBytes = await file.size()
+  const headerBytes = Buffer.alloc(RECORD_BATCH_OVERHEAD_BYTES)
+  for (let position = 0; position < fileBytes; ) {
+    await file.read(headerBytes, position)
+    const header = nextBatch(headerBytes, 0, fileBytes - position)
+    if (header === null || typeof header === 'string') return null
+    const batch = Buffer.alloc(header.sizeBytes)
+    await file.read(batch, position)
+    if (!verifyBatchCrc(batch, 0, batch.length)) return null
+    position += batch.length
+    if (header.control) continue
+    const where = `the metadata log at offset ${header.baseOffset}`
+    const records = [...decodeBatchSync(batch, 0)].flatMap(({ value }) =>
+      value === null ? [] : [decodeMetadataRecord(value, where)],
+    )
+    const foundingId = foundingIdOf(records)
+    if (foundingId !== null) return foundingId
+  }
+  return null
+}
