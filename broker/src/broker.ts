@@ -403,13 +403,14 @@ async function startCore(
 function openFileSystem(
   folder: string,
   { settings }: BrokerConfig,
-  { syncFileSystem, dropPages, clock = SYSTEM_CLOCK }: Dependencies,
+  { syncFileSystem, dropPages, logger, clock = SYSTEM_CLOCK }: Dependencies,
 ): FileSystem {
   const drop = settings['follower.cache.drop'] ? dropPages : undefined
-  const shared = syncFileSystem === undefined ? null : openSharedSync(folder, syncFileSystem)
+  const mayShare = settings['flush.syncfs.enabled'] && syncFileSystem !== undefined
+  const shared = mayShare ? openSharedSync(folder, syncFileSystem) : null
   if (shared === null) return new NodeFileSystem(null, drop)
   const { device, syncAll } = shared
-  const queue = new SyncQueue({ ownCountMax: settings['flush.concurrency.max'], syncAll, clock })
+  const queue = new SyncQueue({ separateCountMax: settings['flush.concurrency.max'], syncAll, clock, logger })
   return new NodeFileSystem({ device, queue }, drop)
 }
 

@@ -2,7 +2,7 @@
  * `npm run sim -- --broker`: runs seeds of the simulation of whole brokers, prints what they saw, and exits with 1 if an
  * invariant was violated. With `--power-losses R` all brokers lose power at once, under load, until that was R times.
  * With `--every-fault` four seeds one after another have every kind of fault. With `--partitions N` there are so many. With
- * `--transactions` clients also write transactions.
+ * `--transactions` clients also write transactions. With `--hanging-disks` every seed has disks that hang and then fail.
  */
 import { parseArgs } from 'node:util'
 import { runSimCommand } from '@stratalog/broker/simulation'
@@ -12,6 +12,7 @@ import {
   everyFaultSimulator,
   OWN_PARTITIONS_MAX,
   powerLossSimulator,
+  withHangingDisks,
   withPartitions,
   withTransactions,
 } from './simulator.ts'
@@ -21,6 +22,7 @@ const OPTIONS = {
   'every-fault': { type: 'boolean' },
   partitions: { type: 'string' },
   transactions: { type: 'boolean' },
+  'hanging-disks': { type: 'boolean' },
 } as const
 
 /** The options of this command, and all other arguments. */
@@ -42,7 +44,8 @@ function whole(name: keyof typeof OPTIONS, value: unknown, min: number): number 
 
 const { values, rest } = parse(process.argv.slice(2).filter((each) => each !== '--'))
 const { partitions, transactions, 'power-losses': powerLosses, 'every-fault': everyFault } = values
-const loaded = (simulator: BrokerSimulator): BrokerSimulator => {
+const loaded = (base: BrokerSimulator): BrokerSimulator => {
+  const simulator = values['hanging-disks'] ? withHangingDisks(base) : base
   const sized =
     partitions === undefined
       ? simulator

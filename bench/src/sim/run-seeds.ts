@@ -1,10 +1,17 @@
 /** Seeds of the broker simulation, one after another up to the first violation. */
 import { type BrokerSimReport, explainViolation } from '@stratalog/broker/simulation'
-import { brokerSimulator, everyFaultSimulator, powerLossSimulator, withTransactions } from './simulator.ts'
+import {
+  brokerSimulator,
+  everyFaultSimulator,
+  powerLossSimulator,
+  withHangingDisks,
+  withTransactions,
+} from './simulator.ts'
 
 const SIMULATORS = {
   drawn: brokerSimulator,
   everyFault: everyFaultSimulator,
+  hangingDisks: withHangingDisks(brokerSimulator),
   powerLosses: powerLossSimulator,
   transactions: withTransactions(everyFaultSimulator),
 }

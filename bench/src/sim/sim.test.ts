@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BROKER_FAULT_KINDS } from '@stratalog/broker/simulation'
 import { runInThread } from '@stratalog/broker/testing'
-import { testSeedRange } from '@stratalog/test-support'
+import { fixedSeeds, testSeedRange } from '@stratalog/test-support'
 import type { runSeeds, SimOutcome, SimTask } from './run-seeds.ts'
 import { EVERY_FAULT_SEEDS } from './simulator.ts'
 
@@ -43,6 +43,14 @@ test('new seeds violate nothing', async () => {
 test('nothing acknowledged is lost when all brokers lose power at once, again and again', async () => {
   const reports = await run({ seeds: [1], faults: 'powerLosses' })
   for (const { faults } of reports) assert.ok((faults.get('power-loss-all') ?? 0) > 5)
+})
+
+test('nothing is acknowledged that a disk loses when it hangs, then fails, and reports the error once', async () => {
+  const reports = await run({ seeds: fixedSeeds(1), faults: 'hangingDisks' })
+  assert.ok(
+    reports.some(({ failedSharedSyncs }) => failedSharedSyncs > 0),
+    'no shared sync has failed',
+  )
 })
 
 test('transactions are there as a whole or not at all, whatever happens to the brokers', async () => {

@@ -75,6 +75,15 @@ export function withTransactions(simulator: BrokerSimulator): BrokerSimulator {
   })
 }
 
+/** The same seeds with disks that hang and then fail as a third of their faults, and enough partitions to share syncs. */
+export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
+  return changed(simulator, '--hanging-disks', (options) => {
+    const others = options.faults.filter((kind) => kind !== 'hanging-disk')
+    const hangs = Array.from({ length: Math.ceil(others.length / 2) || 1 }, () => 'hanging-disk' as const)
+    return { ...options, faults: [...others, ...hangs], partitionsPerTopic: 3 }
+  })
+}
+
 function changed(
   simulator: BrokerSimulator,
   flags: string,

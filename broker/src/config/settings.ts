@@ -42,6 +42,7 @@ export interface Settings extends SecuritySettings, HttpSettings {
   readonly 'log.cleaner.dedupe.buffer.size': number
   readonly 'open.files.max': number
   readonly 'flush.concurrency.max': number
+  readonly 'flush.syncfs.enabled': boolean
   readonly 'index.cache.bytes': number
   readonly 'tail.cache.bytes': number
   readonly 'follower.cache.drop': boolean
@@ -191,7 +192,10 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Files of partitions kept open, at most half of what the process may open (ulimit -n). Two for each partition that is written to are worth having: with fewer, each batch opens and closes them.',
   ),
   'flush.concurrency.max': integer({ default: 16, min: 1, max: 128 }).describe(
-    'Flushes to disk under way at one time over all partitions. Each takes a thread of the pool (UV_THREADPOOL_SIZE). Where 24 more wait, on ext4 and XFS, they share one sync of the file system, and so do all flushes of the next half second.',
+    'Flushes to disk under way at one time over all partitions. Each takes a thread of the pool (UV_THREADPOOL_SIZE). When 24 more are waiting, they may share one sync: see flush.syncfs.enabled.',
+  ),
+  'flush.syncfs.enabled': boolean(true).describe(
+    'Whether waiting flushes share one syncfs call, which saves CPU time with hundreds of busy partitions. It applies on ext4 and XFS from Linux 5.17, once 24 flushes are waiting and for the next half second. syncfs also writes the dirty pages of other programs, so the broker pauses its use while it is slower than separate syncs. Set it to false if other programs write heavily to the same file system. A broker that is embedded in another program never uses syncfs.',
   ),
   'index.cache.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
     'Index files of old segments kept in memory, over all partitions.',

@@ -95,12 +95,17 @@ export class LogWriter {
     })
   }
 
-  /** Runs in a step, before a truncation to `endOffset`: syncs the file if written batches will be removed from it. */
-  async settle(endOffset: Offset): Promise<void> {
+  /**
+   * Runs in a step, before batches are removed: ends background syncs and releases the active file.
+   *
+   * @param keepsFile false if the file is about to be deleted. Otherwise it is synced first, because a write-back error may be
+   * lost once the file is closed.
+   */
+  async settle({ keepsFile }: { readonly keepsFile: boolean }): Promise<void> {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     if (this.#backgroundSync !== null) await this.#backgroundSync
-    if (endOffset < this.#core.writtenEndOffset) await this.guard(() => this.#sync())
+    if (keepsFile) await this.guard(() => this.#sync())
     this.#releaseActive()
   }
 

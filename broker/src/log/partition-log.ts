@@ -299,7 +299,7 @@ export class PartitionLog {
     const core = this.#core
     if (endOffset >= core.logEndOffset) return
     await this.#withoutAppends(endOffset, async () => {
-      await this.#writer.settle(endOffset)
+      await this.#writer.settle({ keepsFile: true })
       await this.#writer.guard(() => truncateLog(core, this.#checkpointer, endOffset))
       if (options.replay === true) await this.#replayState()
     })
@@ -314,7 +314,7 @@ export class PartitionLog {
   async resetTo(startOffset: Offset, previous: EpochEntry | null): Promise<void> {
     const core = this.#core
     await this.#withoutAppends(toOffset(0), async () => {
-      await this.#writer.settle(core.writtenEndOffset)
+      await this.#writer.settle({ keepsFile: false })
       await this.#writer.guard(() => resetLog(core, this.#checkpointer, startOffset, previous))
     })
   }

@@ -79,6 +79,21 @@ test('policy replicated syncs batches that were written during a sync, without a
   assert.equal(log.flushedEndOffset, 2)
 })
 
+test('policy replicated: a truncation of unwritten batches syncs the written ones, and reports their loss', async () => {
+  for (const isLost of [false, true]) {
+    const { fileSystem, open } = await bench()
+    const log = await open()
+    appendBatches(log, 2)
+    const writtenEnd = await log.flush()
+    appendBatches(log, 1)
+    if (isLost) {
+      fileSystem.failWriteBack((path) => path.endsWith('.log'))
+      await assert.rejects(log.truncateTo(writtenEnd), { code: 'LOG_IO_FAILED' })
+    } else await log.truncateTo(writtenEnd)
+    assert.equal(log.flushedEndOffset, isLost ? 0 : 2)
+  }
+})
+
 test('policy replicated: an explicit sync syncs everything written', async () => {
   const { open } = await bench()
   const log = await open()

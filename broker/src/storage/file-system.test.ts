@@ -1,11 +1,20 @@
+import assert from 'node:assert/strict'
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { SYSTEM_CLOCK } from '../runtime/clock.ts'
+import { test } from 'node:test'
 import { FakeFileSystem } from '../testing/fake-file-system.ts'
 import { fileSystemConformance } from '../testing/file-system-conformance.ts'
+import { ManualClock } from '../testing/manual-clock.ts'
 import { NodeFileSystem } from './node-file-system.ts'
+import { PAUSE_MS_MIN } from './shared-sync-policy.ts'
 import { SyncQueue } from './sync-queue.ts'
+
+/** Shares every sync that may be shared. */
+function sharingQueue(syncAll: () => Promise<boolean>, clock: ManualClock = new ManualClock()): SyncQueue {
+  const logger = { info: () => undefined, warn: () => undefined }
+  return new SyncQueue({ separateCountMax: 1, sharedCountMin: 1, syncAll, clock, logger })
+}
 
 fileSystemConformance('node', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
@@ -14,9 +23,34 @@ fileSystemConformance('node', async () => {
 
 fileSystemConformance('node with shared syncs', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
-  const queue = new SyncQueue({ ownCountMax: 1, sharedCountMin: 1, syncAll: async () => true, clock: SYSTEM_CLOCK })
+  const queue = sharingQueue(async () => true)
   const fileSystem = new NodeFileSystem({ device: (await stat(folder)).dev, queue })
   return { fileSystem, folder, cleanUp: () => rm(folder, { recursive: true }) }
+})
+
+test('after a failed shared sync, open files, reopened files and directories are synced separately', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
+  t.after(() => rm(directory, { recursive: true }))
+  const clock = new ManualClock()
+  let sharedCount = 0
+  const queue = sharingQueue(async () => {
+    if (++sharedCount === 1) throw new Error('EIO')
+    return true
+  }, clock)
+  const fileSystem = new NodeFileSystem({ device: (await stat(directory)).dev, queue })
+  const create = (name: string) => fileSystem.open(join(directory, name), { create: true })
+  const [first, idle, closed] = await Promise.all([create('first'), create('idle'), create('closed')])
+  await closed.close()
+  await first.datasync()
+  await clock.advance(PAUSE_MS_MIN)
+  const reopened = await create('closed')
+  await Promise.all([idle.datasync(), reopened.datasync(), fileSystem.syncDirectory(directory)])
+  assert.equal(sharedCount, 1)
+  for (const file of [first, idle, reopened]) {
+    await file.datasync()
+    await file.close()
+  }
+  assert.equal(sharedCount, 4)
 })
 
 fileSystemConformance('fake', async () => {

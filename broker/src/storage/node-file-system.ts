@@ -16,7 +16,7 @@ import {
   TEMPORARY_SUFFIX,
 } from './file-system.ts'
 import { QuickCalls } from './quick-calls.ts'
-import type { SyncQueue } from './sync-queue.ts'
+import type { Sync, SyncQueue } from './sync-queue.ts'
 
 /**
  * Most bytes in one write to the page cache: its folios then have at most 512 KiB. Linux finds larger ones by clearing or
@@ -181,9 +181,9 @@ function openFlags(options: OpenOptions): number {
 class NodeFileHandle implements FileHandle {
   readonly path: string
   readonly #descriptor: number
-  #syncs: DeviceSyncs | null
-  /** Whether the file is on the device of `#syncs`, which a link may lead away from. */
-  #isChecked = false
+  readonly #syncs: DeviceSyncs | null
+  /** Null before the first sync. */
+  #sync: Sync | null = null
 
   constructor(path: string, descriptor: number, syncs: DeviceSyncs | null) {
     this.path = path
@@ -222,15 +222,16 @@ class NodeFileHandle implements FileHandle {
   }
 
   datasync(): Promise<void> {
-    if (!this.#isChecked) this.#checkDevice()
-    return this.#syncs === null ? this.#datasync() : this.#syncs.queue.run(this.#datasync)
+    this.#sync ??= this.#chooseSync()
+    return this.#sync()
   }
 
-  readonly #datasync = (): Promise<void> => settle((done) => fs.fdatasync(this.#descriptor, done))
-
-  #checkDevice(): void {
-    this.#isChecked = true
-    if (this.#syncs !== null && fs.fstatSync(this.#descriptor).dev !== this.#syncs.device) this.#syncs = null
+  #chooseSync(): Sync {
+    const syncs = this.#syncs
+    const fdatasync: Sync = () => settle((done) => fs.fdatasync(this.#descriptor, done))
+    // A link or a mount point may lead to another device, which the shared sync does not cover.
+    if (syncs === null || fs.fstatSync(this.#descriptor).dev !== syncs.device) return fdatasync
+    return syncs.queue.register(fdatasync)
   }
 
   truncate(length: number): Promise<void> {

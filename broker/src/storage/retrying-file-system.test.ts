@@ -47,6 +47,12 @@ test('without file handles idle files are closed and calls wait until there are 
   assert.deepEqual(shortages, ['files', null])
 })
 
+test('a failed sync is not retried, even if its error is a lack of memory', async () => {
+  const fake = new FakeFileSystem()
+  fake.failNextDatasync('ENOMEM')
+  await assert.rejects(retrying(fake).writeFileAtomic('/a', Buffer.from('x')), { code: 'ENOMEM' })
+})
+
 test('other errors are not retried, and none is after close', async () => {
   const faulty = new FaultyFileSystem(new FakeFileSystem())
   const fileSystem = retrying(faulty)

@@ -3,7 +3,7 @@
  *
  * EMFILE, ENFILE and ENOMEM say nothing about the disk: the call had no effect and works once other files are closed.
  * Without the retries they would count as disk errors and end healthy replicas. Calls on open files need no handle and
- * are not repeated.
+ * are not repeated. Neither is a call whose `fdatasync` failed: the error is reported once, so a retry would hide the loss.
  */
 import { pauseOn } from '../runtime/clock.ts'
 import { type DiskSpace, type FileSystem, type Shortage, shortageOf } from './file-system.ts'
@@ -99,6 +99,10 @@ export class RetryingFileSystem implements FileSystem {
 
   #canWait(error: unknown): boolean {
     const shortage = shortageOf(error)
-    return !this.#isClosing && shortage !== null && shortage !== 'disk'
+    return !this.#isClosing && shortage !== null && shortage !== 'disk' && !isFailedSync(error)
   }
+}
+
+function isFailedSync(error: unknown): boolean {
+  return error instanceof Error && 'syscall' in error && error.syscall === 'fdatasync'
 }

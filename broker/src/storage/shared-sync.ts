@@ -1,8 +1,9 @@
 /**
- * Makes everything durable that was written to the file system of one folder, with one call of `syncfs`.
+ * Makes everything durable that was written to the file system of one directory, with one call of `syncfs`.
  *
- * Only where that is known to report every loss: Linux keeps errors for `syncfs` since 5.8, for descriptors that were open when they
- * occurred, and network file systems and overlays do not pass them on.
+ * Used only where `syncfs` reports every loss: on ext4 and XFS, from Linux 5.17. It reports failed write-back of file data since
+ * 5.8 (commit 735e4ae5ba28), but discarded the result of the journal commit until 5.17 (5679897eb104; 2d86293c7075 for XFS).
+ * Network file systems and overlays do not pass errors on.
  */
 import * as fs from 'node:fs'
 import { release } from 'node:os'
@@ -17,13 +18,14 @@ export interface SharedSync {
   syncAll(): Promise<boolean>
 }
 
-const OLDEST_KERNEL = [5, 8]
+const OLDEST_KERNEL = { major: 5, minor: 17 }
 /** Numbers of ext4 and XFS in `statfs`. */
-const FILE_SYSTEMS: ReadonlySet<number> = new Set([0xef53, 0x58465342])
+export const FILE_SYSTEMS: ReadonlySet<number> = new Set([0xef53, 0x58465342])
 
 /** Call it before anything is written there. @returns null if the platform or the file system does not fit. */
 export function openSharedSync(folder: string, syncFileSystem: SyncFileSystem): SharedSync | null {
-  if (process.platform !== 'linux' || !isRecentKernel() || !FILE_SYSTEMS.has(fs.statfsSync(folder).type)) return null
+  if (process.platform !== 'linux' || !reportsAllSyncErrors(release())) return null
+  if (!FILE_SYSTEMS.has(fs.statfsSync(folder).type)) return null
   // Open as long as the process: its errors begin here.
   const descriptor = fs.openSync(folder, fs.constants.O_RDONLY)
   return {
@@ -39,8 +41,8 @@ export function openSharedSync(folder: string, syncFileSystem: SyncFileSystem): 
   }
 }
 
-function isRecentKernel(): boolean {
-  const [major = 0, minor = 0] = release().split('.').map(Number)
-  const [oldestMajor, oldestMinor] = OLDEST_KERNEL as [number, number]
-  return major > oldestMajor || (major === oldestMajor && minor >= oldestMinor)
+/** Whether `syncfs` of a Linux release, as `uname -r` prints it, reports both write-back errors and journal errors. */
+export function reportsAllSyncErrors(kernelRelease: string): boolean {
+  const [major = 0, minor = 0] = kernelRelease.split('.').map((part) => Number.parseInt(part, 10))
+  return major > OLDEST_KERNEL.major || (major === OLDEST_KERNEL.major && minor >= OLDEST_KERNEL.minor)
 }

@@ -1,98 +1,133 @@
 /**
- * Decides how written files reach the disk: a few syncs at a time, or one sync of the whole file system for all that wait.
+ * Schedules the syncs of one file system: a bounded number of separate `fdatasync` calls, or one shared sync (`syncfs`) for
+ * all waiting files. With hundreds of busy partitions, separate syncs cost more CPU time than all other work on their batches.
  *
- * With hundreds of busy partitions, a sync of its own for each small group of batches costs more processor time than all else
- * that is done with them. A shared one does as much with one call.
- * Invariant: a request is fulfilled by a sync that began after it: its own, or a shared one. Invariant: a shared sync that
- * fails fails all its requests, as nobody knows whose bytes were lost.
+ * Linux records a write-back error twice, on the file and on the file system, and reports each record once. The lost pages
+ * count as clean, so the `syncfs` after a failed one succeeds without writing them. Only the file's own `fdatasync` still
+ * reports the loss.
+ *
+ * Invariant: a request is fulfilled by a sync that began after it.
+ * Invariant: at most one shared sync is in flight, abandoned or not, so each result is known before the next one begins.
+ * Invariant: after a shared sync has failed or was abandoned, a descriptor shares again only once a separate sync, begun
+ * after that shared sync ended, has succeeded. This includes descriptors that are opened later, because their file may have
+ * been written through an earlier one.
+ * Invariant: only a separate sync fails a request. The error of a shared sync may belong to another program's file.
  */
 import type { Clock } from '../runtime/clock.ts'
+import type { EventLog } from '../runtime/event-log.ts'
+import { SharedSyncPolicy } from './shared-sync-policy.ts'
 
 export interface SyncQueueOptions {
-  /** Syncs of single files under way at one time; >= 1. */
-  readonly ownCountMax: number
+  /** Separate syncs in flight at one time; >= 1. */
+  readonly separateCountMax: number
   /**
-   * Makes durable what was written to the file system, files and names, before the call. Rejects if any of it may have
-   * been lost, since the last call too. Resolves to false if that cannot be done here.
+   * Makes durable what was written to the file system, files and names, before the call. Rejects if any write-back has
+   * failed since the previous call. Resolves to false if shared syncs are not available.
    */
   readonly syncAll: () => Promise<boolean>
   readonly clock: Pick<Clock, 'monotonicMs' | 'schedule'>
-  /** Requests that share a sync when so many wait; default {@link SHARED_COUNT_MIN}. */
+  readonly logger: Pick<EventLog, 'info' | 'warn'>
+  /** Waiting requests from which a sync is shared; default {@link SHARED_COUNT_MIN}. */
   readonly sharedCountMin?: number
 }
 
+/** Resolves once everything that was written to a file before the call is durable. */
+export type Sync = () => Promise<void>
+
+interface Descriptor {
+  readonly syncSeparately: Sync
+  /** The queue's epoch when the descriptor's last successful separate sync began; 0 before the first. */
+  confirmedEpoch: number
+}
+
 interface Request {
-  /** The sync of its own. */
-  readonly sync: () => Promise<void>
+  readonly descriptor: Descriptor
+  /** Position in the order of arrival. */
+  readonly sequence: number
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
 
-/** Of a shared sync. Not done: each request needs a sync of its own. */
-type Outcome = 'done' | 'not-done' | { readonly error: unknown }
+type SharedOutcome = 'synced' | 'failed' | 'abandoned' | 'unavailable'
 
-/** With fewer waiting, syncs of their own are faster. */
+/** With fewer waiting requests, separate syncs are faster. */
 export const SHARED_COUNT_MIN = 24
-/** For so long after that many shared a sync, all requests share one: they come in bursts, whose first would each get its own. */
-const BUSY_MS = 500
-/** Other programs may have written much to the same file system. */
-const SHARED_MS_MAX = 3000
-/** Until syncs are shared again, after one that took too long, failed, or could not be done. */
-const PAUSE_MS = 10_000
+/** Requests stop waiting for a shared sync after this time: it also writes the dirty pages of other programs. */
+export const SHARED_TIMEOUT_MS = 3000
 
 export class SyncQueue {
   readonly #options: SyncQueueOptions
-  #waiting: Request[] = []
-  #ownCount = 0
-  /** A shared sync runs or is about to: requests that arrive wait for the next one that begins. */
+  readonly #policy: SharedSyncPolicy
+  /** Requests that either kind of sync can fulfil, oldest first. */
+  readonly #shareable: Request[] = []
+  /** Requests that need a separate sync, oldest first. */
+  #unconfirmed: Request[] = []
+  #sequence = 0
+  /** Number of shared syncs that have ended after they failed or were abandoned. */
+  #epoch = 0
+  #separateCount = 0
+  /** Requests wait for a shared sync that runs or is about to. New shareable ones wait for the next. */
   #isSharing = false
-  /** A shared sync has not ended yet, also one that nobody waits for any more. */
+  /** A shared sync is in flight, possibly an abandoned one. */
   #isSyncingAll = false
-  /** Nothing is shared before, by the monotonic clock. */
-  #pausedUntilMs = 0
-  /** Everything is shared before, by the monotonic clock. */
-  #busyUntilMs = 0
 
   constructor(options: SyncQueueOptions) {
+    const { separateCountMax, sharedCountMin = SHARED_COUNT_MIN } = options
     this.#options = options
+    this.#policy = new SharedSyncPolicy({ separateCountMax, sharedCountMin })
   }
 
-  /** Resolves once everything that `sync` would make durable now is durable. Errors: those of `sync`. */
-  run(sync: () => Promise<void>): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ sync, resolve, reject })
-      this.#next()
-    })
+  /**
+   * Returns the queued sync of one open file or directory. Call it once for each descriptor.
+   *
+   * @param syncSeparately the descriptor's `fdatasync`. The returned function rejects only with its errors.
+   */
+  register(syncSeparately: Sync): Sync {
+    const descriptor: Descriptor = { syncSeparately, confirmedEpoch: 0 }
+    return () =>
+      new Promise((resolve, reject) => {
+        const waiting = descriptor.confirmedEpoch === this.#epoch ? this.#shareable : this.#unconfirmed
+        waiting.push({ descriptor, sequence: this.#sequence++, resolve, reject })
+        this.#dispatch()
+      })
   }
 
-  #next(): void {
-    if (this.#isSharing || this.#waiting.length === 0) return
-    const { clock, ownCountMax } = this.#options
-    const nowMs = clock.monotonicMs()
-    const mayShare = !this.#isSyncingAll && nowMs >= this.#pausedUntilMs
-    if (mayShare && this.#areMany(this.#waiting)) void this.#share()
-    else if (mayShare && nowMs < this.#busyUntilMs) this.#gather()
-    else while (this.#ownCount < ownCountMax && this.#waiting.length > 0) this.#begin(this.#waiting.shift()!)
-  }
-
-  #areMany(requests: readonly Request[]): boolean {
-    return requests.length >= (this.#options.sharedCountMin ?? SHARED_COUNT_MIN)
-  }
-
-  /** Shares a sync behind the microtasks that are queued: the other batches of a frame come with them. */
-  #gather(): void {
-    this.#isSharing = true
-    queueMicrotask(() => void this.#share())
-  }
-
-  #begin({ sync, resolve, reject }: Request): void {
-    this.#ownCount++
-    const end = (): void => {
-      this.#ownCount--
-      this.#next()
+  #dispatch(): void {
+    if (!this.#isSharing && !this.#isSyncingAll && this.#shareable.length > 0) {
+      const decision = this.#policy.decide(this.#shareable.length, this.#options.clock.monotonicMs())
+      this.#isSharing = decision !== 'separate'
+      if (decision === 'share') void this.#share()
+      // The other batches of a frame arrive in the microtasks that are already queued.
+      else if (decision === 'gather') queueMicrotask(() => void this.#share())
     }
-    sync().then(
+    while (this.#separateCount < this.#options.separateCountMax) {
+      const request = this.#takeForSeparateSync()
+      if (request === undefined) return
+      this.#syncSeparately(request)
+    }
+  }
+
+  /** Removes the oldest request that does not wait for a shared sync. */
+  #takeForSeparateSync(): Request | undefined {
+    const shareable = this.#isSharing ? undefined : this.#shareable[0]
+    const unconfirmedSequence = this.#unconfirmed[0]?.sequence ?? Number.POSITIVE_INFINITY
+    if (shareable !== undefined && shareable.sequence < unconfirmedSequence) return this.#shareable.shift()
+    return this.#unconfirmed.shift()
+  }
+
+  #syncSeparately({ descriptor, resolve, reject }: Request): void {
+    const { clock } = this.#options
+    const epoch = this.#epoch
+    const startMs = clock.monotonicMs()
+    this.#separateCount++
+    const end = (): void => {
+      this.#separateCount--
+      this.#dispatch()
+    }
+    descriptor.syncSeparately().then(
       () => {
+        descriptor.confirmedEpoch = epoch
+        this.#policy.recordSeparate(clock.monotonicMs() - startMs)
         resolve()
         end()
       },
@@ -104,34 +139,59 @@ export class SyncQueue {
   }
 
   async #share(): Promise<void> {
-    this.#isSharing = true
-    const requests = this.#waiting
-    this.#waiting = []
+    const { clock, logger } = this.#options
+    const requests = this.#shareable.splice(0)
+    const startMs = clock.monotonicMs()
     const outcome = await this.#syncAll()
+    const nowMs = clock.monotonicMs()
+    const durationMs = nowMs - startMs
     this.#isSharing = false
-    const nowMs = this.#options.clock.monotonicMs()
-    if (outcome !== 'done') this.#pausedUntilMs = nowMs + PAUSE_MS
-    else if (this.#areMany(requests)) this.#busyUntilMs = nowMs + BUSY_MS
-    if (outcome === 'done') for (const { resolve } of requests) resolve()
-    else if (outcome === 'not-done') this.#waiting = [...requests, ...this.#waiting]
-    else for (const { reject } of requests) reject(outcome.error)
-    this.#next()
+    if (outcome === 'synced') for (const { resolve } of requests) resolve()
+    else this.#requireSeparateSyncs(requests)
+    if (outcome !== 'synced' || !this.#policy.recordShared(requests.length, durationMs, nowMs)) {
+      const reason = outcome === 'synced' ? 'slower than separate syncs' : outcome
+      const pauseMs = this.#policy.pause(nowMs)
+      logger.info(
+        { reason, durationMs: Math.round(durationMs), pauseMs },
+        'syncfs is paused: files are synced separately',
+      )
+    }
+    this.#dispatch()
   }
 
-  #syncAll(): Promise<Outcome> {
-    const { syncAll, clock } = this.#options
+  /** Resolves within {@link SHARED_TIMEOUT_MS}. The result of an abandoned sync is still handled when it arrives. */
+  #syncAll(): Promise<SharedOutcome> {
+    const { syncAll, clock, logger } = this.#options
     return new Promise((resolve) => {
       this.#isSyncingAll = true
-      const cancel = clock.schedule(SHARED_MS_MAX, () => resolve('not-done'))
-      const end = (outcome: Outcome): void => {
+      let isAbandoned = false
+      const cancelTimeout = clock.schedule(SHARED_TIMEOUT_MS, () => {
+        isAbandoned = true
+        resolve('abandoned')
+      })
+      const end = (outcome: SharedOutcome): void => {
+        cancelTimeout()
+        if (isAbandoned || outcome === 'failed') this.#beginEpoch()
         this.#isSyncingAll = false
-        cancel()
         resolve(outcome)
       }
       syncAll().then(
-        (isDone) => end(isDone ? 'done' : 'not-done'),
-        (error: unknown) => end({ error }),
+        (isAvailable) => end(isAvailable ? 'synced' : 'unavailable'),
+        (error: unknown) => {
+          end('failed')
+          logger.warn({ err: error }, 'syncfs failed: each file is synced separately to find out whether it lost data')
+        },
       )
     })
+  }
+
+  /** Any file may have lost data, whether it is waiting for a sync or requests one later. */
+  #beginEpoch(): void {
+    this.#epoch++
+    this.#requireSeparateSyncs(this.#shareable.splice(0))
+  }
+
+  #requireSeparateSyncs(requests: readonly Request[]): void {
+    this.#unconfirmed = [...this.#unconfirmed, ...requests].sort((left, right) => left.sequence - right.sequence)
   }
 }

@@ -14,7 +14,7 @@ import {
   type OpenOptions,
   TEMPORARY_SUFFIX,
 } from '../storage/file-system.ts'
-import { SyncQueue, type SyncQueueOptions } from '../storage/sync-queue.ts'
+import { type Sync, SyncQueue, type SyncQueueOptions } from '../storage/sync-queue.ts'
 import { type CrashLoss, FakeInode, FakeNames, parentOf, seededRandom } from './fake-disk.ts'
 
 /** The host has stopped: all operations fail. */
@@ -64,6 +64,8 @@ export class FakeFileSystem implements FileSystem {
   #heldSyncs: Promise<void> | null = null
   #openCount = 0
   #syncs: SyncQueue | null = null
+  /** A write-back has failed since the last shared sync. The next one reports it. */
+  #hasUnreportedError = false
 
   /** Syncs files as a broker's real file system does: a few at a time, or many together. */
   shareSyncs(options: Omit<SyncQueueOptions, 'syncAll'>): void {
@@ -89,8 +91,20 @@ export class FakeFileSystem implements FileSystem {
   }
 
   /** The next datasync fails; what it should have made durable may be lost. @param code ENOSPC where room is looked for only then. */
-  failNextDatasync(code: 'EIO' | 'ENOSPC' = 'EIO'): void {
+  failNextDatasync(code: 'EIO' | 'ENOSPC' | 'ENOMEM' = 'EIO'): void {
     this.#failingDatasyncs.push(code)
+  }
+
+  /**
+   * Write-back fails in the background: the chosen files lose their unsynced changes, which remain readable. As on Linux, the
+   * error is reported once by each of these files and once by a shared sync, even if no file was chosen: it then stands for
+   * the error of another program.
+   */
+  failWriteBack(isAffected: (path: string) => boolean): void {
+    this.#hasUnreportedError = true
+    for (const [path, inode] of this.#names.current) {
+      if (inode !== null && inode.unsyncedCount > 0 && isAffected(path)) inode.loseSilentlyUpTo(inode.lastSerial)
+    }
   }
 
   /** Only `bytes` more can be written; `Infinity` ends it. Freed bytes are not given back. */
@@ -288,7 +302,7 @@ export class FakeFileSystem implements FileSystem {
       },
       mutate: (operation) => this.#mutate(operation),
       nextSerial: () => this.#serial++,
-      queueSync: (sync) => this.#syncs?.run(sync) ?? sync(),
+      queued: (sync) => this.#syncs?.register(sync) ?? sync,
       takeSpace: (bytes) => this.#takeSpace(bytes),
       sync: async (path) => {
         await this.#heldSyncs
@@ -317,6 +331,10 @@ export class FakeFileSystem implements FileSystem {
       throw error
     }
     await this.#turn()
+    if (this.#hasUnreportedError) {
+      this.#hasUnreportedError = false
+      throw fileError('EIO', 'syncfs', '/')
+    }
     for (const inode of inodes) inode.syncUpTo(serial)
     this.#names.syncUpTo(newestChange)
     return true
@@ -375,8 +393,8 @@ interface HandleDisk {
   mutate(operation: string): void
   nextSerial(): number
   takeSpace(bytes: number): number
-  /** Does it when it is its turn, or something as good. */
-  queueSync(sync: () => Promise<void>): Promise<void>
+  /** Routes the syncs of one handle through the sync queue, if there is one. */
+  queued(sync: Sync): Sync
   sync(path: string): Promise<void>
   closed(): void
 }
@@ -386,6 +404,7 @@ class FakeFileHandle implements FileHandle {
   readonly #inode: FakeInode
   readonly #readonly: boolean
   readonly #disk: HandleDisk
+  readonly datasync: Sync
   #open = true
 
   constructor(path: string, inode: FakeInode, isReadonly: boolean, disk: HandleDisk) {
@@ -393,6 +412,7 @@ class FakeFileHandle implements FileHandle {
     this.#inode = inode
     this.#readonly = isReadonly
     this.#disk = disk
+    this.datasync = disk.queued(() => this.#datasync())
   }
 
   async read(buffer: Uint8Array, position: number): Promise<number> {
@@ -425,10 +445,6 @@ class FakeFileHandle implements FileHandle {
     const fitting = bytes.subarray(0, bytes.length - lackingBytes)
     if (fitting.length > 0) this.#inode.write(position, fitting, this.#disk.nextSerial())
     if (lackingBytes > 0) throw fileError('ENOSPC', 'write', this.path)
-  }
-
-  datasync(): Promise<void> {
-    return this.#disk.queueSync(() => this.#datasync())
   }
 
   async #datasync(): Promise<void> {

@@ -22,6 +22,15 @@ const WIPES: { readonly faults: readonly BrokerFaultKind[] } = {
 const SLOW_DISK = { syncMaxMs: 150, slowReads: 0 }
 const STORES: Mutant['focus'] = { faults: ['failing-store', 'failing-store', 'kill', 'power-loss', 'isolate'] }
 const FULL_DISKS: Mutant['focus'] = { faults: ['full-disk', 'full-disk', 'isolate', 'transfer', 'kill'] }
+/** Enough busy partitions that syncs are shared while the disk hangs. */
+const HANGING_DISKS: Mutant['focus'] = {
+  faults: ['hanging-disk'],
+  brokerCount: 3,
+  topicCount: 2,
+  partitionsPerTopic: 3,
+  produceEveryMs: 40,
+  faultEveryMs: 4000,
+}
 /** More is written than the lines carry at once, and nothing else gives a reason to elect another leader. */
 const SLOW_LINES: Mutant['focus'] = {
   faults: ['slow-disk'],
@@ -101,9 +110,35 @@ export const MUTANTS: readonly Mutant[] = [
     'joins-a-shared-sync-that-runs',
     'this project (sync-queue.ts)',
     'storage/sync-queue.ts',
-    "    if (outcome === 'done') for (const { resolve } of requests) resolve()\n",
-    "    if (outcome === 'done') for (const { resolve } of [...requests, ...this.#waiting.splice(0)]) resolve()\n",
+    "    if (outcome === 'synced') for (const { resolve } of requests) resolve()\n",
+    "    if (outcome === 'synced') for (const { resolve } of [...requests, ...this.#shareable.splice(0)]) resolve()\n",
     { faults: ['power-loss', 'power-loss-all', 'kill'], disk: SLOW_DISK, produceEveryMs: 40 },
+  ),
+  {
+    name: 'drops-the-late-error-of-a-shared-sync',
+    source: 'Stratalog 0.2.0 (sync-queue.ts)',
+    edits: [
+      {
+        file: 'storage/sync-queue.ts',
+        find: "if (isAbandoned || outcome === 'failed') this.#beginEpoch()",
+        replace: "if (!isAbandoned && outcome === 'failed') this.#beginEpoch()",
+      },
+      {
+        file: 'storage/sync-queue.ts',
+        find: '    else this.#requireSeparateSyncs(requests)\n',
+        replace:
+          "    else if (outcome === 'abandoned') this.#shareable.unshift(...requests)\n    else this.#requireSeparateSyncs(requests)\n",
+      },
+    ],
+    focus: HANGING_DISKS,
+  },
+  plant(
+    'shares-again-without-a-separate-sync',
+    'this project (sync-queue.ts)',
+    'storage/sync-queue.ts',
+    '    this.#requireSeparateSyncs(this.#shareable.splice(0))\n',
+    '',
+    HANGING_DISKS,
   ),
   plant(
     'misses-a-folder-before-it-is-made',
@@ -325,4 +360,5 @@ export const QUICK_MUTANTS: readonly string[] = [
   'hard-state-not-synced',
   'acknowledges-what-is-only-written',
   'dedupe-state-not-followed',
+  'drops-the-late-error-of-a-shared-sync',
 ]

@@ -19,6 +19,7 @@ type BrokerStrike =
   | 'stall'
   | 'slow-disk'
   | 'failing-disk'
+  | 'hanging-disk'
   | 'full-disk'
   | 'failing-store'
   | 'skew'
@@ -151,6 +152,9 @@ export class Nemesis {
           this.#startLater(broker, downMs)
         })
         return true
+      case 'hanging-disk':
+        // Shorter than the timeout of a shared sync, longer, and longer than the pause that follows it.
+        return broker.disk.hangThenFail(random.between(500, 10_000))
       case 'full-disk':
         // Either the free space is unknown, or the broker sees it shrink and keeps a reserve.
         if (random.chance(0.5)) broker.disk.fill(random.pick([0, 1, 500, 20_000]))

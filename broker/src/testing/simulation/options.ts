@@ -38,6 +38,7 @@ export const BROKER_FAULT_KINDS = [
   'failing-store',
   'slow-line',
   'balance',
+  'hanging-disk',
 ] as const
 
 /** One of {@link BROKER_FAULT_KINDS}. */
@@ -129,7 +130,7 @@ export function drawBrokerOptions(seed: number): BrokerSimOptions {
 }
 
 /** Later kinds are drawn separately, so that older seeds keep their course. */
-const LATER_KINDS: ReadonlySet<BrokerFaultKind> = new Set(['failing-store', 'slow-line', 'balance'])
+const LATER_KINDS: ReadonlySet<BrokerFaultKind> = new Set(['failing-store', 'slow-line', 'balance', 'hanging-disk'])
 
 function drawFaults(random: Random, later: Random): BrokerFaultKind[] {
   const faults: BrokerFaultKind[] = []

@@ -8,6 +8,7 @@ import type { BrokerCore } from '../../broker-core.ts'
 import { METADATA_TOPIC } from '../../metadata/metadata-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { GroupStateRow } from '../../replication/raft-group-state-store.ts'
+import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
 import type { Observer } from './observer.ts'
 import { groupOf } from './observer.ts'
 import { type CoreHost, openCore, type Surroundings } from './open-core.ts'
@@ -23,7 +24,7 @@ export type { BrokerCore } from '../../broker-core.ts'
 /** A process that ended of itself is started again after this time, ms. */
 const RESTART_MS = 1000
 /** So few that simulated brokers get there. */
-const SHARED_SYNCS = { ownCountMax: 1, sharedCountMin: 2 }
+const SHARED_SYNCS = { separateCountMax: 1, sharedCountMin: 2 }
 
 export class SimBroker implements CoreHost {
   readonly id: number
@@ -41,6 +42,8 @@ export class SimBroker implements CoreHost {
   isDark = false
   /** Processes so far. */
   startCount = 0
+  /** Shared syncs that reported an error, over all its processes. */
+  failedSharedSyncCount = 0
   /** Whether it has registered since the last start. */
   isRegistered = false
   /** Raft groups whose replica here was damaged on purpose. */
@@ -72,7 +75,7 @@ export class SimBroker implements CoreHost {
     this.isRegistered = false
     this.#stopping = false
     // Every other broker shares syncs.
-    this.disk.serve(process, this.id % 2 === 0 ? null : { ...SHARED_SYNCS, clock: this.clock.for(process) })
+    this.disk.serve(process, this.id % 2 === 0 ? null : this.#sharedSyncOptions(process))
     world.note(this.id, () => 'starts')
     process.enter(() => {
       openCore(this, process, (core) => {
@@ -228,6 +231,17 @@ export class SimBroker implements CoreHost {
   durableFlushedEnd(group: string): number {
     const row = this.disk.store.durableValue(group)
     return row === null ? 0 : (JSON.parse(row.toString()) as GroupStateRow).flushedEnd
+  }
+
+  #sharedSyncOptions(process: SimProcess): Omit<SyncQueueOptions, 'syncAll'> {
+    const logger: SyncQueueOptions['logger'] = {
+      info: (fields, message) => this.log('info', fields, message),
+      warn: (fields, message) => {
+        this.failedSharedSyncCount++
+        this.log('warn', fields, message)
+      },
+    }
+    return { ...SHARED_SYNCS, clock: this.clock.for(process), logger }
   }
 
   /** The process has ended by itself: a failed start, a failed disk, or a regular stop. */

@@ -39,6 +39,8 @@ export class SimDisk {
   /** Which part of those: a disk may fail once and work at the next attempt. */
   failingRate = 1
   slowUntilMs = 0
+  /** No sync completes before this time. */
+  #hangsUntilMs = 0
   /** Which part of the steps of the store fails for want of room, 0 = none. */
   #storeFullRate = 0
   /** A step of the store that fails, until then. */
@@ -80,6 +82,20 @@ export class SimDisk {
     this.fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)
     this.fileSystem.resizeDisk(Number.POSITIVE_INFINITY)
     this.#storeFullRate = 0
+  }
+
+  /**
+   * Syncs hang for `forMs`. Then write-back fails once, for all files with unsynced changes, for some, or only for another
+   * program, and the disk works again. @returns false if the disk already hangs.
+   */
+  hangThenFail(forMs: number): boolean {
+    if (this.#hangsUntilMs > this.#world.now) return false
+    this.#hangsUntilMs = this.#world.now + forMs
+    const affectedShare = this.#random.pick([1, 1, 0.5, 0])
+    this.#world.after(forMs, () => {
+      if (!this.#healed) this.fileSystem.failWriteBack(() => this.#random.next() < affectedShare)
+    })
+    return true
   }
 
   /** The store's next write fails, and all others for `forMs`. */
@@ -161,6 +177,7 @@ export class SimDisk {
 
   #syncMs(): number {
     if (this.#healed) return 1
+    if (this.#hangsUntilMs > this.#world.now) return this.#hangsUntilMs - this.#world.now + this.#random.between(1, 5)
     if (this.slowUntilMs > this.#world.now) return this.#random.between(1, SLOW_SYNC_MAX_MS)
     return this.#random.between(1, this.#speed.syncMaxMs)
   }

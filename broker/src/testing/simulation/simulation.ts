@@ -29,6 +29,8 @@ export interface BrokerSimReport {
   /** Records that consumers got. */
   readonly read: number
   readonly elections: number
+  /** Shared syncs that reported an error. */
+  readonly failedSharedSyncs: number
   /** Errors that clients met, by code. */
   readonly errors: ReadonlyMap<string, number>
   /** How long the healed cluster took to recover. */
@@ -83,6 +85,7 @@ export async function simulateBroker(
     acknowledged: clients.acknowledgedCount,
     read: clients.readCount,
     elections: observer.electionCount,
+    failedSharedSyncs: [...cluster.brokers.values()].reduce((sum, broker) => sum + broker.failedSharedSyncCount, 0),
     errors: clients.errors,
     recoveryMs: world.violation === null ? recoveryMs : null,
     violation: world.violation,

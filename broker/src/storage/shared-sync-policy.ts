@@ -1,0 +1,76 @@
+/**
+ * Decides when a shared sync is worth its cost, from the number of waiting requests and the measured duration of both kinds
+ * of sync. It affects only speed: `SyncQueue` decides which requests may share.
+ */
+
+export interface SharedSyncPolicyOptions {
+  /** Separate syncs in flight at one time. */
+  readonly separateCountMax: number
+  /** Waiting requests from which a sync is shared. */
+  readonly sharedCountMin: number
+}
+
+/** `gather`: share, but first let the requests of the current event loop turn arrive. */
+export type SyncDecision = 'share' | 'gather' | 'separate'
+
+/** After a full shared sync, all requests share for this long: they come in bursts, whose first ones would not share. */
+const BUSY_MS = 500
+/** Weight of the newest separate sync in the moving average of their durations. */
+const NEWEST_WEIGHT = 1 / 16
+/** A shared sync is two system calls in sequence and saves CPU time, so it may take twice as long, plus timing noise. */
+const TOLERATED_FACTOR = 2
+const TOLERATED_NOISE_MS = 5
+/** Accumulated time beyond that tolerance at which shared syncs count as slower. Fast ones reduce it again. */
+const EXCESS_MS_MAX = 250
+/** Consecutive pauses double, because each new attempt may delay acknowledgements again. */
+export const PAUSE_MS_MIN = 2000
+export const PAUSE_MS_MAX = 300_000
+/** A pause is not consecutive if the previous one ended this long ago. */
+const PAUSE_RESET_MS = 60_000
+
+/** All times are of the monotonic clock. */
+export class SharedSyncPolicy {
+  readonly #options: SharedSyncPolicyOptions
+  /** Moving average; null before the first separate sync. */
+  #separateMs: number | null = null
+  #excessMs = 0
+  #busyUntilMs = Number.NEGATIVE_INFINITY
+  #pausedUntilMs = Number.NEGATIVE_INFINITY
+  #pauseMs = PAUSE_MS_MIN
+
+  constructor(options: SharedSyncPolicyOptions) {
+    this.#options = options
+  }
+
+  decide(waitingCount: number, nowMs: number): SyncDecision {
+    if (nowMs < this.#pausedUntilMs) return 'separate'
+    if (waitingCount >= this.#options.sharedCountMin) return 'share'
+    return nowMs < this.#busyUntilMs ? 'gather' : 'separate'
+  }
+
+  /** Records a successful separate sync. */
+  recordSeparate(durationMs: number): void {
+    const averageMs = this.#separateMs ?? durationMs
+    this.#separateMs = averageMs + (durationMs - averageMs) * NEWEST_WEIGHT
+  }
+
+  /** Records a successful shared sync. @returns false if shared syncs have become slower than separate ones. */
+  recordShared(requestCount: number, durationMs: number, nowMs: number): boolean {
+    const { separateCountMax, sharedCountMin } = this.#options
+    if (requestCount >= sharedCountMin) this.#busyUntilMs = nowMs + BUSY_MS
+    if (this.#separateMs === null) return true
+    const separateMs = Math.ceil(requestCount / separateCountMax) * this.#separateMs
+    const toleratedMs = TOLERATED_FACTOR * separateMs + TOLERATED_NOISE_MS
+    this.#excessMs = Math.max(0, this.#excessMs + durationMs - toleratedMs)
+    return this.#excessMs <= EXCESS_MS_MAX
+  }
+
+  /** Stops sharing for a while. @returns the length of the pause, ms. */
+  pause(nowMs: number): number {
+    const isConsecutive = nowMs < this.#pausedUntilMs + PAUSE_RESET_MS
+    this.#pauseMs = isConsecutive ? Math.min(2 * this.#pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN
+    this.#pausedUntilMs = nowMs + this.#pauseMs
+    this.#excessMs = 0
+    return this.#pauseMs
+  }
+}
