@@ -1,11 +1,13 @@
 /**
- * A file system whose disk can be made to fail while a broker runs on it: full, slow, or refusing to sync, write or
- * read.
+ * A file system whose disk can be made to fail while a broker runs on it: full, slow, hanging, or refusing to sync,
+ * write or read.
  *
  * Without faults it changes nothing. Passes file-system-conformance.ts.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { DiskSpace, FileHandle, FileSystem, OpenOptions } from '../storage/file-system.ts'
+import type { SyncQueueOptions } from '../storage/sync-queue.ts'
+import { HangingDisk } from './hanging-disk.ts'
 
 /** What is wrong with the disk now. */
 export interface DiskFaults {
@@ -21,29 +23,39 @@ export interface DiskFaults {
   readonly syncLies?: boolean
   /** Each sync takes that much longer, ms. */
   readonly syncDelayMs?: number
+  /** Syncs of all files hang. When this fault ends, unsynced bytes are lost and the error is reported once: {@link HangingDisk}. */
+  readonly hangs?: boolean
   /** Writes fail with EIO. */
   readonly writeFails?: boolean
   /** Reads fail with EIO. */
   readonly readFails?: boolean
 }
 
+const NO_LOGGER: SyncQueueOptions['logger'] = { info: () => undefined, warn: () => undefined }
+
 export class FaultyFileSystem implements FileSystem {
   readonly #disk: FileSystem
+  readonly #hanging: HangingDisk
   #faults: DiskFaults = {}
 
-  constructor(disk: FileSystem) {
+  /** @param logger receives the messages of the sync queue that a hanging disk uses. */
+  constructor(disk: FileSystem, logger: SyncQueueOptions['logger'] = NO_LOGGER) {
     this.#disk = disk
+    this.#hanging = new HangingDisk(logger)
   }
 
   /** `{}` repairs the disk. */
   setFaults(faults: DiskFaults): void {
     this.#faults = faults
+    if (faults.hangs === true) this.#hanging.hang()
+    else this.#hanging.fail()
   }
 
   async open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
     this.refuseHandle(path)
     if (options.create === true && !(await this.#disk.exists(path))) this.refuseGrowth(path)
-    return new FaultyHandle(this, await this.#disk.open(path, options))
+    const file = await this.#disk.open(path, options)
+    return new FaultyHandle(this, await this.#hanging.adopt(file))
   }
 
   readDirectory(path: string): Promise<string[]> {
@@ -86,6 +98,7 @@ export class FaultyFileSystem implements FileSystem {
     this.refuseWrite(path)
     this.refuseGrowth(path)
     await this.beforeSync(path)
+    await this.#hanging.responsive()
     await this.#disk.writeFileAtomic(path, bytes)
   }
 
@@ -93,6 +106,7 @@ export class FaultyFileSystem implements FileSystem {
     this.refuseHandle(path)
     await this.beforeSync(path)
     if (this.syncLies(path)) return
+    await this.#hanging.responsive()
     await this.#disk.syncDirectory(path)
   }
 

@@ -4,6 +4,7 @@
  */
 import { Broker, installFailStop, loadConfig } from '@stratalog/broker'
 import {
+  createLogger,
   FaultyFileSystem,
   LossyFileSystem,
   NodeFileSystem,
@@ -17,7 +18,8 @@ const NOTHING_LOST: PowerLossReport = { lostChangeCount: 0, lostBytes: 0, tornPa
 
 const spec = JSON.parse(process.argv[2] ?? '{}') as BrokerSpec
 const lossy = spec.atticDir === null ? null : await LossyFileSystem.create(spec.atticDir)
-const disk = new FaultyFileSystem(lossy ?? new NodeFileSystem())
+const diskLogger = createLogger({ level: 'info', brokerId: Number(spec.settings['broker.id']) })
+const disk = new FaultyFileSystem(lossy ?? new NodeFileSystem(), diskLogger)
 disk.setFaults(spec.diskFaults)
 
 process.on('message', (order: BrokerOrder) => {

@@ -103,7 +103,9 @@ export class ChaosBroker {
     if (this.#state !== 'running' || child === null) return
     const set = nextMessage(child, 'disk-set')
     this.#order(child, { kind: 'disk', faults })
-    await Promise.race([set, once(child, 'exit')])
+    const done = new AbortController()
+    await Promise.race([set, once(child, 'exit', { signal: done.signal })])
+    done.abort()
   }
 
   /** Simulates a power cut. @returns what the disk lost; null when the process had ended before */

@@ -1,4 +1,4 @@
-/** Faults of one broker's disk: full, slow or failing; files damaged, deleted or replaced by old ones. */
+/** Faults of a broker's disk: full, slow, hanging or failing; files damaged, deleted or replaced by old ones. */
 import { cp, open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -47,6 +47,22 @@ export const DISK_FAULTS = {
         await broker.start()
       }
       return { detail: broker.name, end }
+    },
+  },
+  'disk-hangs': {
+    text: 'the disk of one broker, or of all, hangs, then loses what was not synced, and reports the error once',
+    damages: true,
+    // Longer than the timeout of a shared sync and the pause that follows it.
+    holdMsMin: 6000,
+    holdMsMax: 10_000,
+    begin: async (context) => {
+      const struck = context.random() < 0.5 ? context.cluster.brokers : [await someLeader(context)]
+      await Promise.all(struck.map((broker) => broker.setDisk({ hangs: true })))
+      // No restart: the brokers must recover by themselves.
+      const end = async (): Promise<void> => {
+        await Promise.all(struck.map((broker) => broker.setDisk({})))
+      }
+      return { detail: struck.map(({ name }) => name).join(', '), end }
     },
   },
   'flip-down': {
