@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, it } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import {
   type Consumer,
   type ConsumerOptions,
@@ -88,17 +89,15 @@ describe('a fetcher', () => {
     const log = buildLog([{ data: 5 }])
     await using broker = await ScriptedBroker.start([log])
     broker.startFault = () => new StratalogError('LEADER_NOT_AVAILABLE')
-    await using consumer = createConsumer({ bootstrap: broker.bootstrap, connectTimeoutMs: 60_000 })
+    await using consumer = createConsumer({ bootstrap: broker.bootstrap, connectTimeoutMs: NEVER_MS })
     const subscription = await consumer.assign(ALL)
     broker.leaderPort = (mute.address() as AddressInfo).port
     broker.leaderEpoch = 2
     await once(mute, 'connection')
-    const startedMs = performance.now()
     broker.startFault = () => null
     broker.leaderPort = broker.port
     broker.leaderEpoch = 3
-    assert.deepEqual(await read(subscription, 5), [0, 1, 2, 3, 4])
-    assert.ok(performance.now() - startedMs < 10_000)
+    assert.deepEqual(await completes(read(subscription, 5), 'the read'), [0, 1, 2, 3, 4])
     mute.close()
   })
 

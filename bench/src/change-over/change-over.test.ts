@@ -1,7 +1,7 @@
 /**
  * An open cluster is secured while clients write and read, by the steps that docs/security.md tells its operator.
  *
- * `TEST_BROKERS=processes` has each broker in a process of its own, whose log stays after a failure.
+ * A deep run has each broker in a process of its own, whose log stays after a failure.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
@@ -12,6 +12,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { parseEnv } from 'node:util'
 import type { Client } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
+import { IS_DEEP } from '@stratalog/test-support'
 import { outputOf } from '../kafka/run-process.ts'
 import { type Brokers, startHere, startProcesses } from './brokers.ts'
 import {
@@ -33,10 +34,9 @@ const DEADLINE_MS = 180_000
 const folder = await mkdtemp(join(tmpdir(), 'stratalog-change-over-'))
 const files = join(folder, 'security')
 const profile = join(files, 'admin/client.env')
-const hasProcesses = process.env['TEST_BROKERS'] === 'processes'
 let hasPassed = false
 test.after(async () => {
-  if (hasPassed || !hasProcesses) await rm(folder, { recursive: true })
+  if (hasPassed || !IS_DEEP) await rm(folder, { recursive: true })
   else console.error(`the brokers' logs are in ${folder}/data`)
 })
 
@@ -133,7 +133,7 @@ async function addUser({ admin }: Client, { bootstrap, secured }: Access): Promi
 }
 
 test('an open cluster is secured by rolling restarts, and no client fails or misses a record', async () => {
-  await using brokers = await (hasProcesses ? startProcesses : startHere)(join(folder, 'data'))
+  await using brokers = await (IS_DEEP ? startProcesses : startHere)(join(folder, 'data'))
   const open: Access = { bootstrap: [...brokers.addresses.values()].join(',') }
   await using stranger = openClient(open)
   await healthy(stranger)

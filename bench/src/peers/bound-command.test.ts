@@ -3,6 +3,7 @@ import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { missingTool } from '@stratalog/test-support'
 import { boundCommand } from './bound-command.ts'
 
 test('a command runs as it is given', async () => {
@@ -12,7 +13,7 @@ test('a command runs as it is given', async () => {
 
 test('a command ends when its parent is killed', async (t) => {
   const [command, args] = boundCommand('cat', [])
-  if (command === 'cat') return t.skip('needs setpriv')
+  if (command === 'cat') return t.skip(missingTool('setpriv'))
   // Its output stays open until both are gone, as the command inherits it; its input never ends.
   const start = `require('node:child_process').spawn(${JSON.stringify(command)}, ${JSON.stringify(args)}, {
     stdio: ['pipe', 'inherit', 'inherit'],

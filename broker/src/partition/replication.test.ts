@@ -33,6 +33,34 @@ test('after a leader failure no acknowledged batch is lost, and the old leader c
   await set.close()
 })
 
+test('a killed leader is replaced by one election, without waiting for the election timeout', async () => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
+  const { leaderEpoch } = (await set.elected()).bounds()
+  await set.produce(clientBatch('before'))
+  await set.level()
+  const killedMs = set.clock.nowMs()
+  set.crash(1, null)
+  const leader = await set.elected([2, 3])
+  assert.equal((await set.produce(clientBatch('after'))).kind, 'ok')
+  assert.equal(leader.bounds().leaderEpoch, leaderEpoch + 1)
+  const failoverMs = set.clock.nowMs() - killedMs
+  assert.ok(failoverMs <= 200, `the failover took ${failoverMs} ms on the manual clock`)
+  await set.close()
+})
+
+test('a commit takes one round trip', async () => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
+  const leader = await set.elected()
+  await set.level()
+  set.send(clientBatch('a'), () => {})
+  await set.settle()
+  await set.deliverOnce()
+  assert.equal(leader.committedEnd, 0)
+  await set.deliverOnce()
+  assert.equal(leader.committedEnd, 1)
+  await set.close()
+})
+
 test('a follower continues after a clean restart and after a kill', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()

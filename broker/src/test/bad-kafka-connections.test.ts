@@ -110,7 +110,7 @@ test('readers that take nothing hold a bounded number of bytes, and are cut off'
 })
 
 test('4,000 idle connections of one address leave room for others', {
-  skip: process.platform !== 'linux',
+  skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
   const kept = await KeptRecords.start(t)
   const sockets = await open(t, kept, 4000, OTHER_ADDRESS)

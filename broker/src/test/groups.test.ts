@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { AdminService, GroupsService, MetadataService, ProduceService, stratalog } from '@stratalog/proto'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
 import { WireClient, waitFor } from '../testing/wire-client.ts'
 
@@ -10,6 +11,7 @@ type BeatAnswer = stratalog.v1.GroupHeartbeatResponse
 
 const { GroupState } = stratalog.v1
 const GROUP = 'billing'
+const NO_TIMERS = { 'group.heartbeat.interval.ms': NEVER_MS, 'group.session.timeout.ms': 2 * NEVER_MS }
 
 async function start(
   t: TestContext,
@@ -341,7 +343,7 @@ test('a member that is silent for its session is removed, and its partitions go 
 })
 
 test('a heartbeat waits for news for as long as its sender says, and brings it at once', async (t) => {
-  const { broker, client } = await start(t, { settings: { 'group.heartbeat.interval.ms': 60_000 } })
+  const { broker, client } = await start(t, { settings: NO_TIMERS })
   const other = new WireClient(broker.bootstrap)
   t.after(() => other[Symbol.dispose]())
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 2 })
@@ -349,10 +351,12 @@ test('a heartbeat waits for news for as long as its sender says, and brings it a
   const subscription = { topics: ['orders'] }
   const joined = await beat(client, { memberEpoch: 0, subscription, owned: {} })
   const { memberEpoch } = joined
-  const startedMs = performance.now()
-  const quiet = await beat(client, { memberEpoch, owned: joined.assignment! })
-  assert.ok(performance.now() - startedMs < 5_000, 'nobody waits who did not ask for it')
+  const quiet = await completes(
+    beat(client, { memberEpoch, owned: joined.assignment! }),
+    'a heartbeat without maxWaitMs',
+  )
   assert.equal(quiet.assignment, null)
+  const startedMs = performance.now()
   const short = await beat(client, { memberEpoch, maxWaitMs: 200 })
   assert.ok(performance.now() - startedMs >= 200)
   assert.equal(short.assignment, null)
@@ -393,7 +397,7 @@ test('a member whose connection is gone while its heartbeat waits is not told an
 })
 
 test('a broker that stops does not wait for heartbeats that wait', async (t) => {
-  const { broker, client } = await start(t, { settings: { 'group.heartbeat.interval.ms': 60_000 } })
+  const { broker, client } = await start(t, { settings: { ...NO_TIMERS, 'shutdown.grace.ms': NEVER_MS } })
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 2 })
   await findCoordinator(client)
   const { memberEpoch } = await beat(client, { memberEpoch: 0, subscription: { topics: ['orders'] }, owned: {} })
@@ -401,12 +405,10 @@ test('a broker that stops does not wait for heartbeats that wait', async (t) => 
     groupId: GROUP,
     memberId: 'm1',
     memberEpoch,
-    maxWaitMs: 60_000,
+    maxWaitMs: NEVER_MS,
   })
   // Behind it on the same connection: by its answer the other one waits.
   await client.call(GroupsService.describeGroup, { groupId: GROUP })
-  const startedMs = performance.now()
-  await broker.stop()
-  assert.ok(performance.now() - startedMs < 5_000)
+  await completes(broker.stop(), 'stop')
   assert.equal((await waiting).code, 'SHUTTING_DOWN')
 })

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { basicLogin, type HttpAnswer, requestHttp } from '../testing/http-request.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
 
@@ -113,8 +114,10 @@ test('requests act for who logs in, by header or by the cookie of a session', as
   assert.equal((await quorum(headers)).status, 401)
 })
 
-test('half a request ends by itself, and a stop waits for nobody who asks nothing', async () => {
-  await using broker = await startTestBroker()
+test('an incomplete request times out, and a stop does not wait for idle connections', async () => {
+  await using broker = await startTestBroker({
+    settings: { 'shutdown.grace.ms': NEVER_MS, 'connections.max.idle.ms': NEVER_MS },
+  })
   const [host = '', port = ''] = broker.bootstrap.split(':')
   const half = connect(Number(port), host)
   half.write('GET /livez HTTP/1.1\r\nhost: local')
@@ -122,7 +125,5 @@ test('half a request ends by itself, and a stop waits for nobody who asks nothin
   const idle = connect(Number(port), host)
   idle.write('GET /livez HTTP/1.1\r\nhost: localhost\r\n\r\n')
   await new Promise((resolve) => idle.once('data', resolve))
-  const startedMs = performance.now()
-  await broker.stop()
-  assert.ok(performance.now() - startedMs < 1500)
+  await completes(broker.stop(), 'stop')
 })

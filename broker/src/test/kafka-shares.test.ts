@@ -22,6 +22,7 @@ import {
   ShareGroupDescribe,
   ShareGroupHeartbeat,
 } from '@stratalog/kafka'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { dataBatch } from '../testing/batches.ts'
 import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
 import { startTestCluster, type TestCluster } from '../testing/test-cluster.ts'
@@ -168,15 +169,14 @@ test('a member gets what it has room for, and says what becomes of each record',
 })
 
 test('when a connection ends, another member gets the records at once', async (t) => {
+  assert.equal(await configure(t, 'killed', 'share.record.lock.duration.ms', String(NEVER_MS)), 0)
   const [, open] = await begin(t, 'killed', 4)
   const killed = await open('killed')
   assert.deepEqual((await killed.fetch(10)).runs, [[0, 3, 1]])
   const other = await open('other')
-  const waiting = other.fetch(10)
+  const waiting = other.fetch(10, {}, { maxWaitMs: NEVER_MS })
   killed.client[Symbol.dispose]()
-  const startMs = performance.now()
-  assert.deepEqual((await waiting).runs, [[0, 3, 2]])
-  assert.ok(performance.now() - startMs < 5000, 'long before the lock is over')
+  assert.deepEqual((await completes(waiting, 'the fetch')).runs, [[0, 3, 2]])
   assert.equal(await other.acknowledge({ 0: ACCEPT! }, -1), 0)
   assert.deepEqual((await (await open('third')).fetch(10)).runs, [[1, 3, 3]], 'the end of a session releases the rest')
 })

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
+import { missingTool } from '@stratalog/test-support'
 import { ALL_METRICS } from '../service/metrics/metric-table.ts'
 import { basicLogin, requestHttp } from '../testing/http-request.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
@@ -62,7 +63,7 @@ test('all metrics are there, follow what clients do, and have a form that Promet
   assert.deepEqual(missing, [])
   await t.test('promtool finds nothing to say', (t) => {
     const { status, stdout, stderr, error } = spawnSync('promtool', ['check', 'metrics'], { input: text })
-    if (error !== undefined) t.skip('promtool is not installed')
+    if (error !== undefined) t.skip(missingTool('promtool'))
     else assert.deepEqual([status, `${stdout}${stderr}`], [0, ''])
   })
   const open = await requestHttp(bootstrap, '/metrics', {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { AdminService, FetchService, ProduceService, StratalogError, stratalog } from '@stratalog/proto'
 import { type CompressionName, crc32c, RecordBatchBuilder } from '@stratalog/proto/records'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 import { WireClient, waitFor } from '../testing/wire-client.ts'
 
@@ -25,8 +26,8 @@ class PlainReader {
     this.#client = new WireClient(broker.bootstrap)
   }
 
-  static async start(t: TestContext, partitionCount = 1): Promise<PlainReader> {
-    const broker = await startTestBroker()
+  static async start(t: TestContext, partitionCount = 1, settings = {}): Promise<PlainReader> {
+    const broker = await startTestBroker({ settings })
     const reader = new PlainReader(broker)
     t.after(async () => {
       reader.client[Symbol.dispose]()
@@ -165,14 +166,15 @@ test('an answer waits for the first record, no longer than asked, and several pa
 })
 
 test('a broker that stops answers those who wait', async (t) => {
-  const reader = await PlainReader.start(t)
-  const waiting = reader.fetch({ anchor: LATEST }, { maxWaitMs: 60_000 }).catch((error: unknown) => error)
+  const reader = await PlainReader.start(t, 1, { 'shutdown.grace.ms': NEVER_MS })
+  const maxWaitMs = 60_000
+  const sentMs = performance.now()
+  const waiting = reader.fetch({ anchor: LATEST }, { maxWaitMs }).catch((error: unknown) => error)
   await reader.fetch({ anchor: EARLIEST })
-  const startedMs = performance.now()
-  await reader.broker.stop()
+  await completes(reader.broker.stop(), 'stop')
   const answer = await waiting
   if (answer instanceof StratalogError) assert.equal(answer.retriable, true)
-  assert.ok(performance.now() - startedMs < 5000)
+  assert.ok(performance.now() - sentMs < maxWaitMs, 'the stop waited for the fetch to expire')
   await reader.broker.restart()
 })
 

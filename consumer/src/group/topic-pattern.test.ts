@@ -10,9 +10,8 @@ test('a pattern matches whole names, in the syntax of the brokers', () => {
 })
 
 test('where JavaScript cannot tell, in time or at all, a pattern counts as matching', () => {
-  const startedMs = performance.now()
+  // The name does not match, so `true` shows that the backtracking was interrupted.
   assert.equal(matchesAny('([a-z]+-?)+', [`${'a-name-that-is-long-enough-'.repeat(8)}_`]), true)
-  assert.ok(performance.now() - startedMs < 5_000)
   for (const pattern of ['[[:alpha:]]+', '\\pL+', '\\Qa.b\\E', '('])
     assert.equal(matchesAny(pattern, ['5']), true, pattern)
 })

@@ -1,11 +1,12 @@
 /** Where the browser of this machine is: tests bring none of their own. */
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { missingTool } from '@stratalog/test-support'
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome-stable', 'google-chrome', 'chrome']
 const VARIABLE = 'STRATALOG_TEST_BROWSER'
 
-export const NO_BROWSER = `no Chromium on PATH; ${VARIABLE} may name one`
+export const NO_BROWSER = missingTool(`chromium (on PATH, or named by ${VARIABLE})`)
 
 /** Path of a Chromium; null if there is none. */
 export function findBrowser(): string | null {

@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm, statfs, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { missingTool } from '@stratalog/test-support'
 import { dropPages } from './drop-pages.ts'
 
 const MIB = 1024 * 1024
@@ -20,8 +21,9 @@ test('the bytes leave the page cache, the others stay, and the file is the same'
   t.after(() => rm(folder, { recursive: true }))
   const [path, content] = [join(folder, 'file'), Buffer.alloc(12 * MIB, 'pages')]
   await writeFile(path, content, { flush: true })
+  if (cachedBytes(path) === null) return t.skip(missingTool('fincore'))
   const isCounted = DISK_TYPES.includes((await statfs(folder)).type) && cachedBytes(path) === content.length
-  if (!isCounted) return t.skip('it needs fincore, and ext4 or XFS')
+  if (!isCounted) return t.skip('needs the page cache of ext4 or XFS')
   await dropPages(path, 4 * MIB, 8 * MIB)
   const leftBytes = cachedBytes(path)!
   assert.ok(leftBytes > 4 * MIB && leftBytes < 12 * MIB, `${leftBytes} bytes are cached`)

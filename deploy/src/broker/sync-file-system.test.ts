@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { syncFileSystem } from './sync-file-system.ts'
 
 test('the file system of an open file is synced, and a bad descriptor is an error', {
-  skip: process.platform !== 'linux',
+  skip: process.platform !== 'linux' && 'needs syncfs',
 }, async () => {
   const path = join(tmpdir(), `stratalog-sync-${process.pid}`)
   await writeFile(path, 'x')

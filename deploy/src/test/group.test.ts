@@ -66,13 +66,10 @@ class Member {
     this.child.kill('SIGKILL')
   }
 
-  /** @returns how long it took, ms. */
-  async stop(): Promise<number> {
-    const startedAtMs = performance.now()
+  async stop(): Promise<void> {
     this.child.kill('SIGINT')
     const [status] = await once(this.child, 'close')
     assert.equal(status, 130, this.stderr)
-    return performance.now() - startedAtMs
   }
 }
 
@@ -149,8 +146,9 @@ test('two members share the partitions, hand them over, and leave at once', asyn
   assert.match((await command('group', 'seek', 'share', '--to', 'earliest')).stderr, /^error: GROUP_NOT_EMPTY: /)
   const subscribed = await command('group', 'delete-offsets', 'share', '--topic', 'shared', '--yes')
   assert.match(subscribed.stderr, /^error: GROUP_SUBSCRIBED_TO_TOPIC: /)
-  const tookMs = await first.stop()
-  assert.ok(tookMs < 1000, `it took ${tookMs} ms to leave`)
+  await first.stop()
+  // It has left the group, instead of letting its session expire.
+  assert.match(String((await command('group', 'describe', 'share')).stdout), /^members: +1$/m)
   assert.match(first.stderr, /INTERRUPTED: stopped after 30 records; group share goes on with shared-\d at 10/)
   await until(
     async () => new Set(await owners()).size === 1,

@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
+import { missingTool } from '@stratalog/test-support'
 import { SHELLS } from '../completion/shell-scripts.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
 import { TemporaryFolder } from './temporary-folder.ts'
@@ -99,7 +100,7 @@ const TABS: Readonly<Record<(typeof SHELLS)[number], (text: string) => string>> 
 
 for (const shell of SHELLS) {
   test(`${shell} completes the names of topics`, async (t) => {
-    if (spawnSync(shell, ['-c', 'true']).status !== 0) return t.skip(`there is no ${shell}`)
+    if (spawnSync(shell, ['-c', 'true']).status !== 0) return t.skip(missingTool(shell))
     await succeed('profile', 'use', 'test')
     const bin = join(folder.path, 'bin')
     mkdirSync(bin, { recursive: true })

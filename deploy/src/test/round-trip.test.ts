@@ -6,15 +6,14 @@ import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { verifySegment } from '@stratalog/broker'
 import { BrokerProcess } from '../cluster/broker-process.ts'
 import { runProcess, startCommand, waitForOutput } from './command-process.ts'
 import { runCommand } from './run-command.ts'
 import { TemporaryFolder } from './temporary-folder.ts'
 
-/** Real logs of many systems, kept beside the checkout where they are at hand. */
-const LOGHUB = fileURLToPath(new URL('../../../../shared/data/loghub', import.meta.url))
+/** Directory with the 16 sample logs of the loghub collection; see CONTRIBUTING.md. */
+const LOGHUB = process.env['LOGHUB_DIR'] ?? ''
 const HOST = '127.0.0.1'
 
 function startBroker(folder: TemporaryFolder, port = 0): Promise<BrokerProcess> {
@@ -159,7 +158,9 @@ async function waitUntilNotEmpty(bootstrap: string): Promise<void> {
   assert.fail('no record became visible')
 }
 
-test('real logs come back as they were, before and after kill -9', { skip: !existsSync(LOGHUB) }, async () => {
+test('real logs come back as they were, before and after kill -9', {
+  skip: LOGHUB === '' && 'LOGHUB_DIR is not set',
+}, async () => {
   using folder = new TemporaryFolder()
   const names = readdirSync(LOGHUB).filter((name) => name.endsWith('.log'))
   assert.equal(names.length, 16)

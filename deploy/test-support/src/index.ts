@@ -1,4 +1,5 @@
-/** `@stratalog/test-support`: the seed and depth of a test run, seeded random values, and skip reasons. */
+/** `@stratalog/test-support`: the seed and depth of a test run, seeded random values, deadlines, and skip reasons. */
+export { completes, NEVER_MS } from './deadline.ts'
 export { type TestRandom, testRandom } from './random.ts'
 export { fixedSeeds, IS_DEEP, scaled, TEST_DEPTH, TEST_SEED, testSeedRange } from './seeds.ts'
 export { readStrict, SEED_MAX } from './settings.ts'

@@ -6,7 +6,7 @@ import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { isStratalogError, partitionForKey } from '@stratalog/proto'
 import type { CompressionName } from '@stratalog/proto/records'
-import { testRandom } from '@stratalog/test-support'
+import { completes, NEVER_MS, testRandom } from '@stratalog/test-support'
 import { createProducer, jsonSerde, SendBatchError, STRING_SERDE } from '../index.ts'
 import { readBack, valuesByPartition } from './read-back.ts'
 
@@ -336,7 +336,7 @@ test('close delivers what was taken, refuses what comes later, and gives up what
 test('closing the client under a producer fails what is outstanding at once', async () => {
   const name = await topic('client-closed', 1)
   const other = createClient({ bootstrap: broker.bootstrap })
-  const producer = createProducer(other)
+  const producer = createProducer(other, { closeTimeoutMs: NEVER_MS })
   await producer.send({ topic: name, value: 'x' })
   const sends = Array.from({ length: 100 }, () => producer.send({ topic: name, value: 'y' }))
   await other.close()
@@ -345,9 +345,7 @@ test('closing the client under a producer fails what is outstanding at once', as
     if (outcome.status === 'rejected') assert.ok(isStratalogError(outcome.reason, 'CLIENT_CLOSED'))
   }
   await assert.rejects(producer.send({ topic: name, value: 'z' }), { code: 'CLIENT_CLOSED' })
-  const startedMs = Date.now()
-  await producer.close()
-  assert.ok(Date.now() - startedMs < 500)
+  await completes(producer.close(), 'close')
 })
 
 test('tracing channels tell of sends and calls', async () => {

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { createProducer, type DeliveryFailure, StratalogError } from '../index.ts'
 import { valuesByPartition } from './read-back.ts'
 
@@ -118,12 +119,12 @@ test('a host that accepts connections and says nothing does not hold up close', 
   const port = await new Promise<number>((resolve) => {
     mute.listen(0, '127.0.0.1', () => resolve((mute.address() as { port: number }).port))
   })
-  const producer = createProducer({ bootstrap: `127.0.0.1:${port}` })
+  const producer = createProducer(
+    { bootstrap: `127.0.0.1:${port}`, connectTimeoutMs: NEVER_MS },
+    { deliveryTimeoutMs: NEVER_MS, closeTimeoutMs: NEVER_MS },
+  )
   const lost = assert.rejects(producer.send({ topic: 't', value: 'x' }), { code: 'CLIENT_CLOSED' })
-  const startedMs = Date.now()
-  await producer.close({ timeoutMs: 50 })
-  await lost
-  assert.ok(Date.now() - startedMs < 1_000)
+  await completes(Promise.all([producer.close({ timeoutMs: 50 }), lost]), 'close')
   mute.close()
 })
 
@@ -145,14 +146,12 @@ test('close waits through a short outage and gives a lasting one some seconds', 
   const lost = assert.rejects(hurried.send({ topic: 'closing', value: 'fourth' }), (error) => {
     assert.ok(error instanceof StratalogError)
     assert.equal(error.code, 'CLIENT_CLOSED')
-    assert.match(error.message, /no broker had answered for [3-9] s/)
+    // The outage ended it: after at least 3 s, and before the default timeout of 30 s.
+    assert.match(error.message, /no broker had answered for ([3-9]|[12]\d) s/)
     return true
   })
-  const startedMs = performance.now()
   await hurried.close()
   await lost
-  const tookMs = performance.now() - startedMs
-  assert.ok(tookMs >= 2_500 && tookMs < 8_000, `${tookMs} ms`)
 })
 
 test('a client closes the producers that share it first; a second close may shorten the first', async () => {
@@ -164,13 +163,13 @@ test('a client closes the producers that share it first; a second close may shor
   await client.close()
   assert.equal((await sent).offset, 0)
   await broker.stop()
-  const waiting = createProducer({ bootstrap: broker.bootstrap }, { closeTimeoutMs: 60_000 })
+  const waiting = createProducer(
+    { bootstrap: broker.bootstrap },
+    { deliveryTimeoutMs: NEVER_MS, closeTimeoutMs: NEVER_MS },
+  )
   const lost = assert.rejects(waiting.send({ topic: 'shared', value: 'y' }), { code: 'CLIENT_CLOSED' })
-  const startedMs = performance.now()
   const closing = waiting.close()
-  await waiting.close({ timeoutMs: 100 })
-  await Promise.all([closing, lost])
-  assert.ok(performance.now() - startedMs < 5_000)
+  await completes(Promise.all([closing, waiting.close({ timeoutMs: 100 }), lost]), 'close')
 })
 
 test('a topic that is deleted fails what was sent to it; created again it takes new records', async () => {

@@ -13,31 +13,18 @@ const BYTES_PER_SECOND = 300_000
 const VALUE_BYTES = 1_000
 const KIB = 1024
 
-test('a slow line is kept busy, carries each byte once, and holds up no record for long', async () => {
+// line-rate.test.ts checks utilization and latency on a manual clock.
+test('a slow link carries each byte once, without a retry', async () => {
   await using broker = await startDistantBroker({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 })
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'far', partitionCount: 3 })
   await using producer = createProducer(client)
   const upBefore = broker.line.carriedBytes.up
-  const startedMs = performance.now()
   const values = Array.from({ length: 1_500 }, () => random.bytes(VALUE_BYTES))
-  const waitsMs: number[] = []
-  let lastMs = startedMs
-  await Promise.all(
-    values.map(async (value, index) => {
-      await producer.send({ topic: 'far', value, partition: index % 3 })
-      const nowMs = performance.now()
-      waitsMs.push(nowMs - lastMs)
-      lastMs = nowMs
-    }),
-  )
-  const tookMs = performance.now() - startedMs
+  await Promise.all(values.map((value, index) => producer.send({ topic: 'far', value, partition: index % 3 })))
   const bytes = values.length * VALUE_BYTES
-  const share = bytes / BYTES_PER_SECOND / (tookMs / 1000)
-  assert.ok(share > 0.7, `${(share * 100).toFixed(0)} % of the line`)
   const carriedBytes = broker.line.carriedBytes.up - upBefore
   assert.ok(carriedBytes < bytes * 1.1, `${carriedBytes} bytes for ${bytes}`)
-  assert.ok(Math.max(...waitsMs) < 5_000, `${Math.max(...waitsMs)} ms without an acknowledgement`)
   assert.equal(producer.stats().retryCount, 0)
 })
 

@@ -1,44 +1,48 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
+import { NEVER_MS } from '@stratalog/test-support'
 import { ClosingTime, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
+import { afterReading } from './deadline.ts'
 
-/** How long a close with this time would wait, ms; at most `watchedMs`, and Infinity beyond it. */
+const STEP_MS = 100
+
+/** The time after which a close is over, on a manual clock; Infinity if it is not over within `NEVER_MS`. */
 async function lengthMs(
+  t: TestContext,
   timeoutMs: number | undefined,
   silentMs: number,
   shorten?: (time: ClosingTime) => void,
 ): Promise<number> {
-  const startedMs = performance.now()
-  let over = (_tookMs: number): void => {}
-  const took = new Promise<number>((resolve) => {
-    over = resolve
-  })
+  let nowMs = 0
+  let overMs = Infinity
+  const clock = t.mock.method(performance, 'now', () => nowMs)
+  t.mock.timers.enable({ apis: ['setInterval'] })
   const closing = new ClosingTime(timeoutMs, {
     silentMs: () => silentMs,
-    onOver: () => over(performance.now() - startedMs),
+    onOver: () => {
+      overMs = nowMs
+    },
   })
   shorten?.(closing)
-  const watch = setTimeout(() => over(Infinity), 2_500)
-  const tookMs = await took
+  while (nowMs <= NEVER_MS) {
+    await new Promise<void>((resolve) => afterReading(resolve))
+    if (overMs < Infinity) break
+    nowMs += STEP_MS
+    t.mock.timers.tick(STEP_MS)
+  }
   closing.end()
-  clearTimeout(watch)
-  return tookMs
+  t.mock.timers.reset()
+  clock.mock.restore()
+  return overMs
 }
 
-test('a close ends at its time, sooner when asked again, and in a lasting outage when no time was given', async () => {
-  const [none, given, shortened, outage, answering, patient] = await Promise.all([
-    lengthMs(0, 0),
-    lengthMs(300, 0),
-    lengthMs(60_000, 0, (time) => time.shorten(300)),
-    lengthMs(undefined, 5_000),
-    lengthMs(undefined, 1_000),
-    lengthMs(60_000, 5_000),
-  ])
-  assert.ok(none < 290, `${none} ms`)
-  assert.ok(given >= 300 && shortened >= 300, `${given}, ${shortened} ms`)
-  assert.ok(given < Infinity && shortened < Infinity)
-  assert.ok(outage >= 1_000 && outage < Infinity, `${outage} ms`)
-  assert.deepEqual([answering, patient], [Infinity, Infinity])
+test('a close ends at its timeout, sooner when shortened, and in a lasting outage when no timeout was given', async (t) => {
+  assert.equal(await lengthMs(t, 0, 0), 0)
+  assert.equal(await lengthMs(t, 300, 0), 300)
+  assert.equal(await lengthMs(t, 60_000, 0, (time) => time.shorten(300)), 300)
+  assert.equal(await lengthMs(t, undefined, 5_000), 1_000)
+  assert.equal(await lengthMs(t, undefined, 1_000), 30_000)
+  assert.equal(await lengthMs(t, 60_000, 5_000), 60_000)
 })
 
 test('a time that is none is refused', () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { describe, test } from 'node:test'
 import { gzipSync } from 'node:zlib'
+import { missingTool } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
 import type { BlockCodec } from './block-codec.ts'
 import type { CompressionName } from './codec.ts'
@@ -33,7 +34,7 @@ const content = fc
   .map((parts) => Buffer.concat(parts.flatMap(([bytes, times]) => Array<Uint8Array>(times).fill(bytes))))
 
 for (const [name, codec] of implementations) {
-  describe(name, { skip: codec === null ? 'not installed on this platform' : false }, () => {
+  describe(name, { skip: codec === null && missingTool(name) }, () => {
     if (codec === null) return
 
     test('what was compressed comes back, both ways', async () => {
@@ -92,7 +93,7 @@ for (const [name, codec] of implementations) {
 }
 
 test('lz4 by native code: a section of up to 4 MiB is one block that names its size', {
-  skip: nativeLz4Codec === null,
+  skip: nativeLz4Codec === null && missingTool('lz4-napi'),
 }, async () => {
   const codec = nativeLz4Codec!
   const headers = {
@@ -113,7 +114,9 @@ test('lz4 by native code: a section of up to 4 MiB is one block that names its s
   await assert.rejects(codec.decompress(lying, large.length), CorruptMessageError)
 })
 
-test('native and JavaScript read each other', { skip: nativeSnappyCodec === null || nativeLz4Codec === null }, () => {
+test('native and JavaScript read each other', {
+  skip: (nativeSnappyCodec === null || nativeLz4Codec === null) && missingTool('snappy or lz4-napi'),
+}, () => {
   const pairs = [
     [jsSnappyCodec, nativeSnappyCodec!],
     [jsLz4Codec, nativeLz4Codec!],
@@ -158,7 +161,7 @@ test('a small input that claims a huge output is refused before memory is taken 
 })
 
 for (const [name, codec] of implementations.filter(([name]) => name.startsWith('lz4'))) {
-  describe(`${name} frames of other writers`, { skip: codec === null }, () => {
+  describe(`${name} frames of other writers`, { skip: codec === null && missingTool(name) }, () => {
     if (codec === null) return
 
     test('linked blocks, sizes and checksums, as the lz4 command writes them', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import { testRandom } from '@stratalog/test-support'
+import { NEVER_MS, testRandom } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
 import pino from 'pino'
 import { StartupError } from '../../runtime/startup-error.ts'
@@ -273,7 +273,16 @@ test('what comes before the beginning is held until then', async (t) => {
   assert.equal((await raw.heard('hello')).hello.identity.brokerId, 1)
 })
 
-test('a peer whose sockets break is down at once; one that falls silent, after its time', async (t) => {
+test('a peer whose sockets break is down without waiting for the peer timeout', async (t) => {
+  const subject = await start(t, 1, { pingIntervalMs: 20, peerTimeoutMs: NEVER_MS })
+  const broker = await rawBroker(t, (peer) => peer.say({ kind: 'pong' }))
+  subject.peers.setPeers(new Map([[2, broker.address]]))
+  await waitFor(() => subject.peers.isUp(2), 'up')
+  for (const { socket } of broker.peers) socket.destroy()
+  await waitFor(() => subject.listener.events.includes('down 2'), 'down')
+})
+
+test('a peer is down when its sockets break or it falls silent, and up again afterwards', async (t) => {
   const subject = await start(t, 1, { pingIntervalMs: 20, peerTimeoutMs: 100 })
   let isSilent = false
   const broker = await rawBroker(t, (peer) => {
@@ -281,10 +290,8 @@ test('a peer whose sockets break is down at once; one that falls silent, after i
   })
   subject.peers.setPeers(new Map([[2, broker.address]]))
   await waitFor(() => subject.peers.isUp(2), 'up')
-  const brokeAt = performance.now()
   for (const { socket } of broker.peers) socket.destroy()
   await waitFor(() => !subject.peers.isUp(2), 'down')
-  assert.ok(performance.now() - brokeAt < 500)
   await waitFor(() => subject.peers.isUp(2), 'up again')
   isSilent = true
   await waitFor(() => subject.listener.events.length === 4, 'down for silence')

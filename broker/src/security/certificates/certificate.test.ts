@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect, createServer, type TLSSocket } from 'node:tls'
+import { missingTool } from '@stratalog/test-support'
 import { issueCertificate } from './certificate.ts'
 import { createClusterAuthority, issueBrokerCertificate, issueClientCertificate } from './identities.ts'
 
@@ -76,7 +77,7 @@ test('broker and client accept each other in a TLS handshake', async () => {
   server.close()
 })
 
-const whyNoOpenssl = spawnSync('openssl', ['version']).error === undefined ? false : 'openssl is not installed'
+const whyNoOpenssl = spawnSync('openssl', ['version']).error === undefined ? false : missingTool('openssl')
 
 test('OpenSSL accepts them in strict mode, also from its own RSA authority', { skip: whyNoOpenssl }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'stratalog-certificates-'))

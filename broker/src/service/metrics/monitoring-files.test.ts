@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { missingTool } from '@stratalog/test-support'
 import { processMetrics } from './exposition.ts'
 import { ALL_METRICS } from './metric-table.ts'
 
@@ -40,7 +41,7 @@ test('each alert has its section in the runbook, and names it', () => {
 test('promtool finds the rules right, and they fire when they should', (t) => {
   const run = (...args: readonly string[]) => spawnSync('promtool', args, { encoding: 'utf8' })
   if (run('--version').error !== undefined) {
-    t.skip('promtool is not installed')
+    t.skip(missingTool('promtool'))
     return
   }
   const folder = fileURLToPath(new URL('deploy/monitoring/', ROOT))

@@ -1,11 +1,10 @@
 /** `close` awaited by what it would wait for: it resolves at once, and the member leaves when that is done. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { type Consumer, createConsumer, type GroupSubscription, type SubscribeOptions } from '../../index.ts'
 import { GroupWorld, range, until } from './group-world.ts'
 
-/** Far below the time that a close may wait. */
-const AT_ONCE_MS = 5_000
 const COUNT = 3
 
 let world: GroupWorld
@@ -36,8 +35,8 @@ const WAYS: Record<string, (subscription: GroupSubscription, close: Close) => Pr
 }
 
 async function open(group: string, options: Partial<SubscribeOptions> = {}): Promise<[Consumer, GroupSubscription]> {
-  const consumer = createConsumer({ bootstrap: world.broker.bootstrap })
-  const what = { group, topics: ['t'], from: 'earliest', closeTimeoutMs: 60_000, ...options } as const
+  const consumer = createConsumer({ bootstrap: world.broker.bootstrap, closeTimeoutMs: NEVER_MS })
+  const what = { group, topics: ['t'], from: 'earliest', closeTimeoutMs: NEVER_MS, ...options } as const
   return [consumer, await consumer.subscribe(what)]
 }
 
@@ -46,11 +45,9 @@ for (const [way, read] of Object.entries(WAYS)) {
     for (const whose of ['consumer', 'subscription'] as const) {
       const group = `${way}, ${whose}`
       const [consumer, subscription] = await open(group)
-      const startedMs = performance.now()
       const close = (): Promise<void> => (whose === 'consumer' ? consumer.close() : subscription.close())
-      await read(subscription, close)
-      await consumer.close()
-      assert.ok(performance.now() - startedMs < AT_ONCE_MS, `${performance.now() - startedMs} ms`)
+      await completes(read(subscription, close), 'the read')
+      await completes(consumer.close(), 'close')
       const [committed] = await world.client.admin.fetchOffsets(group)
       assert.equal(committed?.offset, way.includes('batches') ? COUNT : 1)
     }
@@ -62,21 +59,20 @@ it('ends at once in onRevoked', async () => {
   const [consumer, subscription] = await open('hook', { onRevoked: async () => void (await close()) })
   close = () => consumer.close()
   await until(() => subscription.assignment.length === 1, 'it has the partition')
-  const startedMs = performance.now()
-  await consumer.close()
-  assert.ok(performance.now() - startedMs < AT_ONCE_MS)
+  await completes(consumer.close(), 'close')
 })
 
 it('of the client under it ends at once too, in a handler and in a loop', async () => {
   for (const way of ['a handler', 'a loop over records']) {
     const [consumer, subscription] = await open(`client, ${way}`)
-    const startedMs = performance.now()
     await assert.rejects(
-      WAYS[way]!(subscription, () => consumer.client.close()),
+      completes(
+        WAYS[way]!(subscription, () => consumer.client.close()),
+        'the read',
+      ),
       { code: 'CLIENT_CLOSED' },
     )
-    await consumer.close()
-    assert.ok(performance.now() - startedMs < AT_ONCE_MS, `${performance.now() - startedMs} ms`)
+    await completes(consumer.close(), 'close')
     // Without a client nothing could be committed: the record comes again.
     const [committed] = await world.client.admin.fetchOffsets(`client, ${way}`)
     assert.equal(committed?.offset ?? 0, 0)

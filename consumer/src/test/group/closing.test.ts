@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createClient } from '@stratalog/client'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { createConsumer } from '../../index.ts'
 import { GroupWorld, range, until } from './group-world.ts'
+
+const DEFAULT_CLOSE_MS = 30_000
 
 test('a member with a running handler closes in seconds while the broker is away', async () => {
   await using world = await GroupWorld.start(1)
@@ -22,7 +25,8 @@ test('a member with a running handler closes in seconds while the broker is away
   const startedMs = performance.now()
   await consumer.close()
   const tookMs = performance.now() - startedMs
-  assert.ok(tookMs >= 2_500 && tookMs < 8_000, `${tookMs} ms`)
+  assert.ok(tookMs >= 2_500, `${tookMs} ms`)
+  assert.ok(tookMs < DEFAULT_CLOSE_MS, 'the outage must end the close before the default timeout does')
   release()
   await running
 })
@@ -31,8 +35,13 @@ test('a close that gives a handler up in time settles run; a later call shortens
   await using world = await GroupWorld.start(1)
   await using client = createClient({ bootstrap: world.broker.bootstrap })
   await using consumer = createConsumer(client)
-  for (const first of [{ timeoutMs: 200 }, { timeoutMs: 60_000 }]) {
-    const subscription = await consumer.subscribe({ group: 'g', topics: ['t'], from: 'earliest' })
+  for (const first of [{ timeoutMs: 200 }, { timeoutMs: NEVER_MS }]) {
+    const subscription = await consumer.subscribe({
+      group: 'g',
+      topics: ['t'],
+      from: 'earliest',
+      closeTimeoutMs: NEVER_MS,
+    })
     let isHanging = false
     const running = subscription.run({
       handler: () => {
@@ -42,13 +51,8 @@ test('a close that gives a handler up in time settles run; a later call shortens
     })
     await world.write(0, [1])
     await until(() => isHanging, 'a handler hangs')
-    const startedMs = performance.now()
     const closing = subscription.close(first)
-    await subscription.close({ timeoutMs: 300 })
-    await closing
-    await running
-    const tookMs = performance.now() - startedMs
-    assert.ok(tookMs < 5_000, `${tookMs} ms`)
+    await completes(Promise.all([closing, subscription.close({ timeoutMs: 300 }), running]), 'close')
   }
   const last = await consumer.subscribe({ group: 'g', topics: ['t'], from: 'earliest' })
   await assert.rejects(last.close({ timeoutMs: -1 }), { code: 'INVALID_CONFIG' })
@@ -58,7 +62,12 @@ test('a consumer passes the time for its close on to its member, and refuses one
   await using world = await GroupWorld.start(1)
   await using client = createClient({ bootstrap: world.broker.bootstrap })
   const consumer = createConsumer(client)
-  const subscription = await consumer.subscribe({ group: 'g', topics: ['t'], from: 'earliest' })
+  const subscription = await consumer.subscribe({
+    group: 'g',
+    topics: ['t'],
+    from: 'earliest',
+    closeTimeoutMs: NEVER_MS,
+  })
   await assert.rejects(consumer.close({ timeoutMs: -1 }), { code: 'INVALID_CONFIG' })
   assert.equal(subscription.closed, false)
   let isHanging = false
@@ -70,11 +79,7 @@ test('a consumer passes the time for its close on to its member, and refuses one
   })
   await world.write(0, [1])
   await until(() => isHanging, 'a handler hangs')
-  const startedMs = performance.now()
-  await consumer.close({ timeoutMs: 200 })
-  await running
-  const tookMs = performance.now() - startedMs
-  assert.ok(tookMs < 5_000, `${tookMs} ms`)
+  await completes(Promise.all([consumer.close({ timeoutMs: 200 }), running]), 'close')
 })
 
 test('a consumer that is closed while its next subscription waits for the last one to leave joins no group', async () => {

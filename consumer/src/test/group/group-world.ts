@@ -72,12 +72,17 @@ export class GroupWorld implements AsyncDisposable {
   }
 
   /** @param partitionCount of topic `t`; 0 = no topic. */
-  static async start(partitionCount: number, heartbeatIntervalMs = 500): Promise<GroupWorld> {
+  static async start(
+    partitionCount: number,
+    heartbeatIntervalMs = 500,
+    overrides: Readonly<Record<string, number>> = {},
+  ): Promise<GroupWorld> {
     const settings = {
       'group.heartbeat.interval.ms': heartbeatIntervalMs,
       'group.session.timeout.ms': 6_000,
       'group.min.session.timeout.ms': 500,
       'offsets.topic.partitions': 2,
+      ...overrides,
     }
     const world = new GroupWorld(await startTestBroker({ settings }))
     if (partitionCount > 0) await world.client.admin.createTopic({ name: 't', partitionCount })

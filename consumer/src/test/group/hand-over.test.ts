@@ -4,11 +4,12 @@
  */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import type { ConsumerRecord } from '../../index.ts'
 import { GroupWorld, range, type TestMember, until } from './group-world.ts'
 
-const INTERVAL_MS = 120_000
-const SESSION_MS = 600_000
+const INTERVAL_MS = NEVER_MS
+const SESSION_MS = 2 * NEVER_MS
 const MEMBER_COUNT = 8
 const PARTITION_COUNT = 32
 /** Of each partition. */
@@ -59,24 +60,18 @@ it('does not wait for a heartbeat interval: members come, leave and are closed a
   const three = [first, second, third]
   await until(() => three.every(({ owned }) => owned.length === 2), 'three share')
   assert.equal(new Set(three.flatMap(({ owned }) => owned)).size, 6)
-  const closingMs = performance.now()
-  await second.subscription.close()
-  const tookMs = performance.now() - closingMs
-  assert.ok(tookMs < 5_000, `closed after ${tookMs} ms, with a heartbeat at the coordinator`)
+  await completes(second.subscription.close({ timeoutMs: NEVER_MS }), 'close with a parked heartbeat')
   await until(() => first.owned.length === 3 && third.owned.length === 3, 'two share')
   await world.client.admin.addPartitions('t', 8)
   await until(() => first.owned.length === 4 && third.owned.length === 4, 'they have the new partitions')
 })
 
 it('stays with its partitions when the broker goes with a heartbeat, and comes back', async () => {
-  await using world = await GroupWorld.start(2, INTERVAL_MS)
+  await using world = await GroupWorld.start(2, INTERVAL_MS, { 'shutdown.grace.ms': NEVER_MS })
   const events: string[] = []
   const member = await world.join({ ...PATIENT, onLost: () => void events.push('lost') })
   await until(() => member.owned.length === 2, 'it has all')
-  const startedMs = performance.now()
-  await world.broker.stop()
-  const tookMs = performance.now() - startedMs
-  assert.ok(tookMs < 5_000, `the broker stopped after ${tookMs} ms: it has not waited for the heartbeat`)
+  await completes(world.broker.stop(), 'stop with a parked heartbeat')
   await world.broker.restart()
   const second = await world.join(PATIENT)
   await until(() => member.owned.length === 1 && second.owned.length === 1, 'they share')

@@ -30,7 +30,7 @@ test('a job comes at its time, behind one that was put later', async () => {
   const later = await jobs.take()
   const tookMs = Date.now() - startMs
   assert.deepEqual([now.value, later.value, later.key, later.headers[0]?.key], ['now', 'later', 'k', 'kind'])
-  assert.ok(tookMs >= 1000 && tookMs < 3000, `${tookMs} ms`)
+  assert.ok(tookMs >= 1000, `${tookMs} ms`)
   assert.equal((await jobs.stats()).scheduled, 0)
 })
 

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
-import { testRandom } from '@stratalog/test-support'
+import { completes, NEVER_MS, testRandom } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 
 const random = testRandom('queue')
@@ -87,15 +87,13 @@ test('a job whose handler throws comes again, and after the fifth attempt is wit
 })
 
 test('what a worker had goes to others when it is gone, at once', async () => {
-  const first = createQueue<string>(client, 'left')
+  const first = createQueue<string>(client, 'left', { lockMs: NEVER_MS })
   await using second = createQueue<string>(client, 'left')
   await first.put('x')
   const lost = await first.take()
   const waiting = second.take()
-  const startMs = performance.now()
   await first.close()
-  const job = await waiting
-  assert.ok(performance.now() - startMs < 1000)
+  const job = await completes(waiting, 'the redelivery')
   assert.deepEqual([job.id, job.attempt], [lost.id, 2])
   assert.ok(lost.signal.aborted)
   await job.done()

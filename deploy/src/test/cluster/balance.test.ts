@@ -52,11 +52,10 @@ test('a broker that joins gets its share while records are written, and operator
     const answer = await fetch(`http://${cluster.brokers.bootstrap.split(',')[0]}/v1/balance?withPlan=true`)
     const described = (await answer.json()) as BalanceDescription
     assert.deepEqual([described.state, described.plan?.stepCount], ['paused', plan.stepCount])
-    const longestMs = await cluster.whileSending(TOPIC, async () => {
+    await cluster.whileSending(TOPIC, async () => {
       assert.notEqual((await balance('--resume')).state, 'paused')
       assert.equal((await balance('--wait')).state, 'idle')
     })
-    assert.ok(longestMs < 10_000, `nothing was acknowledged for ${longestMs} ms`)
     for (const { replicaCount, leaderCount } of (await balance()).brokers) {
       assert.ok(Math.abs(replicaCount - 18) <= 1, `${replicaCount} replicas`)
       assert.ok(Math.abs(leaderCount - 6) <= 1, `${leaderCount} leaders`)

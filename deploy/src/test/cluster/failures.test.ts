@@ -18,6 +18,13 @@ async function leaderOf(cluster: TestCluster, partition: number): Promise<number
   return leaderId
 }
 
+function awaitOtherLeader(cluster: TestCluster, partition: number, formerLeaderId: number): Promise<void> {
+  return cluster.until(
+    async () => (await leaderOf(cluster, partition)) !== formerLeaderId,
+    () => `no other broker than ${formerLeaderId} became the leader of partition ${partition}`,
+  )
+}
+
 /** Folder of a partition's segments on a broker. */
 function folderOf(cluster: TestCluster, brokerId: number, partition: number): string {
   return join(cluster.dataDir(brokerId), 'topics', `${TOPIC}-${partition}`)
@@ -53,13 +60,13 @@ describe('brokers that come back with their disks', () => {
 
   it('each broker in turn is killed under load; nothing is lost, and it catches up when it is back', async () => {
     for (const brokerId of [1, 2, 3]) {
-      const longestMs = await cluster.whileSending(TOPIC, async () => {
+      await cluster.whileSending(TOPIC, async () => {
         await broker(cluster, brokerId).kill()
         await cluster.send(TOPIC, 200)
+        for (const partition of [0, 1, 2]) await awaitOtherLeader(cluster, partition, brokerId)
         await cluster.brokers.restart(brokerId)
         await cluster.healthy()
       })
-      assert.ok(longestMs < 10_000, `a write took ${longestMs} ms`)
     }
     await cluster.checkAll(TOPIC)
   })
@@ -75,13 +82,16 @@ describe('brokers that come back with their disks', () => {
 
   it('a broker paused past the election timeout neither serves nor acknowledges when it goes on', async () => {
     const victim = await leaderOf(cluster, 0)
-    const longestMs = await cluster.whileSending(TOPIC, async () => {
+    await cluster.whileSending(TOPIC, async () => {
       process.kill(broker(cluster, victim).pid, 'SIGSTOP')
-      await new Promise((resolve) => setTimeout(resolve, 3000))
-      process.kill(broker(cluster, victim).pid, 'SIGCONT')
+      try {
+        await awaitOtherLeader(cluster, 0, victim)
+        await cluster.send(TOPIC, 30)
+      } finally {
+        process.kill(broker(cluster, victim).pid, 'SIGCONT')
+      }
       await cluster.healthy()
     })
-    assert.ok(longestMs < 15_000, `a write took ${longestMs} ms`)
     await cluster.checkAll(TOPIC)
   })
 })

@@ -7,8 +7,6 @@ import { TestCluster } from './test-cluster.ts'
 
 const TOPIC = 'orders'
 const PARTITION_COUNT = 3
-/** An election and what follows it, on a machine that is busy. */
-const FAILOVER_MS = 10_000
 
 type Beat = stratalog.v1.GroupHeartbeatResponse
 
@@ -79,10 +77,8 @@ describe('groups of one cluster', () => {
       await commit(groups, 'billing', offset, memberEpoch)
       const { brokerId } = await groups.coordinatorOf('billing')
       await cluster.brokers.brokers[brokerId - 1]!.kill()
-      const killedMs = performance.now()
       assert.deepEqual(await committed(groups, 'billing'), [offset, offset, offset])
-      const tookMs = performance.now() - killedMs
-      assert.ok(tookMs < FAILOVER_MS, `the next coordinator answered after ${tookMs} ms`)
+      assert.notEqual((await groups.coordinatorOf('billing')).brokerId, brokerId)
       const beat = await groups.heartbeat({
         groupId: 'billing',
         memberId: 'm1',
@@ -179,14 +175,11 @@ test('a heartbeat that waits when its coordinator is stopped or killed waits at 
     })
     const { brokerId } = await others.coordinatorOf(groupId)
     await others.call(GroupsService.fetchOffsets, { groupId })
-    const endedMs = performance.now()
     await cluster.brokers.brokers[brokerId - 1]![end]()
     await committed(others, groupId)
     assert.equal(told, null, 'it waits, wherever')
     await join(others, groupId, 'm2')
     await noted
-    const tookMs = performance.now() - endedMs
-    assert.ok(tookMs < FAILOVER_MS, `told after ${tookMs} ms`)
     const kept = told!.assignment!.partitions!.flatMap(({ partitions }) => partitions!)
     assert.ok(kept.length < PARTITION_COUNT, 'it is to give up some')
     await cluster.brokers.restart(brokerId)

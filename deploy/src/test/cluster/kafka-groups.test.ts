@@ -7,6 +7,7 @@ import {
   FindCoordinator,
   Heartbeat,
   JoinGroup,
+  KAFKA_ERRORS,
   KafkaReader,
   KafkaWriter,
   type MessageType,
@@ -51,8 +52,24 @@ class Member {
     throw new Error('no broker names the coordinator')
   }
 
-  /** @returns the partitions that it is assigned. */
+  /**
+   * Joins as a Kafka client does: after an error it looks up the coordinator again, which may have moved, and retries.
+   * @returns the partitions that it is assigned.
+   */
   async join(): Promise<readonly number[]> {
+    let assigned: readonly number[] = []
+    await this.#cluster.until(
+      async () => {
+        await this.connect()
+        assigned = await this.#joinOnce()
+        return true
+      },
+      () => 'the member does not join',
+    )
+    return assigned
+  }
+
+  async #joinOnce(): Promise<readonly number[]> {
     const groupId = this.#groupId
     const subscription = encode(ConsumerProtocolSubscription, { topics: [TOPIC] })
     const protocols = [{ name: 'range', metadata: subscription }]
@@ -64,8 +81,11 @@ class Member {
       protocols,
     }
     let joined = await this.client.call(JoinGroup, 9, { ...request, memberId: this.memberId })
-    if (joined.errorCode === 79)
-      joined = await this.client.call(JoinGroup, 9, { ...request, memberId: joined.memberId })
+    if (joined.errorCode === KAFKA_ERRORS.MEMBER_ID_REQUIRED) {
+      this.memberId = joined.memberId
+      joined = await this.client.call(JoinGroup, 9, { ...request, memberId: this.memberId })
+    }
+    if (joined.errorCode === KAFKA_ERRORS.UNKNOWN_MEMBER_ID) this.memberId = ''
     assert.equal(joined.errorCode, 0)
     this.memberId = joined.memberId
     this.generationId = joined.generationId
@@ -130,11 +150,7 @@ describe('groups of Kafka clients', () => {
 
   it('the coordinator is killed: the next one goes on with the generation and the offsets', async () => {
     using member = new Member(cluster, 'billing')
-    await member.connect()
-    await cluster.until(
-      async () => (await member.join()).length === PARTITIONS.length,
-      () => 'the member does not join',
-    )
+    assert.deepEqual(await member.join(), PARTITIONS)
     assert.equal(await member.commit(7), 0)
     const killed = await member.connect()
     await cluster.brokers.brokers[killed - 1]!.kill()
@@ -153,11 +169,7 @@ describe('groups of Kafka clients', () => {
 
   it('a service moves from Kafka clients to our own: the partitions go over one process at a time', async () => {
     using member = new Member(cluster, 'moving')
-    await member.connect()
-    await cluster.until(
-      async () => (await member.join()).length === PARTITIONS.length,
-      () => 'the member does not join',
-    )
+    assert.deepEqual(await member.join(), PARTITIONS)
     await using consumer = createConsumer(cluster.client)
     const subscription = await consumer.subscribe({ group: 'moving', topics: [TOPIC], from: 'earliest' })
     const read = new Set<number>()
@@ -168,7 +180,7 @@ describe('groups of Kafka clients', () => {
       async () => {
         // Leaderships move back to the broker that was killed, and with them the group's coordinator.
         await member.connect()
-        return (await member.beat()) === 27
+        return (await member.beat()) === KAFKA_ERRORS.REBALANCE_IN_PROGRESS
       },
       () => 'the member is not told that another has joined',
     )

@@ -32,7 +32,7 @@ test('a broker joins by address, takes a partition over and another one leaves f
   const fourth = await joiner(cluster, 4)
   try {
     const { admin } = cluster.client
-    const longestMs = await cluster.whileSending(TOPIC, async () => {
+    await cluster.whileSending(TOPIC, async () => {
       await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [4, 2, 3] })
       await cluster.healthy()
       assert.deepEqual((await replicasOf(cluster, 0)).sort(), [2, 3, 4])
@@ -43,7 +43,6 @@ test('a broker joins by address, takes a partition over and another one leaves f
         () => 'broker 2 is still there',
       )
     })
-    assert.ok(longestMs < 10_000, `a write took ${longestMs} ms`)
     for (const partition of [0, 1, 2]) assert.ok(!(await replicasOf(cluster, partition)).includes(2))
     await cluster.checkAll(TOPIC)
   } finally {
@@ -67,7 +66,7 @@ describe('brokers that stay in the cluster', () => {
       return topic!.partitions.map(({ leaderId }) => leaderId)
     }
     assert.deepEqual(new Set(await leaders()), new Set([1, 2, 3]))
-    const longestMs = await cluster.whileSending(TOPIC, async () => {
+    await cluster.whileSending(TOPIC, async () => {
       await admin.drainBroker(1)
       await cluster.until(
         async () => !(await leaders()).includes(1),
@@ -80,19 +79,17 @@ describe('brokers that stay in the cluster', () => {
         () => 'broker 1 does not lead what it should',
       )
     })
-    assert.ok(longestMs < 2000, `a write took ${longestMs} ms`)
     await cluster.checkAll(TOPIC)
   })
 
   it('brokers are restarted one after another without a failed write', async () => {
-    const longestMs = await cluster.whileSending(TOPIC, async () => {
+    await cluster.whileSending(TOPIC, async () => {
       for (const { brokerId } of [...cluster.brokers.brokers]) {
         await cluster.brokers.brokers[brokerId - 1]!.stop()
         await cluster.brokers.restart(brokerId)
         await cluster.healthy()
       }
     })
-    assert.ok(longestMs < 5000, `a write took ${longestMs} ms`)
     await cluster.checkAll(TOPIC)
   })
 

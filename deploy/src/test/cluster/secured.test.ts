@@ -4,6 +4,7 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { freePorts } from '../../cluster/dev-topology.ts'
 import { startCommand, waitForOutput } from '../command-process.ts'
 import { runCommand } from '../run-command.ts'
@@ -14,9 +15,8 @@ const dir = folder.join('security')
 const brokers: ChildProcess[] = []
 
 async function run(args: readonly string[], input = '', profile = `${dir}/admin/client.env`) {
-  const startedMs = performance.now()
   const { status, stdout, stderr } = await runCommand(args, { input, env: { STRATALOG_PROFILE: profile } })
-  return { status, stdout: String(stdout), stderr, tookMs: performance.now() - startedMs }
+  return { status, stdout: String(stdout), stderr }
 }
 
 async function succeeds(args: readonly string[], input = '', profile?: string): Promise<string> {
@@ -71,10 +71,12 @@ test('who is not let in is told at once why', async () => {
     ['consume', 'orders', '--follow'],
     ['consume', 'orders', '--group', 'billing', '--follow'],
   ]) {
-    const { status, stderr, tookMs } = await run([...command, ...login], 'x\n')
+    const { status, stderr } = await completes(
+      run([...command, ...login, '--timeout', String(NEVER_MS)], 'x\n'),
+      command.join(' '),
+    )
     assert.equal(status, 1, stderr)
     assert.match(stderr, /error: SASL_AUTHENTICATION_FAILED/)
-    assert.ok(tookMs < 15_000, `${command.join(' ')} took ${tookMs} ms`)
   }
   const bootstrap = ['--bootstrap', '127.0.0.1:1']
   assert.equal((await run(['topic', 'list', ...bootstrap, '--timeout', '2000'], '', '')).status, 5)

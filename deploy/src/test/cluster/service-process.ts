@@ -9,9 +9,10 @@ import { writeSync } from 'node:fs'
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { NEVER_MS } from '@stratalog/test-support'
 
 const [bootstrap = '', input = '', output = ''] = process.argv.slice(2)
-const client = createClient({ bootstrap })
+const client = createClient({ bootstrap, closeTimeoutMs: NEVER_MS })
 const producer = createProducer(client)
 const consumer = createConsumer(client)
 

@@ -72,16 +72,13 @@ export class TestCluster implements AsyncDisposable {
     await Promise.all(Array.from({ length: count }, () => this.#sendOne(producer, topic)))
   }
 
-  /** Sends one record after another, a few at a time, while `during` runs. @returns the longest time without an acknowledgement, ms. */
-  async whileSending(topic: string, during: () => Promise<void>): Promise<number> {
+  /** Sends one record after another, a few at a time, while `during` runs. Rejects if a write fails. */
+  async whileSending(topic: string, during: () => Promise<void>): Promise<void> {
     await using producer = createProducer(this.client)
-    let longestMs = 0
     let done = false
     const one = async (): Promise<void> => {
       while (!done) {
-        const startedMs = performance.now()
         await this.#sendOne(producer, topic)
-        longestMs = Math.max(longestMs, performance.now() - startedMs)
         await delay(PACE_MS)
       }
     }
@@ -92,7 +89,6 @@ export class TestCluster implements AsyncDisposable {
       done = true
     }
     await senders
-    return longestMs
   }
 
   /** Reads the topic to its end: every acknowledged record is there, once, where it was said to be. */

@@ -3,15 +3,16 @@
  * three brokers, of which one is killed.
  *
  * What they need comes from the languages' package registries, once for all checkouts of a user. Python's is there in seconds. Go
- * compiles its packages for minutes, so its program runs where that was done in the last days, and with `TEST_LANGUAGES=all`.
+ * compiles its packages for minutes, so its program runs only if `TEST_DEPTH` is above 1.
  */
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { IS_DEEP, missingTool } from '@stratalog/test-support'
 import { TestCluster } from '../cluster/test-cluster.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
 import { examplesOf, ROOT } from './examples.ts'
@@ -27,8 +28,6 @@ const GO_PLUGIN_VERSION = '1.6.2'
 const PREPARE_MS = 600_000
 const DEADLINE_MS = 300_000
 const ORDER_COUNT = 100
-/** Go forgets what it has compiled when nobody used it for five days. */
-const GO_KEEPS_MS = 4 * 86_400_000
 
 /** Runs a command to its end, and resolves with its output. Rejects with what it said. */
 function run(command: string, args: readonly string[], options: { cwd?: string; env?: NodeJS.ProcessEnv } = {}) {
@@ -45,7 +44,7 @@ async function prepared<T>(t: TestContext, prepare: () => Promise<T>): Promise<T
   try {
     return await prepare()
   } catch (error) {
-    t.skip((error as Error).message.replaceAll('\n', ' '))
+    t.skip(missingTool((error as Error).message.replaceAll('\n', ' ')))
     return null
   }
 }
@@ -83,14 +82,6 @@ async function installGo(): Promise<NodeJS.ProcessEnv> {
     }
   }
   return { ...environment, PATH: [plugins, process.env['PATH']].join(delimiter) }
-}
-
-/** The file whose time says when Go last had its packages compiled. Rejects when they are not, and nobody asked for that. */
-async function goMark(): Promise<string> {
-  const mark = join(CACHE, `go-grpc-${GRPC_VERSION}-${await run('go', ['env', 'GOVERSION'])}`)
-  const sinceMs = Date.now() - (statSync(mark, { throwIfNoEntry: false })?.mtimeMs ?? 0)
-  if (sinceMs < GO_KEEPS_MS || process.env['TEST_LANGUAGES'] === 'all') return mark
-  throw new Error("Go's packages are not compiled here, which takes minutes: TEST_LANGUAGES=all does it")
 }
 
 /** A program of the page that runs. */
@@ -172,12 +163,13 @@ test('the Python program writes, reads in a group and commits', async (t) => {
   await check((addresses) => new Worker('python3', ['worker.py', `ipv4:${addresses.join(',')}`], options))
 })
 
-test('the Go program writes, reads in a group and commits', async (t) => {
+const skipGo = !IS_DEEP && 'compiling its packages takes minutes: npm run test:long -- languages'
+
+test('the Go program writes, reads in a group and commits', { skip: skipGo }, async (t) => {
   using folder = new TemporaryFolder()
   const [program] = examplesOf(PAGE, 'go')
   const options = { cwd: folder.path }
   const isReady = await prepared(t, async () => {
-    const mark = await goMark()
     const env = await installGo()
     const out = [`--go_out=${folder.path}`, `--go-grpc_out=${folder.path}`]
     await run('python3', ['-m', 'grpc_tools.protoc', '-I', SCHEMA, ...out, ...SCHEMA_FILES], { env })
@@ -187,7 +179,6 @@ test('the Go program writes, reads in a group and commits', async (t) => {
     await run('go', ['get', ...modules], options)
     // Fetches and compiles what the program stands on, which a mistake in the program itself must not hide.
     await run('go', ['build', './stratalog/v1', 'google.golang.org/grpc/resolver/manual'], options)
-    writeFileSync(mark, '')
     return true
   })
   if (isReady === null) return

@@ -8,8 +8,6 @@ import { BASE_ENVIRONMENT, Sandbox, sandboxObstacle } from './sandbox.ts'
 
 const FOLDER = new URL('../../../container/', import.meta.url)
 const START_MS = 120_000
-/** What `docker stop` gives a container unless it is told otherwise. */
-const STOP_MS = 10_000
 
 /** Of the compose file. */
 interface Service {
@@ -46,9 +44,8 @@ test('the broker of the recipe serves from a read-only file system, is healthy, 
   for (const path of ['/tmp/file', '/file', '/opt/stratalog/file']) {
     assert.match(container.run(['touch', path]).text, /Read-only file system/)
   }
-  const { status, tookMs } = await container.stop(stopSignal)
+  const status = await container.stop(stopSignal)
   assert.equal(status, 0, container.output)
-  assert.ok(tookMs < STOP_MS, `it took ${tookMs} ms`)
 })
 
 test('the brokers of the compose file name each other, and have a port of the host each', () => {

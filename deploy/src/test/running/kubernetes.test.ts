@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { testRandom } from '@stratalog/test-support'
+import { missingTool, testRandom } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
 import { type EnvironmentVariable, environmentOf, KUBERNETES, mergedVariables, readStatefulSet } from './pods.ts'
 import { readYaml } from './read-yaml.ts'
@@ -19,6 +19,8 @@ import { BASE_ENVIRONMENT, Sandbox, sandboxObstacle } from './sandbox.ts'
 const random = testRandom('kubernetes')
 
 const START_MS = 180_000
+/** The default of `shutdown.grace.ms`. */
+const SHUTDOWN_GRACE_MS = 10_000
 const NAMESPACE = 'default'
 
 const recipe = readRecipe(new URL('../container/Dockerfile', KUBERNETES), BASE_ENVIRONMENT)
@@ -29,8 +31,7 @@ const [container] = brokers.spec.template.spec.containers
 const folder = fileURLToPath(KUBERNETES)
 
 test('the manifests are valid for Kubernetes, as they are and as kustomize joins them', (t) => {
-  if (spawnSync('kubernetes-validate', ['--version']).status !== 0)
-    return t.skip('it takes kubernetes-validate from PyPI')
+  if (spawnSync('kubernetes-validate', ['--version']).status !== 0) return t.skip(missingTool('kubernetes-validate'))
   const work = mkdtempSync(join(tmpdir(), 'stratalog-kustomize-'))
   const files = ['services', 'disruption-budget', 'statefulset'].map((name) => join(folder, 'brokers', `${name}.yaml`))
   try {
@@ -164,9 +165,8 @@ test('three pods form a cluster, and a fourth joins it', async (t) => {
         new RegExp(`${index}  stratalog-${index}\\.stratalog-brokers\\.default\\.svc:9400  node-${index} .*running`),
       )
     }
-    const stopped = await pods[2]!.sandbox.stop('SIGTERM')
-    assert.equal(stopped.status, 0)
-    assert.ok(stopped.tookMs < brokers.spec.template.spec.terminationGracePeriodSeconds * 1000)
+    assert.equal(await pods[2]!.sandbox.stop('SIGTERM'), 0)
+    assert.ok(SHUTDOWN_GRACE_MS < brokers.spec.template.spec.terminationGracePeriodSeconds * 1000)
   } finally {
     for (const { sandbox } of pods) sandbox[Symbol.dispose]()
   }

@@ -10,6 +10,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, sym
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { completes, missingTool } from '@stratalog/test-support'
 
 const CHECKOUT = fileURLToPath(new URL('../../../..', import.meta.url))
 /** Of the host, as a base image has them. */
@@ -22,9 +23,10 @@ export const BASE_ENVIRONMENT: Readonly<Record<string, string>> = { PATH: `${NOD
 
 /** Why there can be no sandbox here; null if there can. */
 export function sandboxObstacle(): string | null {
-  if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'it takes Linux and root'
+  if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs Linux and root'
+  if (spawnSync('ip', ['-V']).error !== undefined) return missingTool('ip')
   const flags = ['--mount', '--pid', '--net', '--fork', 'ip', 'link', 'set', 'lo', 'up']
-  return spawnSync('unshare', flags).status === 0 ? null : 'this system gives no namespaces'
+  return spawnSync('unshare', flags).status === 0 ? null : 'namespaces cannot be created here'
 }
 
 export interface SandboxOptions {
@@ -105,12 +107,11 @@ export class Sandbox implements Disposable {
   }
 
   /** Sends a signal to the first process. Resolves with its exit status and how long it took. */
-  async stop(signal: string): Promise<{ readonly status: number | null; readonly tookMs: number }> {
-    const startedMs = performance.now()
+  async stop(signal: string): Promise<number | null> {
     const ended = once(this.process, 'exit')
     process.kill(this.#firstPid(), signal as NodeJS.Signals)
-    const [status] = (await ended) as [number | null]
-    return { status, tookMs: performance.now() - startedMs }
+    const [status] = (await completes(ended, `the shutdown after ${signal}`)) as [number | null]
+    return status
   }
 
   [Symbol.dispose](): void {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { missingTool } from '@stratalog/test-support'
 import { readRecipe } from './recipe.ts'
 
 const FOLDER = new URL('../../../systemd/', import.meta.url)
@@ -19,7 +20,7 @@ function analyze(...args: string[]): { readonly status: number | null; readonly 
 }
 
 test('the unit is valid, and gives the broker few rights', (t) => {
-  if (analyze('--version').status !== 0) return t.skip('it takes systemd-analyze')
+  if (analyze('--version').status !== 0) return t.skip(missingTool('systemd-analyze'))
   const folder = mkdtempSync(join(tmpdir(), 'stratalog-unit-'))
   try {
     const unit = join(folder, 'stratalog.service')

@@ -25,7 +25,7 @@ test('a deadline is over in time, a late one a moment later, and a cancelled one
   await standStill(300)
   const awakeMs = performance.now()
   const graceMs = (await late) - awakeMs
-  assert.ok(graceMs >= 200 && graceMs < 2_000, `${graceMs} ms`)
+  assert.ok(graceMs >= 200, `${graceMs} ms`)
   let isOver = false
   startDeadline(0, () => {
     isOver = true

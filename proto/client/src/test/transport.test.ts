@@ -13,6 +13,7 @@ import {
   StratalogError,
   type stratalog,
 } from '@stratalog/proto'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { createClient } from '../client.ts'
 import { freeFrame } from '../frame-memory.ts'
 import { startWireServer } from './wire-server.ts'
@@ -100,9 +101,8 @@ test('a host that accepts and says nothing fails within connectTimeoutMs', async
   })
   const port = await listen(mute)
   await using client = createClient({ bootstrap: `127.0.0.1:${port}`, connectTimeoutMs: 300 })
-  const startedMs = Date.now()
-  await assert.rejects(client.call(describeCluster, {}), { code: 'BROKER_NOT_AVAILABLE' })
-  assert.ok(Date.now() - startedMs < 2_000)
+  const call = client.call(describeCluster, {}, { timeoutMs: NEVER_MS })
+  await assert.rejects(completes(call, 'the call'), { code: 'BROKER_NOT_AVAILABLE', message: /300 ms/ })
   await waitFor(async () => sockets.size === 0)
   mute.close()
 })

@@ -1,10 +1,10 @@
-/** etcd/raft's 41 scripts as a test: every directive must agree but for log lines. Skipped where they are not at hand. */
+/** etcd/raft's 41 scripts as a test: every directive must agree but for log lines. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runScripts, scriptsDirectory } from './score.ts'
 
 const directory = scriptsDirectory()
-const skip = directory === null ? 'no scripts at hand (RAFT_CONFORMANCE_DIR)' : false
+const skip = directory === null ? 'RAFT_CONFORMANCE_DIR is not set' : false
 
 test('743 of 743 directives of the conformance scripts', { skip }, () => {
   const score = runScripts(directory!)

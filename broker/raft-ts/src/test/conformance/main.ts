@@ -3,7 +3,8 @@ import { runScripts, scriptsDirectory } from './score.ts'
 
 const directory = scriptsDirectory()
 if (directory === null) {
-  console.log('conformance: skipped, no scripts at hand (set RAFT_CONFORMANCE_DIR to a folder with them)')
+  console.error('error: RAFT_CONFORMANCE_DIR is not set\nhint: CONTRIBUTING.md explains where to get the scripts')
+  process.exitCode = 1
 } else {
   const score = runScripts(directory, process.argv[2])
   for (const failure of score.failures) {

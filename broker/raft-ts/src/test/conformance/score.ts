@@ -2,9 +2,8 @@
  * Runs the conformance scripts and counts: *semantic* leaves out the library's own log lines, which are etcd's wording;
  * *strict* compares every byte.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { ConfChangeSuite } from './confchange-suite.ts'
 import { type Directive, parseScript } from './datadriven.ts'
 import { InteractionSuite } from './interaction-suite.ts'
@@ -28,13 +27,9 @@ export interface Score {
   readonly failures: readonly Failure[]
 }
 
-const BESIDE_CHECKOUT = '../../../../../../shared/raft-conformance'
-
-/** Where the scripts are: named by RAFT_CONFORMANCE_DIR, or beside the checkout; null when they are not at hand. */
+/** The directory of the scripts, from `RAFT_CONFORMANCE_DIR`; null if that is not set. */
 export function scriptsDirectory(): string | null {
-  const named = process.env['RAFT_CONFORMANCE_DIR']
-  const directory = named ?? fileURLToPath(new URL(BESIDE_CHECKOUT, import.meta.url))
-  return existsSync(join(directory, 'interaction')) ? directory : null
+  return process.env['RAFT_CONFORMANCE_DIR'] || null
 }
 
 /** Runs every script, or those whose name contains `filter`; `onInexact` hears of what is not equal to the byte. */

@@ -1,28 +1,29 @@
-/** How long closing takes. `npm test` runs files that end in `.timed.test.ts` one at a time, before all others. */
+/** Closing waits for no timer: every interval and timeout here is too long to expire. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { completes, NEVER_MS } from '@stratalog/test-support'
 import { createConsumer } from '../index.ts'
 import { GroupWorld, range, until } from './group/group-world.ts'
 import { nextEvent } from './scripted-broker.ts'
 
-test('a member of a group closes within 100 ms of its last record', async () => {
-  await using world = await GroupWorld.start(4)
+test('a member of a group closes when its last record is processed, without waiting for a heartbeat or a commit interval', async () => {
+  await using world = await GroupWorld.start(4, NEVER_MS)
   for (const partition of range(0, 4)) await world.write(partition, range(0, 100))
-  const member = await world.join()
-  let finishedMs = 0
+  const member = await world.join({
+    sessionTimeoutMs: 2 * NEVER_MS,
+    autoCommitIntervalMs: NEVER_MS,
+    closeTimeoutMs: NEVER_MS,
+  })
   let begun = false
   const running = member.subscription.run({
     handler: async () => {
       begun = true
       await new Promise((resolve) => setTimeout(resolve, 200))
-      finishedMs = performance.now()
     },
   })
   await until(() => begun, 'a record is being processed')
-  await member.subscription.close()
-  const tookMs = performance.now() - finishedMs
+  await completes(member.subscription.close(), 'close')
   await running
-  assert.ok(tookMs < 100, `closed ${tookMs} ms after the last record`)
   const committed = await world.committed(4)
   assert.equal(
     committed.reduce((sum, offset) => sum + Math.max(0, offset), 0),
@@ -32,14 +33,12 @@ test('a member of a group closes within 100 ms of its last record', async () => 
   assert.deepEqual(members, [])
 })
 
-test('a consumer that waits for records closes within 100 ms, and iterations end in order', async () => {
+test('a consumer that waits for records closes without waiting for its timeout, and its iterators finish', async () => {
   await using world = await GroupWorld.start(1)
-  const consumer = createConsumer({ bootstrap: world.broker.bootstrap })
+  const consumer = createConsumer({ bootstrap: world.broker.bootstrap, closeTimeoutMs: NEVER_MS })
   const subscription = await consumer.assign({ topics: ['t'], from: 'latest' })
   const waiting = [subscription.records().next(), subscription.batches().next()]
   await nextEvent(subscription, 'connected')
-  const startedMs = performance.now()
-  await consumer.close()
+  await completes(consumer.close(), 'close')
   for (const { done } of await Promise.all(waiting)) assert.equal(done, true)
-  assert.ok(performance.now() - startedMs < 100)
 })
