@@ -7,11 +7,16 @@ export * from 'fast-check'
 /** The default of fast-check. */
 const RUN_COUNT = 100
 
+/** A lookup instead of overloads, because the linter takes every call of an overloaded function for a floating promise. */
+type Outcome<IsAsync extends boolean> = { true: Promise<void>; false: undefined }[`${IsAsync}`]
+
 /** Checks a property from `TEST_SEED`, with `numRuns` multiplied by `TEST_DEPTH`. */
-export function assert<Ts>(property: fc.IAsyncProperty<Ts>, parameters?: fc.Parameters<Ts>): Promise<void>
-export function assert<Ts>(property: fc.IProperty<Ts>, parameters?: fc.Parameters<Ts>): void
-export function assert<Ts>(property: fc.IRawProperty<Ts>, parameters: fc.Parameters<Ts> = {}): Promise<void> | void {
-  return fc.assert(property, { seed: TEST_SEED, ...parameters, numRuns: scaled(parameters.numRuns ?? RUN_COUNT) })
+export function assert<Ts, IsAsync extends boolean>(
+  property: fc.IRawProperty<Ts, IsAsync>,
+  parameters: fc.Parameters<Ts> = {},
+): Outcome<IsAsync> {
+  const seeded = { seed: TEST_SEED, ...parameters, numRuns: scaled(parameters.numRuns ?? RUN_COUNT) }
+  return fc.assert(property as fc.IRawProperty<Ts>, seeded) as Outcome<IsAsync>
 }
 
 /** Generates exactly `count` values from `TEST_SEED`. */
