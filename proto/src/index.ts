@@ -3,6 +3,7 @@ import './node-version.ts'
 
 export { google, grpc, stratalog } from '../generated/messages.js'
 export * from './access-codes.ts'
+export { bytesAsJson, hasBinaryPrefix, isText } from './bytes-as-text.ts'
 export {
   COMMITTED_OFFSETS_FILE,
   type CommittedOffsets,

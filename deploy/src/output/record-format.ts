@@ -1,8 +1,8 @@
 /**
  * Formats of `stratalog consume`: `raw` (the value and a newline), `json` (one object a line, as `produce --format jsonl` reads
- * it) and templates with kcat's letters. Keys and values keep their bytes; in JSON base64 stands for those that are not UTF-8.
+ * it) and templates with kcat's letters. Keys and values keep their bytes; in JSON base64 stands for binary ones.
  */
-import { isUtf8 } from 'node:buffer'
+import { bytesAsJson } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import type { ChunkWriter } from './chunk-writer.ts'
 
@@ -39,7 +39,7 @@ function writeJson(record: PrintableRecord, out: ChunkWriter): boolean {
   return out.appendText(`${JSON.stringify(recordAsJson(record))}\n`)
 }
 
-/** `keyBase64` and `valueBase64` hold bytes that are not UTF-8. */
+/** `keyBase64` and `valueBase64` hold binary data. */
 function recordAsJson(record: PrintableRecord): Record<string, unknown> {
   return { topic: record.topic, partition: record.partition, ...contentAsJson(record) }
 }
@@ -57,12 +57,8 @@ export function contentAsJson(record: Omit<PrintableRecord, 'topic' | 'partition
   }
 }
 
-function bytesAsJson(name: string, bytes: Buffer | null): Record<string, string | null> {
-  if (bytes === null) return { [name]: null }
-  return isUtf8(bytes) ? { [name]: bytes.toString() } : { [`${name}Base64`]: bytes.toString('base64') }
-}
-
 const EMPTY = Buffer.alloc(0)
+const NULL_TEXT = Buffer.from('NULL')
 
 const LETTERS: Record<string, (record: PrintableRecord) => string | Buffer> = {
   t: (record) => record.topic,
@@ -76,7 +72,13 @@ const LETTERS: Record<string, (record: PrintableRecord) => string | Buffer> = {
   S: (record) => String(record.value?.length ?? -1),
   T: (record) => String(record.timestamp),
   D: (record) => (record.timestamp < 0 ? '' : new Date(record.timestamp).toISOString()),
-  h: (record) => record.headers.map(({ key, value }) => `${key}=${value === null ? 'NULL' : value}`).join(','),
+  h: (record) =>
+    Buffer.concat(
+      record.headers.flatMap(({ key, value }, index) => [
+        Buffer.from(`${index === 0 ? '' : ','}${key}=`),
+        value ?? NULL_TEXT,
+      ]),
+    ),
   '%': () => '%',
 }
 

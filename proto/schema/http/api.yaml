@@ -7,7 +7,7 @@ info:
     Every broker answers for the whole cluster, on the port of its other clients.
 
     Offsets, sizes and times are whole numbers below 2^53, which every JSON parser reads exactly. Names end in their unit: `AtMs` is a time in ms since
-    1970, `Ms` a duration. What is unknown is null. Bytes that are not UTF-8 come in base64, in a field whose name ends in `Base64`.
+    1970, `Ms` a duration. What is unknown is null. Binary data comes in base64, in a field whose name ends in `Base64`.
 
     With `dryRun=true` a change is checked and described, and not made. Unknown fields and parameters are refused.
   license: { name: Apache-2.0, identifier: Apache-2.0 }

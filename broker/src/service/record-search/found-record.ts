@@ -1,5 +1,5 @@
 /** Records that an answer keeps after their batch: copies, with the beginning of a long value. Pure. */
-import { isUtf8 } from 'node:buffer'
+import { isText } from '@stratalog/proto'
 import { copyRecord, type LogRecord } from '@stratalog/proto/records'
 import type { FoundRecord } from './search-progress.ts'
 
@@ -14,7 +14,7 @@ export function copyBeginning(record: LogRecord, valueBytesMax: number): FoundRe
 function beginningOf(value: Buffer, bytesMax: number): Buffer {
   for (let end = bytesMax; end > bytesMax - 4; end--) {
     const beginning = value.subarray(0, end)
-    if (isUtf8(beginning)) return beginning
+    if (isText(beginning)) return beginning
   }
   return value.subarray(0, bytesMax)
 }

@@ -1,5 +1,5 @@
-/** Records as JSON, in the form of `stratalog consume --format json`: base64 stands for bytes that are not UTF-8. */
-import { isUtf8 } from 'node:buffer'
+/** Records as JSON, in the form of `stratalog consume --format json`: base64 stands for binary data. */
+import { bytesAsJson } from '@stratalog/proto'
 import type { Record as JsonRecord, WrittenRecord } from '@stratalog/proto/http-api'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
@@ -22,11 +22,6 @@ export function recordAsJson(partition: number, record: LogRecord): JsonRecord {
       ? {}
       : { headers: headers.map((header) => ({ key: header.key, ...bytesAsJson('value', header.value) })) }),
   }
-}
-
-function bytesAsJson(name: 'key' | 'value', bytes: Buffer | null): Partial<Record<string, string | null>> {
-  if (bytes === null) return { [name]: null }
-  return isUtf8(bytes) ? { [name]: bytes.toString() } : { [`${name}Base64`]: bytes.toString('base64') }
 }
 
 /** With the beginning of a long value. */
