@@ -24,7 +24,7 @@ export function produceCommand(): Command {
       ]),
     )
     .option('--key-separator <text>', 'text between key and value in a line (lines only)')
-    .option('--key-field <name>', 'field of the JSON value that is the key')
+    .option('--key-field <name>', 'field of the JSON value that is the key, such as id or user.id')
     .option('--header <key=value>', 'a header of every record; repeat for more', listArgument)
     .option('--partition <number>', 'write to this partition only', integerArgument(0, 2 ** 31 - 1))
     .addOption(choice('--compression <codec>', '', ['none', 'gzip', 'snappy', 'lz4', 'zstd']))

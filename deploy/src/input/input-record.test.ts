@@ -44,6 +44,14 @@ test('a key field is read from the line while the value keeps its bytes', () => 
   assert.throws(() => read(line, { ...LINES, keyField: 'gate' }, 2), /line 2 has no field "gate"/)
 })
 
+test('the key field may be a path, unless a top-level key has that name', () => {
+  const keyOf = (line: string, keyField: string): string => String(read(line, { ...LINES, keyField }).key)
+  assert.equal(keyOf('{"user": {"ids": [4, {"n": 1.10}]}}', 'user.ids.1.n'), '1.10')
+  assert.equal(keyOf('{"user":{"id":1},"user.id":2}', 'user.id'), '2')
+  assert.throws(() => keyOf('{"user":"x"}', 'user.id'), /has no field "user.id"/)
+  assert.throws(() => keyOf('{"user":{"id":1,"id":2}}', 'user.id'), /twice/)
+})
+
 test('jsonl spells out every part', () => {
   const text = '{"key":"k","value":{"a":1},"headers":{"h":"x","n":null},"timestamp":5,"partition":2}'
   const record = read(text, JSONL)

@@ -157,10 +157,25 @@ function readInteger(fields: Fields, name: string, highest: number, place: LineP
 }
 
 function keyOf(members: readonly JsonMember[], name: string, place: LinePlace): Buffer | null {
-  const [first, second] = members.filter((member) => member.name === name)
+  const [first, second] = membersAt(members, name)
   if (first === undefined) throw invalidLine(place, `has no field ${JSON.stringify(name)} to take the key from`)
   if (second !== undefined) throw invalidLine(place, `has the field ${JSON.stringify(name)} twice`)
   return bytesOf(first.text, 'key', place)
+}
+
+/** The members of exactly this name, or else those at the path that it spells, such as `user.id` or `items.0`. */
+function membersAt(members: readonly JsonMember[], path: string): JsonMember[] {
+  const named = members.filter(({ name }) => name === path)
+  if (named.length > 0) return named
+  return members.flatMap(({ name, text }) =>
+    path.startsWith(`${name}.`) ? membersAt(childrenOf(text), path.slice(name.length + 1)) : [],
+  )
+}
+
+/** The items of a list are named by their index. */
+function childrenOf(text: string): readonly JsonMember[] {
+  if (text.startsWith('{')) return jsonMembers(text)
+  return text.startsWith('[') ? jsonItems(text).map((item, index) => ({ name: String(index), text: item })) : []
 }
 
 /** Errors: `INPUT_INVALID` if the text is not an object, or has a field twice. */
