@@ -92,7 +92,7 @@ function withOutputOptions(command: Command): void {
     .addOption(choice('--columns <kind>', COLUMNS_TEXT, ['auto', 'raw', 'text', 'json']))
     .option(
       '--fields <name:type,...>',
-      'only these fields, in this order; types: boolean int32 int64 double string json timestamp',
+      'only these fields, in this order; a.b is a nested field; types: boolean int32 int64 double string json timestamp timestamp(3|6|9)',
     )
     .option('--no-place', 'without the columns _partition, _offset, _timestamp, _key, _headers and _rest')
     .option('--spreadsheet', 'with csv: for Excel and others, which compute formulas and round long numbers')

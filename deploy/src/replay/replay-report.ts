@@ -2,6 +2,7 @@
 import type { ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
 import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
+import type { Warning } from '../output/warning.ts'
 
 const BAR_CELLS = 24
 /** The summary file lists all. */
@@ -11,9 +12,10 @@ const LINES_MAX = 10
 const MISFIT_TEXT = {
   'no-column': 'without a column',
   type: 'not of its type',
+  precision: 'truncated to the precision of the column',
   'no-object': 'that are no JSON objects',
   repeated: 'with a name that comes more than once',
-  'not-utf8': 'that are not UTF-8',
+  'not-utf8': 'that are not UTF-8 text',
 } as const
 
 export function barLine(progress: ReplayProgress): string {
@@ -65,6 +67,26 @@ export function renderSummary(summary: ReplaySummary): string {
   return [renderTable(columns, summary.partitions), ...sentences(summary).map((line) => `${line}\n`)].join('')
 }
 
+/** Fields that the options name and no record has. */
+export function absentFieldWarnings({ absentFields, absentWhereFields }: ReplaySummary): Warning[] {
+  const warning = (option: string, field: string, effect: string): Warning => ({
+    code: 'FIELD_NOT_FOUND',
+    message: `no record has the field ${JSON.stringify(field)} of ${option}, so ${effect}`,
+    hint: 'check its spelling and case; a nested field is written as a.b, an item of a list as a.0',
+  })
+  return [
+    ...absentFields.map((field) => warning('--fields', field, 'its column is null in every row')),
+    ...absentWhereFields.map((field) => warning('--where', field, 'no record matches')),
+  ]
+}
+
+/** Values that a column holds as null or truncated, for runs that print no summary. */
+export function misfitWarnings(summary: ReplaySummary): Warning[] {
+  const misfits = summary.misfits.filter(({ reason }) => reason === 'type' || reason === 'precision')
+  const hint = 'choose a type that holds them with --fields, such as string'
+  return misfitLines({ ...summary, misfits }).map((message) => ({ code: 'VALUES_DO_NOT_FIT', message, hint }))
+}
+
 function renamedColumns({ form }: ReplaySummary): string[] {
   const renamed = form?.schema.fields.filter(({ field }) => field !== undefined) ?? []
   return renamed
@@ -78,7 +100,7 @@ function misfitLines({ misfits, form }: ReplaySummary): string[] {
     const what = `${formatCount(count)} ${MISFIT_TEXT[reason]}${where}`
     const first = `first at offset ${firstOffset} of ${topic}-${partition}: ${detail}`
     return reason === 'not-utf8'
-      ? `${field}: ${formatCount(count)} that are not UTF-8 are in base64, the first at offset ${firstOffset} of ${topic}-${partition}`
+      ? `${field}: ${formatCount(count)} ${MISFIT_TEXT[reason]} are in base64, the first at offset ${firstOffset} of ${topic}-${partition}`
       : `${field === null ? 'values' : `field ${JSON.stringify(field)}`}: ${what}; ${first}`
   })
   const more = misfits.length - lines.length

@@ -140,7 +140,12 @@ function targetOf({ out, into, partitions, checkpoint, resume, format, dryRun }:
   return { kind: 'stdout' }
 }
 
-function formOf({ format, compress, columns, fields, place, spreadsheet }: ReplayCommandOptions): FormOptions {
+function formOf({ format, compress, columns, fields, place, spreadsheet, into }: ReplayCommandOptions): FormOptions {
+  refuse(
+    fields !== undefined && into !== undefined,
+    '--into copies whole records, so --fields cannot be used',
+    'leave one of them out',
+  )
   const given: readonly Column[] | undefined = fields === undefined ? undefined : parseFields(fields)
   refuse(
     given !== undefined && columns !== 'auto' && columns !== 'json',

@@ -25,10 +25,10 @@ import { momentText } from '../input/moment.ts'
 import { printAll, printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatCount } from '../output/quantity.ts'
-import { printTimes } from '../output/warning.ts'
+import { printTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { readPlan, savePlan } from './plan-file.ts'
-import { barLine, renderPlan, renderSummary } from './replay-report.ts'
+import { absentFieldWarnings, barLine, misfitWarnings, renderPlan, renderSummary } from './replay-report.ts'
 import { planReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
 
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; those of planning and reading. */
@@ -80,6 +80,8 @@ async function run(
     })
     bar.stop()
     if (options.quiet !== true) printSummary(summary, request, options)
+    const warnings = [...absentFieldWarnings(summary), ...(options.quiet === true ? misfitWarnings(summary) : [])]
+    for (const warning of warnings) printWarning(warning, options.output)
     if (!summary.isComplete) throw incomplete(summary, request)
   } catch (error) {
     bar.stop()

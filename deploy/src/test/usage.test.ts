@@ -72,6 +72,7 @@ test('wrong usage has status 2 and says what would be right', async () => {
     [['replay', 'x', '--format', 'avro'], /ndjson, csv, parquet, arrow/],
     [['replay', 'x', '--resume'], /--resume needs a folder/],
     [['replay', 'x', '--out', 'a', '--into', 'b'], /--out and --into contradict each other/],
+    [['replay', 'x', '--into', 'b', '--fields', 'a'], /--fields cannot be used/],
     [['replay', 'x', '--into', 'b', '--resume'], /--resume with --into needs --checkpoint/],
     [['replay', 'x', '--partitions', '3'], /--partitions is for --into/],
     [['replay', 'x', '--data', 'd', '--read-from', 'any'], /--read-from is for clusters/],

@@ -3,7 +3,8 @@ import { isUtf8 } from 'node:buffer'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayFilter } from '../read-options.ts'
-import { isJsonObject, KEEPS_TEXT, keptNumber, ownField, parseVerbatim } from '../sinks/exact-json.ts'
+import { KEEPS_TEXT, keptNumber, parseVerbatim } from '../sinks/exact-json.ts'
+import { fieldAt } from '../sinks/field-path.ts'
 
 /** `~` is a regular expression that matches somewhere in the text. */
 export type Comparison = '=' | '!=' | '<' | '<=' | '>' | '>=' | '~'
@@ -70,11 +71,20 @@ export function parseWhere(text: string): WhereCondition {
   return { path: path.split('.'), comparison: comparison as Comparison, operand }
 }
 
-/** Errors: INVALID_CONFIG for unknown names; INVALID_REQUEST for invalid conditions. */
-export function toReplayFilter(filter: RecordFilter | undefined): ReplayFilter | undefined {
+/** What the `where` conditions of a filter have found so far. */
+export interface WhereFindings {
+  /** Paths that none of the examined records has; undefined before the first record. */
+  absentFields: readonly string[] | undefined
+}
+
+/** @param findings is updated as records are tested. Errors: INVALID_CONFIG for unknown names; INVALID_REQUEST for invalid conditions. */
+export function toReplayFilter(
+  filter: RecordFilter | undefined,
+  findings: WhereFindings = { absentFields: undefined },
+): ReplayFilter | undefined {
   if (filter === undefined) return undefined
   checkFilter(filter)
-  const tests = [keyTest(filter), headerTest(filter.headers ?? []), whereTest(filter.where ?? [])].filter(
+  const tests = [keyTest(filter), headerTest(filter.headers ?? []), whereTest(filter.where ?? [], findings)].filter(
     (test) => test !== null,
   )
   const { fromTimestampMs, toTimestampMs } = filter
@@ -138,32 +148,28 @@ function headerTest(conditions: readonly HeaderCondition[]): Test | null {
     )
 }
 
-function whereTest(conditions: readonly WhereCondition[]): Test | null {
+function whereTest(conditions: readonly WhereCondition[], findings: WhereFindings): Test | null {
   if (conditions.length === 0) return null
   const tests = conditions.map(({ path, comparison, operand }) => {
     const compare = comparer(comparison, operand)
     return (value: unknown) => compare(fieldAt(value, path))
   })
+  let absent = conditions.map(({ path }) => path)
+  const absentNames = (): string[] => [...new Set(absent.map((path) => path.join('.')))]
   return ({ value }) => {
+    findings.absentFields ??= absentNames()
     if (value === null || !isUtf8(value)) return false
     try {
       const parsed = parseVerbatim(value.toString('utf8'))
+      if (absent.some((path) => fieldAt(parsed, path) !== undefined)) {
+        absent = absent.filter((path) => fieldAt(parsed, path) === undefined)
+        findings.absentFields = absentNames()
+      }
       return tests.every((test) => test(parsed))
     } catch {
       return false
     }
   }
-}
-
-/** The value at a path; undefined where there is none. */
-function fieldAt(value: unknown, path: readonly string[]): unknown {
-  let at = value
-  for (const name of path) {
-    if (Array.isArray(at)) at = /^\d+$/.test(name) ? at[Number(name)] : undefined
-    else if (isJsonObject(at)) at = ownField(at, name)
-    else return undefined
-  }
-  return at
 }
 
 function comparer(comparison: Comparison, operand: WhereCondition['operand']): (value: unknown) => boolean {

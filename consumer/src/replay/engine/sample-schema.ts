@@ -13,10 +13,12 @@ import {
   REST_COLUMN,
 } from '../sinks/columns.ts'
 import { KEEPS_TEXT, parseVerbatim } from '../sinks/exact-json.ts'
+import { fitsTextColumn } from '../sinks/field-cell.ts'
 import { COMPRESSIONS, checkForm, type FileForm, unsupported } from '../sinks/file-format.ts'
 import { SchemaInference } from '../sinks/schema-inference.ts'
 import type { FormOptions } from '../sinks/sink.ts'
 import type { ReplaySource } from '../source.ts'
+import { TimePrecisionInference } from './time-precision.ts'
 
 const SPLITS_MAX = 64
 const RECORDS_MAX = 131_072
@@ -25,6 +27,8 @@ const BYTES_MAX = 32 * 1024 * 1024
 const PREFETCH_BYTES = 256 * 1024
 /** How many of ten values must be alike to decide the columns. */
 const MAJORITY_OF_TEN = 9
+/** Tab, line feed, form feed, carriage return, escape. */
+const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
 /** Folders of the output (`topic=T/part=P`), which readers take for columns. */
 const FOLDER_COLUMNS = ['topic', 'part']
 
@@ -46,32 +50,56 @@ export async function resolveForm(
   const form = (schema: OutputSchema): FileForm => ({
     format,
     compression,
-    // In NDJSON the value is written as it is: there are no columns to check.
-    schema: format === 'ndjson' ? schema : checkSchema(schema),
+    // Without chosen fields NDJSON has the value as it is: there are no columns to check.
+    schema: format === 'ndjson' && fields === undefined ? schema : checkSchema(schema),
     ...(spreadsheet ? { spreadsheet } : {}),
   })
   const bytesForm = (mode: ColumnsMode): FileForm => form({ mode, fields: [], place: true })
-  if (format === 'ndjson') return bytesForm(wanted === 'auto' ? 'text' : wanted)
+  if (fields !== undefined && (wanted === 'raw' || wanted === 'text')) {
+    throw unsupported(
+      `fields cannot be chosen for columns of the kind ${wanted}`,
+      'Use columns of the kind json, or omit the fields.',
+    )
+  }
+  if (format === 'ndjson' && fields === undefined) return bytesForm(wanted === 'auto' ? 'text' : wanted)
   if (wanted === 'raw' || wanted === 'text') return bytesForm(wanted)
   if (!KEEPS_TEXT) {
     const message = `Node ${process.versions.node} cannot keep the digits of every JSON number`
     throw unsupported(message, 'Use Node 22 or later, or columns of the kind text or raw.')
   }
-  const folders = asked.kind === 'files' ? FOLDER_COLUMNS : []
+  const folders = asked.kind === 'files' && format !== 'ndjson' ? FOLDER_COLUMNS : []
   const own = place ? [...PLACE_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
   const jsonForm = (named: readonly Column[], chosen: boolean): FileForm =>
     form({ mode: 'json', fields: named, place, ...(place ? { rest: true } : {}), ...(chosen ? { chosen } : {}) })
   if (fields !== undefined) {
     // Two columns of one name, or one of ours, are a mistake of the application: report it before renaming columns.
     checkSchema({ mode: 'json', fields, place, rest: place })
-    return jsonForm(nameColumns(fields, [...folders, ...own]), true)
+    const times = new TimePrecisionInference(nameColumns(fields, [...folders, ...own]))
+    if (times.needsSample && (format === 'parquet' || format === 'arrow')) {
+      await takeSample(source, manifest, options, (value) => times.add(jsonOf(value)))
+    }
+    return jsonForm(times.columns(), true)
   }
-  const { inference, isMostlyText } = await takeSample(source, manifest, options)
+  const inference = new SchemaInference()
+  const counts = { text: 0, printable: 0 }
+  await takeSample(source, manifest, options, (value) => {
+    const json = jsonOf(value)
+    inference.add(json)
+    if (!fitsTextColumn(value)) return
+    counts.text++
+    if (json !== undefined || !value.some(isControl)) counts.printable++
+  })
   const { objectCount, otherCount } = inference
   if (wanted === 'json' || isMajority(objectCount, objectCount + otherCount)) {
     return jsonForm(nameColumns(inference.fields(), [...folders, ...own]), false)
   }
-  return bytesForm(isMostlyText ? 'text' : 'raw')
+  // Short binary values are often valid UTF-8 by chance. Control characters therefore count as text only if every value is text.
+  const valueCount = objectCount + otherCount
+  return bytesForm(counts.text === valueCount || isMajority(counts.printable, valueCount) ? 'text' : 'raw')
+}
+
+function isControl(byte: number): boolean {
+  return byte < 0x20 && !TEXT_CONTROLS.includes(byte)
 }
 
 function isMajority(count: number, allCount: number): boolean {
@@ -82,10 +110,10 @@ async function takeSample(
   source: ReplaySource,
   manifest: ReplayManifest,
   options: SampleOptions,
-): Promise<{ readonly inference: SchemaInference; readonly isMostlyText: boolean }> {
+  take: (value: Buffer) => void,
+): Promise<void> {
   const splits = spread(manifest.splits)
-  const inference = new SchemaInference()
-  const seen = { textCount: 0, valueCount: 0, recordCount: 0, bytes: 0 }
+  const seen = { recordCount: 0, bytes: 0 }
   for (const [index, split] of splits.entries()) {
     // What a small split leaves of its share goes to the next ones.
     const recordsEnd = Math.ceil((RECORDS_MAX * (index + 1)) / splits.length)
@@ -98,14 +126,11 @@ async function takeSample(
         // A tombstone does not show what values look like.
         if (value === null) continue
         seen.bytes += value.length
-        seen.valueCount++
-        if (isUtf8(value)) seen.textCount++
-        inference.add(jsonOf(value))
+        take(value)
       }
       if (isEnough()) break
     }
   }
-  return { inference, isMostlyText: seen.valueCount === 0 || isMajority(seen.textCount, seen.valueCount) }
 }
 
 /** At most `SPLITS_MAX` splits, evenly spread over all. */

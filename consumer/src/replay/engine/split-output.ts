@@ -21,6 +21,7 @@ export interface FinishedOutput {
   readonly file: WrittenFile | null
   readonly rejects: WrittenFile | null
   readonly misfits: readonly Misfit[]
+  readonly absentFields?: readonly string[] | undefined
 }
 
 /** Exactly one of `finish` and `discard` is called. */
@@ -74,7 +75,8 @@ export class FileOutput implements SplitOutput {
     }
     this.#encoder.finish()
     await this.#compressor?.end()
-    return { file: this.#file.commit(), rejects, misfits: this.#encoder.misfits }
+    const { misfits, absentFields } = this.#encoder
+    return { file: this.#file.commit(), rejects, misfits, absentFields }
   }
 
   discard(): void {
@@ -112,7 +114,8 @@ export class ChunkOutput implements SplitOutput {
   async finish(): Promise<FinishedOutput> {
     this.#encoder.finish()
     await this.#credit.room()
-    return { file: null, rejects: null, misfits: this.#encoder.misfits }
+    const { misfits, absentFields } = this.#encoder
+    return { file: null, rejects: null, misfits, absentFields }
   }
 
   discard(): void {}

@@ -17,7 +17,7 @@ import { NODE_OUTPUT_FILES, type OutputFiles } from '../sinks/output-files.ts'
 import { PackedEncoder } from '../sinks/packed-records.ts'
 import type { ReplaySource } from '../source.ts'
 import { RateLimiter } from './rate-limiter.ts'
-import { toReplayFilter } from './record-filter.ts'
+import { toReplayFilter, type WhereFindings } from './record-filter.ts'
 import {
   ChunkCredit,
   ChunkOutput,
@@ -70,6 +70,7 @@ export class SplitWorker {
   readonly #send: (message: FromWorker) => void
   readonly #source: ReplaySource
   readonly #filter: ReturnType<typeof toReplayFilter>
+  readonly #whereFindings: WhereFindings = { absentFields: undefined }
   readonly #limiter: RateLimiter | null
   readonly #credit: ChunkCredit
   readonly #stopping = new AbortController()
@@ -83,7 +84,7 @@ export class SplitWorker {
     this.#setup = setup
     this.#source = source
     this.#send = send
-    this.#filter = toReplayFilter(setup.filter)
+    this.#filter = toReplayFilter(setup.filter, this.#whereFindings)
     this.#limiter = setup.rateLimit === null ? null : new RateLimiter(setup.rateLimit)
     this.#credit = new ChunkCredit(CHUNK_CREDIT_BYTES, (bytes) =>
       send({ type: 'chunk', splitId: this.#splitId, bytes }),
@@ -140,8 +141,9 @@ export class SplitWorker {
     const gaps: ReplayGap[] = []
     try {
       const counts = await this.#copyRecords(output, split, gaps)
-      const { file, rejects, misfits } = await output.finish()
-      return { splitId: split.id, ...counts, gaps, file, rejects, misfits }
+      const { file, rejects, misfits, absentFields } = await output.finish()
+      const absentWhereFields = this.#whereFindings.absentFields
+      return { splitId: split.id, ...counts, gaps, file, rejects, misfits, absentFields, absentWhereFields }
     } catch (error) {
       output.discard()
       throw error

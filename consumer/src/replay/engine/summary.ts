@@ -1,6 +1,7 @@
 /** The result of a replay; `_summary.json` holds it, too. Plain JSON. */
 import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest } from '../manifest.ts'
+import { absentInAll } from '../sinks/field-path.ts'
 import type { FileForm } from '../sinks/file-format.ts'
 import { type Misfit, mergeMisfits } from '../sinks/misfits.ts'
 import type { WrittenFile } from '../sinks/split-file.ts'
@@ -42,6 +43,10 @@ export interface ReplaySummary extends SplitCounts {
   readonly rejects: readonly FileSummary[]
   /** Values that are not where a reader would look for them, by field and reason. */
   readonly misfits: readonly Misfit[]
+  /** Chosen fields that no written record has, so that their columns are null throughout. Probably misspelt. */
+  readonly absentFields: readonly string[]
+  /** Fields of `where` conditions that no examined record has, so that none passed the filter. */
+  readonly absentWhereFields: readonly string[]
   /** When the first run began and the last one ended, ms since 1970. */
   readonly startedAtMs: number
   readonly finishedAtMs: number
@@ -63,6 +68,7 @@ export function summarize(
   const files = ordered.flatMap((result) => fileOf(result, result.file, result.recordCount))
   const rejects = ordered.flatMap((result) => fileOf(result, result.rejects, result.rejectedCount))
   const gaps = ordered.flatMap((result) => result.gaps)
+  const written = ordered.filter(({ recordCount }) => recordCount > 0)
   return {
     format: 'stratalog-replay-summary',
     version: 1,
@@ -78,6 +84,8 @@ export function summarize(
     files,
     rejects,
     misfits: mergeMisfits(ordered.map((result) => result.misfits ?? [])),
+    absentFields: absentInAll(written.map((result) => result.absentFields ?? [])),
+    absentWhereFields: written.length > 0 ? [] : absentInAll(ordered.map((result) => result.absentWhereFields)),
   }
 }
 

@@ -55,6 +55,10 @@ export interface SplitResult extends SplitCounts {
   readonly rejects: WrittenFile | null
   /** Values that are not where a reader would look for them; missing in checkpoints of the first release. */
   readonly misfits?: readonly Misfit[] | undefined
+  /** Chosen fields that none of its records has; missing in checkpoints of earlier releases. */
+  readonly absentFields?: readonly string[] | undefined
+  /** Fields of `where` conditions that no record has of those that the worker has examined; missing if it has examined none. */
+  readonly absentWhereFields?: readonly string[] | undefined
 }
 
 export type FromWorker =

@@ -6,10 +6,11 @@
  */
 import { invariant, type TopicPartition } from '@stratalog/proto'
 import { nodeZstd } from '@stratalog/proto/records'
-import type { DataType, Table } from '@uwdata/flechette'
+import type { Column as ArrowColumn, DataType, Table } from '@uwdata/flechette'
 import { ColumnarEncoder, loadFormatPackage, type RowGroupWriter } from './columnar-encoder.ts'
 import type { Column, ColumnType, OutputSchema } from './columns.ts'
 import type { Cell } from './field-cell.ts'
+import { type Instant, instantUnits } from './instant.ts'
 import type { ByteTarget, RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
 
@@ -37,7 +38,7 @@ export async function loadArrow(): Promise<
     decode: (bytes) => nodeZstd().zstdDecompressSync(bytes),
   })
   return (target, schema, place, codec) => {
-    const shaper = new RowShaper(schema, place)
+    const shaper = new RowShaper(schema, place, 3)
     return new ColumnarEncoder(shaper, new ArrowWriter(arrow, target, shaper.columns, codec))
   }
 }
@@ -77,10 +78,7 @@ class ArrowWriter implements RowGroupWriter {
   #table(cells: readonly (readonly Cell[])[]): Table {
     const columns = this.#columns
     const table = this.#arrow.tableFromColumns(
-      columns.map((column, index) => [
-        column.name,
-        this.#arrow.columnFromArray(arrowCells(column, cells[index]!), arrowType(this.#arrow, column.type)),
-      ]),
+      columns.map((column, index) => [column.name, arrowColumn(this.#arrow, column, cells[index]!)]),
     )
     // The package cannot name an extension type, but writes the metadata of a field.
     for (const [index, field] of table.schema.fields.entries()) {
@@ -88,6 +86,15 @@ class ArrowWriter implements RowGroupWriter {
     }
     return table
   }
+}
+
+function arrowColumn(arrow: Flechette, column: Column, cells: readonly Cell[]): ArrowColumn<unknown> {
+  const { type, precision = 3 } = column
+  if (precision === 3) return arrow.columnFromArray(arrowCells(column, cells), arrowType(arrow, type))
+  // The package converts times through a double of ms, which loses digits. Integers have the same layout.
+  const units = cells.map((cell) => (cell === null ? null : instantUnits(cell as Instant, precision)))
+  const unit = precision === 6 ? arrow.TimeUnit.MICROSECOND : arrow.TimeUnit.NANOSECOND
+  return new arrow.Column([...arrow.columnFromArray(units, arrow.int64()).data], arrow.timestamp(unit, 'UTC'))
 }
 
 function arrowType(arrow: Flechette, type: ColumnType): DataType {

@@ -38,6 +38,10 @@ export class ColumnarEncoder implements RecordEncoder {
     return this.#shaper.misfits.all
   }
 
+  get absentFields(): readonly string[] {
+    return this.#shaper.absentFields
+  }
+
   append(record: LogRecord): string | null {
     const left = this.#shaper.shape(record)
     const { row } = this.#shaper

@@ -5,10 +5,11 @@
  * written, so that all its files have the same columns.
  */
 import { StratalogError } from '@stratalog/proto'
+import type { TimePrecision } from './instant.ts'
 
 /**
  * `string` holds any value: a text as it is, anything else as its JSON text; `json` holds the JSON text of any value; `timestamp`
- * is ms since 1970; `int64` is exact.
+ * holds RFC 3339 times and ms since 1970; `int64` is exact.
  */
 export type ColumnType = 'boolean' | 'int32' | 'int64' | 'double' | 'string' | 'json' | 'binary' | 'timestamp'
 
@@ -16,8 +17,13 @@ export type ColumnType = 'boolean' | 'int32' | 'int64' | 'double' | 'string' | '
 export interface Column {
   readonly name: string
   readonly type: ColumnType
-  /** The field of the JSON value that it holds; default: the one named like the column. */
+  /** The field of the JSON value that it holds, or a path such as `user.city`; default: the name of the column. */
   readonly field?: string | undefined
+  /**
+   * For `timestamp`: digits after the second. Default: all in CSV and NDJSON; in Parquet and Arrow as many as a sample of the records
+   * needs. Times with more digits are truncated and reported.
+   */
+  readonly precision?: TimePrecision | undefined
 }
 
 /**
@@ -39,6 +45,7 @@ export interface OutputSchema {
   readonly chosen?: boolean | undefined
 }
 
+const PRECISIONS: readonly TimePrecision[] = [3, 6, 9]
 const LONE_SURROGATE = /\p{Surrogate}/gu
 const TYPES: readonly ColumnType[] = ['boolean', 'int32', 'int64', 'double', 'string', 'json', 'binary', 'timestamp']
 
@@ -77,12 +84,13 @@ export function columnsOf(schema: OutputSchema): readonly Column[] {
  */
 export function nameColumns(fields: readonly Column[], taken: readonly string[]): Column[] {
   const used = new Set(taken.map((name) => name.toLowerCase()))
-  return fields.map(({ name: given, type, field = given }) => {
+  return fields.map(({ name: given, type, field = given, precision }) => {
     // A lone surrogate cannot be written in UTF-8.
     let name = given.replace(LONE_SURROGATE, '\ufffd')
     while (name === '' || used.has(name.toLowerCase())) name += '_'
     used.add(name.toLowerCase())
-    return name === field ? { name, type } : { name, type, field }
+    const column = precision === undefined ? { name, type } : { name, type, precision }
+    return name === field ? column : { ...column, field }
   })
 }
 
@@ -91,10 +99,13 @@ export function checkSchema(schema: OutputSchema): OutputSchema {
   const columns = columnsOf(schema)
   if (columns.length === 0) throw wrong('the schema has no columns: no JSON object was found in the sample')
   const seen = new Set<string>()
-  for (const { name, type } of columns) {
+  for (const { name, type, precision } of columns) {
     if (typeof name !== 'string' || name === '') throw wrong('a column of the schema has no name')
     if (!TYPES.includes(type))
       throw wrong(`column ${name} has the type ${String(type)}; use one of ${TYPES.join(', ')}`)
+    if (precision !== undefined && (type !== 'timestamp' || !PRECISIONS.includes(precision))) {
+      throw wrong(`column ${name} has the precision ${precision}; only a timestamp has one, which is 3, 6 or 9`)
+    }
     if (seen.has(name)) {
       throw wrong(`the schema has two columns ${name}; leave the columns of the place out, or name the fields yourself`)
     }
@@ -108,7 +119,7 @@ export function checkSchema(schema: OutputSchema): OutputSchema {
 const FIELD = /\s*(?:("(?:[^"\\]|\\.)*")|((?!")[^,:]*?))\s*(?::\s*([^,]*?)\s*)?(?:,|$)/y
 
 /**
- * A schema as text: `name:type,name:type`, such as `id:int64,name:string`. The default type is `string`. A name with a comma, a
+ * A schema as text: `name:type,name:type`, such as `id:int64,user.name,at:timestamp(6)`. The default type is `string`. A name with a comma, a
  * colon or outer spaces stands in double quotes, as in JSON. Errors: INVALID_CONFIG.
  */
 export function parseFields(text: string): Column[] {
@@ -119,10 +130,17 @@ export function parseFields(text: string): Column[] {
     const match = pattern.exec(text)
     if (match === null) throw wrong(`the fields cannot be read from ${JSON.stringify(text.slice(at, at + 40))} on`)
     const [whole, quoted, plain = '', type = 'string'] = match
-    fields.push({ name: quoted === undefined ? plain : nameIn(quoted), type: type as ColumnType })
+    fields.push({ name: quoted === undefined ? plain : nameIn(quoted), ...parseType(type) })
     if (!whole.endsWith(',')) return fields
   } while (pattern.lastIndex <= text.length)
   return fields
+}
+
+function parseType(text: string): Pick<Column, 'type' | 'precision'> {
+  const [, digits] = /^timestamp\((\d+)\)$/.exec(text) ?? []
+  return digits === undefined
+    ? { type: text as ColumnType }
+    : { type: 'timestamp', precision: Number(digits) as TimePrecision }
 }
 
 function nameIn(quoted: string): string {

@@ -8,14 +8,13 @@ import type { TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ColumnType, OutputSchema } from './columns.ts'
 import type { Cell } from './field-cell.ts'
+import { type Instant, instantText } from './instant.ts'
 import type { Misfit } from './misfits.ts'
 import { type ByteTarget, ChunkBuffer, type RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
 import { BYTE_ORDER_MARK, spreadsheetNumber, spreadsheetText } from './spreadsheet-text.ts'
 
 const NEEDS_QUOTES = /[",\r\n]/
-/** Latest time that a Date can write in ISO 8601. */
-const DATE_MS_MAX = 8.64e15
 
 export interface CsvOptions {
   readonly withHeader: boolean
@@ -46,6 +45,10 @@ export class CsvEncoder implements RecordEncoder {
     return this.#shaper.misfits.all
   }
 
+  get absentFields(): readonly string[] {
+    return this.#shaper.absentFields
+  }
+
   append(record: LogRecord): string | null {
     const left = this.#shaper.shape(record)
     const { row, columns } = this.#shaper
@@ -69,8 +72,9 @@ export class CsvEncoder implements RecordEncoder {
       const text = typeof cell === 'string' ? cell : cell.toString(type === 'binary' ? 'base64' : 'utf8')
       return quoted(this.#forSpreadsheet ? spreadsheetText(text) : text)
     }
-    if (type === 'timestamp' && Math.abs(Number(cell)) <= DATE_MS_MAX) return new Date(Number(cell)).toISOString()
-    return this.#forSpreadsheet ? spreadsheetNumber(cell) : String(cell)
+    const time = type === 'timestamp' ? instantText(cell as Instant) : null
+    if (time !== null) return time
+    return this.#forSpreadsheet ? spreadsheetNumber(cell as number | bigint | boolean) : String(cell)
   }
 }
 

@@ -1,19 +1,17 @@
 /** Turns keys, values and fields of JSON values into cells, if the type of the column holds them without a change. */
-import { isUtf8 } from 'node:buffer'
+import { bytesAsJson, isText } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { Column, ColumnType } from './columns.ts'
 import { doubleOf, int64Of, keptNumber } from './exact-json.ts'
+import { type FineInstant, parseInstant } from './instant.ts'
 
 /**
- * int64 is a number or bigint; int32, double and timestamp are numbers; json is a text, binary is bytes, string is either. Every cell
+ * int64 is a number or bigint; int32 and double are numbers; timestamp is an Instant; json is a text, binary is bytes, string is either. Every cell
  * may be null.
  */
-export type Cell = number | bigint | boolean | string | Buffer | null
+export type Cell = number | bigint | boolean | string | Buffer | FineInstant | null
 
-/** ISO 8601: a day, or an instant with a zone. Without a zone it would mean another instant on another machine. */
-const INSTANT = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2}(?::\d{2}(?:\.(\d+))?)?)(?:(Z)|([+-]\d{2}):?(\d{2})))?$/
-
-/** Starts a cell with bytes that are not UTF-8, in base64: a `data:` URL (RFC 2397). */
+/** Starts a cell with binary data, in base64: a `data:` URL (RFC 2397). */
 const BASE64_MARK = 'data:application/octet-stream;base64,'
 const MARK_BYTES = Buffer.from(BASE64_MARK)
 /** All supported runtimes have it; the types that we compile with do not. */
@@ -36,7 +34,7 @@ export function fieldCell(type: ColumnType, value: unknown): Cell | undefined {
     case 'int32':
       return numberCell(value, int32Of)
     case 'timestamp':
-      return typeof value === 'string' ? instantCell(value) : numberCell(value, millisecondsOf)
+      return typeof value === 'string' ? parseInstant(value) : numberCell(value, millisecondsOf)
     case 'json':
       return JSON.stringify(value)
     case 'binary':
@@ -45,9 +43,9 @@ export function fieldCell(type: ColumnType, value: unknown): Cell | undefined {
 }
 
 /** What an error or report says of a value that its column does not hold. */
-export function whyUnfit({ type }: Column, value: unknown): string {
+export function whyUnfit({ type, precision }: Column, value: unknown): string {
   const text = JSON.stringify(value) ?? 'undefined'
-  return `${text.length > 60 ? `${text.slice(0, 57)}...` : text}, the column is ${type}`
+  return `${text.length > 60 ? `${text.slice(0, 57)}...` : text}, the column is ${type}${precision === undefined ? '' : `(${precision})`}`
 }
 
 /** A lone surrogate, which JSON can write as an escape, has no UTF-8. */
@@ -71,34 +69,22 @@ function millisecondsOf(value: number | string): number | null {
   return typeof integer === 'number' ? integer : null
 }
 
-/** Refuses digits beyond milliseconds and days that the month does not have, instead of dropping or moving them. */
-function instantCell(text: string): number | undefined {
-  const [, day, time = '00:00', fraction = '', utc = 'Z', zoneHours, zoneMinutes] = INSTANT.exec(text) ?? []
-  if (day === undefined || /[1-9]/.test(fraction.slice(3))) return undefined
-  const midnight = new Date(`${day}T00:00Z`)
-  if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(day)) return undefined
-  const zone = zoneHours === undefined ? utc : `${zoneHours}:${zoneMinutes}`
-  const timestampMs = Date.parse(`${day}T${time}${zone}`)
-  return Number.isNaN(timestampMs) ? undefined : timestampMs
+/** Stricter than `isText`, because CSV cannot escape NUL and many readers of text columns reject it. */
+export function fitsTextColumn(bytes: Buffer): boolean {
+  return isText(bytes) && !bytes.includes(0)
 }
 
 /**
- * A key or value in a column of text: the bytes themselves where they are UTF-8, else `data:` and base64. A text that starts like
+ * A key or value in a column of text: the bytes themselves where they are text, else `data:` and base64. A text that starts like
  * such a cell is written in base64, too, so that the mark always means base64.
  */
 export function textCell(bytes: Buffer): Buffer | string {
-  if (isUtf8(bytes) && !bytes.subarray(0, MARK_BYTES.length).equals(MARK_BYTES)) return bytes
+  if (fitsTextColumn(bytes) && !bytes.subarray(0, MARK_BYTES.length).equals(MARK_BYTES)) return bytes
   return BASE64_MARK + bytes.toString('base64')
-}
-
-/** Bytes as a field of a JSON object: `<name>` if they are UTF-8, else `<name>Base64`. */
-export function bytesField(name: string, bytes: Buffer | null): Readonly<Record<string, string | null>> {
-  if (bytes === null) return { [name]: null }
-  return isUtf8(bytes) ? { [name]: bytes.toString('utf8') } : { [`${name}Base64`]: bytes.toString('base64') }
 }
 
 /** Headers as JSON text; null without any. */
 export function headersCell(headers: readonly RecordHeader[]): string | null {
   if (headers.length === 0) return null
-  return JSON.stringify(headers.map(({ key, value }) => ({ key, ...bytesField('value', value) })))
+  return JSON.stringify(headers.map(({ key, value }) => ({ key, ...bytesAsJson('value', value) })))
 }

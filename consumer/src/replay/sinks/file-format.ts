@@ -82,7 +82,7 @@ export async function encoderFactory(form: FileForm): Promise<EncoderFactory> {
   const forSpreadsheet = form.spreadsheet === true
   return format === 'csv'
     ? (target, place, withHeader) => new CsvEncoder(target, schema, place, { withHeader, forSpreadsheet })
-    : (target, place) => new NdjsonEncoder(target, place, schema.mode === 'json')
+    : (target, place) => new NdjsonEncoder(target, place, schema)
 }
 
 export function unsupported(message: string, hint: string): StratalogError {

@@ -4,11 +4,12 @@ import type { TopicPartition } from '@stratalog/proto'
 /**
  * - `no-column`: the field has no column, because no record of the sample had it;
  * - `type`: the column's type does not hold the value;
+ * - `precision`: a time has more digits than its column, which holds it truncated;
  * - `no-object`: the value is not a JSON object, so that it has no fields;
  * - `repeated`: the value has the field, or a name inside it, more than once, and the column holds the last;
- * - `not-utf8`: a key or a value is not text, and is written in base64.
+ * - `not-utf8`: a key or a value is binary (invalid UTF-8, or with NUL), and is written in base64.
  */
-export type MisfitReason = 'no-column' | 'type' | 'no-object' | 'repeated' | 'not-utf8'
+export type MisfitReason = 'no-column' | 'type' | 'precision' | 'no-object' | 'repeated' | 'not-utf8'
 
 /** Values of one field with the same reason. Plain JSON. */
 export interface Misfit {

@@ -1,15 +1,18 @@
 /**
  * A record a line, as `stratalog consume --format json` prints it and `stratalog produce --format jsonl` reads it.
  *
- * Every record fits: bytes that are not UTF-8 become `keyBase64` and `valueBase64`. In `json` mode the value is in the line as JSON,
- * digit for digit as in the record; a value that is not JSON is `valueBase64`.
+ * Every record fits: binary data becomes `keyBase64` and `valueBase64`. In `json` mode the value is in the line as JSON,
+ * digit for digit as in the record; a value that is not JSON is `valueBase64`. With chosen fields the value is an object of only
+ * those, and without the place that object is the whole line.
  */
 import { isUtf8 } from 'node:buffer'
-import { messageOf, type TopicPartition } from '@stratalog/proto'
+import { hasBinaryPrefix, messageOf, type TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
+import type { OutputSchema } from './columns.ts'
 import { headersCell } from './field-cell.ts'
 import { jsonStringBytesMax, writeJsonString } from './json-text.ts'
 import { type Misfit, MisfitLog } from './misfits.ts'
+import { NdjsonFields } from './ndjson-fields.ts'
 import { type ByteTarget, ChunkBuffer, type RecordEncoder } from './record-encoder.ts'
 
 /** Most bytes of a line in addition to key, value and headers. */
@@ -20,22 +23,48 @@ export class NdjsonEncoder implements RecordEncoder {
   readonly #prefix: Buffer
   readonly #embedsJson: boolean
   readonly #misfits: MisfitLog
+  /** Null unless fields are chosen. */
+  readonly #fields: NdjsonFields | null
+  readonly #hasPlace: boolean
 
-  constructor(target: ByteTarget, place: TopicPartition, embedsJson: boolean) {
+  constructor(target: ByteTarget, place: TopicPartition, schema: OutputSchema) {
     this.#out = new ChunkBuffer(target)
     this.#prefix = Buffer.from(`{"topic":${JSON.stringify(place.topic)},"partition":${place.partition},"offset":`)
-    this.#embedsJson = embedsJson
-    this.#misfits = new MisfitLog(place)
+    this.#embedsJson = schema.mode === 'json'
+    this.#fields = schema.chosen === true ? new NdjsonFields(schema, place) : null
+    this.#hasPlace = schema.place
+    this.#misfits = this.#fields?.shaper.misfits ?? new MisfitLog(place)
   }
 
   get misfits(): readonly Misfit[] {
     return this.#misfits.all
   }
 
-  append(record: LogRecord): null {
-    const { key, value } = record
+  get absentFields(): readonly string[] {
+    return this.#fields?.shaper.absentFields ?? []
+  }
+
+  append(record: LogRecord): string | null {
+    const { value } = record
+    if (this.#fields !== null) {
+      const { text, left } = this.#fields.shape(record)
+      if (this.#hasPlace) this.#writeLine(record, value === null ? null : Buffer.from(text), true)
+      else this.#out.appendText(`${text}\n`)
+      return left
+    }
     const fault = this.#embedsJson && value !== null ? whyNoJson(value) : null
     if (fault !== null) this.#misfits.add('no-object', null, record.offset, () => fault)
+    this.#writeLine(record, value, fault === null)
+    return null
+  }
+
+  finish(): void {
+    this.#out.flush()
+  }
+
+  /** @param isJson whether `value` is JSON; only read in `json` mode. */
+  #writeLine(record: LogRecord, value: Buffer | null, isJson: boolean): void {
+    const { key } = record
     const headers = headersCell(record.headers)
     const bytes =
       this.#prefix.length +
@@ -51,20 +80,16 @@ export class NdjsonEncoder implements RecordEncoder {
     at += chunk.write(record.timestamp < 0 ? ',"timestamp":null' : `,"timestamp":${record.timestamp}`, at, 'latin1')
     at = writeBytes(chunk, at, 'key', key)
     if (!this.#embedsJson || value === null) at = writeBytes(chunk, at, 'value', value)
-    else at = fault === null ? writeJson(chunk, at, value) : writeBase64(chunk, at, 'value', value)
+    else at = isJson ? writeJson(chunk, at, value) : writeBase64(chunk, at, 'value', value)
     if (headers !== null) at += chunk.write(`,"headers":${headers}`, at)
     at += chunk.write('}\n', at, 'latin1')
     this.#out.position = at
-    return null
-  }
-
-  finish(): void {
-    this.#out.flush()
   }
 }
 
 function writeBytes(chunk: Buffer, position: number, name: string, bytes: Buffer | null): number {
   if (bytes === null) return position + chunk.write(`,"${name}":null`, position, 'latin1')
+  if (hasBinaryPrefix(bytes)) return writeBase64(chunk, position, name, bytes)
   const start = position + chunk.write(`,"${name}":`, position, 'latin1')
   const end = writeJsonString(chunk, start, bytes)
   return end >= 0 ? end : writeBase64(chunk, position, name, bytes)

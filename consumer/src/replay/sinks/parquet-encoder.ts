@@ -1,7 +1,7 @@
 /**
  * Writes a Parquet file with the package hyparquet-writer, one row group at a time.
  *
- * Texts, times (in UTC, ms) and JSON have both of Parquet's types, logical and converted, as some readers know only one of
+ * Texts, times (in UTC) and JSON have both of Parquet's types, logical and converted, as some readers know only one of
  * them. Every column may be null.
  */
 import { gzipSync } from 'node:zlib'
@@ -11,6 +11,7 @@ import type { ParquetWriter } from 'hyparquet-writer'
 import { ColumnarEncoder, loadFormatPackage, type RowGroupWriter } from './columnar-encoder.ts'
 import type { Column, ColumnType, OutputSchema } from './columns.ts'
 import type { Cell } from './field-cell.ts'
+import { type Instant, instantUnits } from './instant.ts'
 import type { ByteTarget, RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
 
@@ -31,7 +32,7 @@ export async function loadParquet(): Promise<
 > {
   const parquet = await loadFormatPackage('parquet', 'hyparquet-writer', () => import('hyparquet-writer'))
   return (target, schema, place, codec) => {
-    const shaper = new RowShaper(schema, place)
+    const shaper = new RowShaper(schema, place, 3)
     return new ColumnarEncoder(shaper, new RowGroups(parquet, target, shaper.columns, codec))
   }
 }
@@ -62,7 +63,7 @@ class RowGroups implements RowGroupWriter {
   writeRows(cells: readonly (readonly Cell[])[], rowCount: number): void {
     const columnData = this.#columns.map((column, index) => ({
       name: column.name,
-      data: parquetCells(column.type, cells[index]!),
+      data: parquetCells(column, cells[index]!),
     }))
     // The target is synchronous: the promise is resolved already.
     void this.#writer.write({ columnData, rowGroupSize: rowCount })
@@ -83,7 +84,9 @@ function writerInto(parquet: ParquetModule, target: ByteTarget): ParquetWriter['
 function parquetSchema(columns: readonly Column[]): SchemaElement[] {
   return [
     { name: 'root', num_children: columns.length },
-    ...columns.map(({ name, type }): SchemaElement => ({ name, repetition_type: 'OPTIONAL', ...PARQUET_TYPES[type] })),
+    ...columns.map(
+      (column): SchemaElement => ({ name: column.name, repetition_type: 'OPTIONAL', ...parquetType(column) }),
+    ),
   ]
 }
 
@@ -102,7 +105,18 @@ const PARQUET_TYPES: Readonly<Record<ColumnType, Omit<SchemaElement, 'name'>>> =
   },
 }
 
-function parquetCells(type: ColumnType, cells: readonly Cell[]): unknown[] {
+/** Nanoseconds have no converted type. */
+function parquetType({ type, precision }: Column): Omit<SchemaElement, 'name'> {
+  if (precision !== 6 && precision !== 9) return PARQUET_TYPES[type]
+  return {
+    type: 'INT64',
+    ...(precision === 6 ? { converted_type: 'TIMESTAMP_MICROS' } : {}),
+    logical_type: { type: 'TIMESTAMP', isAdjustedToUTC: true, unit: precision === 6 ? 'MICROS' : 'NANOS' },
+  }
+}
+
+function parquetCells({ type, precision = 3 }: Column, cells: readonly Cell[]): unknown[] {
+  if (precision > 3) return cells.map((cell) => (cell === null ? null : instantUnits(cell as Instant, precision)))
   if (type === 'json') return cells.map((cell) => (typeof cell === 'string' ? Buffer.from(cell) : null))
   if (type === 'int64') return cells.map((cell) => (typeof cell === 'number' ? BigInt(cell) : cell))
   return [...cells]

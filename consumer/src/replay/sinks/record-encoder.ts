@@ -5,6 +5,8 @@ import type { Misfit } from './misfits.ts'
 export interface RecordEncoder {
   /** Values that are not where a reader would look for them. */
   readonly misfits: readonly Misfit[]
+  /** Chosen fields that none of the records has. Missing in encoders without columns. */
+  readonly absentFields?: readonly string[]
   /**
    * Takes a record, whose bytes may be reused once this returns.
    *

@@ -1,7 +1,6 @@
 /** Writes records that the columns do not hold in full, one JSON line each with the reason. No file is created while all fit. */
-import type { TopicPartition } from '@stratalog/proto'
+import { bytesAsJson, type TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
-import { bytesField } from './field-cell.ts'
 import { ChunkBuffer } from './record-encoder.ts'
 import type { SplitFile, WrittenFile } from './split-file.ts'
 
@@ -29,11 +28,11 @@ export class RejectFile {
       offset,
       reason,
       timestamp: timestamp < 0 ? null : timestamp,
-      ...bytesField('key', key),
-      ...bytesField('value', value),
+      ...bytesAsJson('key', key),
+      ...bytesAsJson('value', value),
       ...(headers.length === 0
         ? {}
-        : { headers: headers.map((header) => ({ key: header.key, ...bytesField('value', header.value) })) }),
+        : { headers: headers.map((header) => ({ key: header.key, ...bytesAsJson('value', header.value) })) }),
     }
     this.#open.out.appendText(`${JSON.stringify(line)}\n`)
   }

@@ -4,12 +4,16 @@ import { type JsonMember, messageOf, type TopicPartition } from '@stratalog/prot
 import type { LogRecord } from '@stratalog/proto/records'
 import { type Column, columnsOf, type OutputSchema } from './columns.ts'
 import { isJsonObject, ownField, parseVerbatim } from './exact-json.ts'
-import { type Cell, fieldCell, headersCell, textCell, whyUnfit } from './field-cell.ts'
+import { type Cell, fieldCell, fitsTextColumn, headersCell, textCell, whyUnfit } from './field-cell.ts'
+import { fieldReader } from './field-path.ts'
+import { digitCountOf, fitsNanoseconds, type Instant, type TimePrecision, truncateInstant } from './instant.ts'
 import { MisfitLog } from './misfits.ts'
 import { repeatedMembers } from './repeated-names.ts'
 
 /** JSON texts of the fields that no column holds in full, by name: several where the value has the field several times. */
 type Rest = Map<string, readonly string[]>
+
+type JsonObject = Readonly<Record<string, unknown>>
 
 /** Parsing and writing JSON are recursive: deep values overflow the stack. */
 const TOO_DEEP = 'the value has lists or objects in more levels than can be read'
@@ -24,17 +28,36 @@ export class RowShaper {
   /** Index of the first column that is a field of the JSON value. */
   readonly #fieldStart: number
   readonly #fieldNames: ReadonlySet<string>
+  /** One for each field. Only chosen fields can be paths: inferred ones are top-level keys. */
+  readonly #readers: readonly ((object: JsonObject) => unknown)[]
+  /** Chosen fields that no record has had so far. */
+  readonly #absent: Set<string>
   /** Fields of the last record without a column; the map is reused for the next record. */
   readonly #rest: Rest = new Map()
 
-  constructor(schema: OutputSchema, place: TopicPartition) {
+  /** @param precision of timestamp columns that have none; undefined = they keep all digits. */
+  constructor(schema: OutputSchema, place: TopicPartition, precision?: TimePrecision) {
     this.#schema = schema
     this.#partition = place.partition
     this.misfits = new MisfitLog(place)
-    this.columns = columnsOf(schema)
+    this.columns = columnsOf(schema).map((column) =>
+      column.type === 'timestamp' && precision !== undefined
+        ? { ...column, precision: column.precision ?? precision }
+        : column,
+    )
     this.row = new Array<Cell>(this.columns.length).fill(null)
     this.#fieldStart = this.columns.length - schema.fields.length
-    this.#fieldNames = new Set(schema.fields.map(({ name, field = name }) => field))
+    const names = schema.fields.map(({ name, field = name }) => field)
+    this.#fieldNames = new Set(names)
+    this.#readers = names.map((name) =>
+      schema.chosen === true ? fieldReader(name) : (object) => ownField(object, name),
+    )
+    this.#absent = new Set(schema.chosen === true ? names : [])
+  }
+
+  /** Chosen fields that none of the records so far has; a field that is null counts as present. */
+  get absentFields(): readonly string[] {
+    return [...this.#absent]
   }
 
   /** Fills `row`. @returns null, or what of the record is in no column. */
@@ -94,7 +117,7 @@ export class RowShaper {
     return isWithRest ? null : reason
   }
 
-  #shapeFields(object: Readonly<Record<string, unknown>>, { value: bytes, offset }: LogRecord): Rest {
+  #shapeFields(object: JsonObject, { value: bytes, offset }: LogRecord): Rest {
     const { columns, row } = this
     const rest = this.#rest
     rest.clear()
@@ -102,12 +125,16 @@ export class RowShaper {
     for (let index = this.#fieldStart; index < columns.length; index++) {
       const column = columns[index]!
       const name = column.field ?? column.name
-      const value = ownField(object, name)
-      if (value !== undefined) presentCount++
-      const cell = fieldCell(column.type, value)
+      const value = this.#readers[index - this.#fieldStart]!(object)
+      if (value !== undefined) {
+        presentCount++
+        if (this.#absent.size > 0) this.#absent.delete(name)
+      }
+      const exact = fieldCell(column.type, value)
+      const cell = withPrecision(column, exact)
       row[index] = cell ?? null
-      if (cell !== undefined) continue
-      this.misfits.add('type', name, offset, () => whyUnfit(column, value))
+      if (cell !== undefined && cell === exact) continue
+      this.misfits.add(cell === undefined ? 'type' : 'precision', name, offset, () => whyUnfit(column, value))
       rest.set(name, [JSON.stringify(value)])
     }
     const names = this.#schema.chosen === true ? [] : Object.keys(object)
@@ -123,7 +150,7 @@ export class RowShaper {
   }
 
   #addRepeated(rest: Rest, members: readonly JsonMember[], offset: number): void {
-    const wanted = this.#schema.chosen === true ? members.filter(({ name }) => this.#fieldNames.has(name)) : members
+    const wanted = this.#schema.chosen === true ? members.filter(({ name }) => this.#isChosen(name)) : members
     for (const name of new Set(wanted.map((member) => member.name))) {
       this.misfits.add('repeated', name, offset, () => 'the column holds the last value')
       const texts = wanted.filter((member) => member.name === name).map(({ text }) => text)
@@ -131,22 +158,40 @@ export class RowShaper {
     }
   }
 
+  /** Whether a top-level key is a chosen field, or begins the path of one. */
+  #isChosen(name: string): boolean {
+    return this.#fieldNames.has(name) || [...this.#fieldNames].some((field) => field.startsWith(`${name}.`))
+  }
+
   /** Describes the first field that no column holds in full. */
-  #whyLeft(rest: Rest, object: Readonly<Record<string, unknown>>): string {
+  #whyLeft(rest: Rest, object: JsonObject): string {
     const [name = ''] = rest.keys()
-    const column = this.columns.find((each) => (each.field ?? each.name) === name)
-    if (column === undefined) return `field ${name} is not in the schema`
-    const value = ownField(object, name)
-    if (fieldCell(column.type, value) === undefined) return `field ${name} is ${whyUnfit(column, value)}`
-    return `field ${name}, or a name inside it, is there more than once`
+    const repeated = `field ${name}, or a name inside it, is there more than once`
+    const index = this.#schema.fields.findIndex((each) => (each.field ?? each.name) === name)
+    if (index < 0) return this.#schema.chosen === true ? repeated : `field ${name} is not in the schema`
+    const column = this.columns[this.#fieldStart + index]!
+    const value = this.#readers[index]!(object)
+    const exact = fieldCell(column.type, value)
+    return exact !== undefined && withPrecision(column, exact) === exact
+      ? repeated
+      : `field ${name} is ${whyUnfit(column, value)}`
   }
 
   #textOf(field: 'key' | 'value', bytes: Buffer | null, offset: number): Buffer | string | null {
     if (bytes === null) return null
     const cell = textCell(bytes)
-    if (cell !== bytes && !isUtf8(bytes)) this.misfits.add('not-utf8', field, offset, () => 'it is written in base64')
+    if (cell !== bytes && !fitsTextColumn(bytes))
+      this.misfits.add('not-utf8', field, offset, () => 'it is written in base64')
     return cell
   }
+}
+
+/** The same cell if the column holds it exactly; a truncated time; or undefined for a time outside the column's range. */
+function withPrecision({ precision }: Column, cell: Cell | undefined): Cell | undefined {
+  if (precision === undefined || cell === null || cell === undefined) return cell
+  const instant = cell as Instant
+  if (precision === 9 && !fitsNanoseconds(instant)) return undefined
+  return digitCountOf(instant) <= precision ? instant : truncateInstant(instant, precision)
 }
 
 function restText(rest: Rest): string {
@@ -155,7 +200,7 @@ function restText(rest: Rest): string {
 }
 
 /** The object that a value holds as JSON, or why it holds none. */
-function objectIn(value: Buffer | null): Readonly<Record<string, unknown>> | string {
+function objectIn(value: Buffer | null): JsonObject | string {
   if (value === null) return 'the value is null (a tombstone)'
   if (!isUtf8(value)) return 'the value is not UTF-8'
   try {

@@ -157,7 +157,6 @@ test('what the columns do not hold says why', () => {
     ['{"a":1,"extra":2}', /field extra is not in the schema/],
     ['{"t":"yesterday"}', /field t/],
     ['{"t":"2026-01-01T00:00:00"}', /field t/],
-    ['{"t":"2026-01-01T00:00:00.1234Z"}', /field t/],
     ['{"t":"2026-02-30"}', /field t/],
     ['{"t":"2026-02-29T10:00:00Z"}', /field t/],
     ['{"n":2147483648}', /field n is 2147483648, the column is int32/],

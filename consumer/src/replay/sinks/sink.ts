@@ -9,11 +9,11 @@ export interface FormOptions {
   /** Default: zstd for Parquet, none for the others. */
   readonly compression?: FileCompression | undefined
   /**
-   * `auto` (the default) reads some records: `json` when nine of ten values are JSON objects, `text` when nine of ten are UTF-8,
+   * `auto` (the default) reads some records: `json` when nine of ten values are JSON objects, `text` when nine of ten are text,
    * otherwise `raw`. NDJSON is `text`.
    */
   readonly columns?: ColumnsMode | 'auto' | undefined
-  /** With columns of the kind `json`: only these fields, in order. Default: all fields of some records of each split. */
+  /** With columns of the kind `json`: only these fields, in order; `a.b` is a nested field. Default: all fields of some records of each split. */
   readonly fields?: readonly Column[] | undefined
   /**
    * With columns of the kind `json`: whether `_partition`, `_offset`, `_timestamp`, `_key`, `_headers` and `_rest`, which holds what is

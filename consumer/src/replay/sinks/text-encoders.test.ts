@@ -1,8 +1,8 @@
 /** NDJSON and CSV against what other code makes of them, over any bytes. */
 import assert from 'node:assert/strict'
-import { isUtf8 } from 'node:buffer'
 import { test } from 'node:test'
 import { gunzipSync, zstdDecompressSync } from 'node:zlib'
+import { isText } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { testRandom } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
@@ -16,6 +16,7 @@ const random = testRandom('text-encoders')
 
 const PLACE = { topic: 'a"b', partition: 2 }
 const CSV_PLACE = { topic: 't', partition: 4 }
+const TEXT_SCHEMA: OutputSchema = { mode: 'text', fields: [], place: true }
 const EXACT = { withHeader: true, forSpreadsheet: false }
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 60 }).map((array) => Buffer.from(array)),
@@ -35,7 +36,7 @@ const records = fc.array(
 function expectedLine({ offset, timestamp, key, value, headers }: LogRecord): string {
   const part = (name: string, each: Buffer | null): Record<string, string | null> => {
     if (each === null) return { [name]: null }
-    return isUtf8(each) ? { [name]: each.toString() } : { [`${name}Base64`]: each.toString('base64') }
+    return isText(each) ? { [name]: each.toString() } : { [`${name}Base64`]: each.toString('base64') }
   }
   return JSON.stringify({
     ...PLACE,
@@ -52,7 +53,7 @@ function expectedLine({ offset, timestamp, key, value, headers }: LogRecord): st
 test('NDJSON is what JSON.stringify makes of the record, for any bytes', () => {
   fc.assert(
     fc.property(records, (given) => {
-      const { bytes: written } = encodeAll((target) => new NdjsonEncoder(target, PLACE, false), given)
+      const { bytes: written } = encodeAll((target) => new NdjsonEncoder(target, PLACE, TEXT_SCHEMA), given)
       assert.equal(written.toString(), given.map((each) => `${expectedLine(each)}\n`).join(''))
     }),
     { numRuns: 300 },
@@ -62,7 +63,7 @@ test('NDJSON is what JSON.stringify makes of the record, for any bytes', () => {
 test('NDJSON can hold the value as JSON, digit for digit, on one line', () => {
   const values = ['{"a": 1.50,\n"b": 12345678901234567890}', '[1]', null, '{"a"', Buffer.from([0xff])]
   const { bytes: written, reasons } = encodeAll(
-    (target) => new NdjsonEncoder(target, { topic: 't', partition: 0 }, true),
+    (target) => new NdjsonEncoder(target, { topic: 't', partition: 0 }, { ...TEXT_SCHEMA, mode: 'json' }),
     values.map((value, offset) => record({ offset, value })),
   )
   assert.equal(
@@ -80,7 +81,7 @@ test('NDJSON can hold the value as JSON, digit for digit, on one line', () => {
 
 test('records larger than a chunk, and many chunks, stay whole', () => {
   const large = Array.from({ length: 5 }, (_, offset) => record({ offset, value: 'é"\n'.repeat(300_000 + offset) }))
-  const { bytes: written } = encodeAll((target) => new NdjsonEncoder(target, PLACE, false), large)
+  const { bytes: written } = encodeAll((target) => new NdjsonEncoder(target, PLACE, TEXT_SCHEMA), large)
   const lines = written.toString().trimEnd().split('\n')
   assert.deepEqual(
     lines.map((line) => JSON.parse(line).value.length),

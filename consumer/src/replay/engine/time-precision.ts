@@ -1,0 +1,54 @@
+/** Chooses the precision of timestamp columns in Parquet and Arrow from a sample, so that they hold all its digits. */
+import type { Column } from '../sinks/columns.ts'
+import { isJsonObject } from '../sinks/exact-json.ts'
+import { fieldCell } from '../sinks/field-cell.ts'
+import { fieldReader } from '../sinks/field-path.ts'
+import { digitCountOf, fitsNanoseconds, type Instant } from '../sinks/instant.ts'
+
+interface SampledTimes {
+  readonly read: ReturnType<typeof fieldReader>
+  digitCount: number
+  fitsNanoseconds: boolean
+}
+
+export class TimePrecisionInference {
+  readonly #columns: readonly Column[]
+  /** For the timestamp columns without a precision. */
+  readonly #sampled = new Map<Column, SampledTimes>()
+
+  constructor(columns: readonly Column[]) {
+    this.#columns = columns
+    for (const column of columns) {
+      if (column.type !== 'timestamp' || column.precision !== undefined) continue
+      this.#sampled.set(column, {
+        read: fieldReader(column.field ?? column.name),
+        digitCount: 3,
+        fitsNanoseconds: true,
+      })
+    }
+  }
+
+  get needsSample(): boolean {
+    return this.#sampled.size > 0
+  }
+
+  /** @param value parsed JSON, or undefined for a value that is none. */
+  add(value: unknown): void {
+    if (!isJsonObject(value)) return
+    for (const times of this.#sampled.values()) {
+      const instant = fieldCell('timestamp', times.read(value)) as Instant | null | undefined
+      if (instant === null || instant === undefined) continue
+      times.digitCount = Math.max(times.digitCount, digitCountOf(instant))
+      times.fitsNanoseconds &&= fitsNanoseconds(instant)
+    }
+  }
+
+  /** Columns for which milliseconds suffice stay as they are. */
+  columns(): Column[] {
+    return this.#columns.map((column) => {
+      const times = this.#sampled.get(column)
+      if (times === undefined || times.digitCount === 3) return column
+      return { ...column, precision: times.digitCount > 6 && times.fitsNanoseconds ? 9 : 6 }
+    })
+  }
+}

@@ -1,0 +1,68 @@
+/** RFC 3339 times with all their digits, and their representation in timestamp columns. */
+
+/** Digits after the second, as in SQL's `TIMESTAMP(6)`. */
+export type TimePrecision = 3 | 6 | 9
+
+/** A time with digits beyond the millisecond. */
+export interface FineInstant {
+  /** Whole ms since 1970, rounded down. */
+  readonly ms: number
+  /** The digits after the millisecond; not empty, and without trailing zeros. */
+  readonly subMsDigits: string
+}
+
+/** A number is ms since 1970. */
+export type Instant = number | FineInstant
+
+/** A day, or a time with a zone. Without a zone it would mean another instant on another machine. */
+const INSTANT =
+  /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?:(:\d{2})(?:[.,](\d+))?)? ?(?:Z|([+-]\d{2})(?::?(\d{2}))?))?$/i
+/** Latest time that a Date can write in ISO 8601. */
+const DATE_MS_MAX = 8.64e15
+/** 64 bits of nanoseconds reach from the year 1677 to 2262. */
+const NANOSECONDS_MS_MAX = 9_223_372_036_853
+
+/** Undefined for other text, and for days that the month does not have. */
+export function parseInstant(text: string): Instant | undefined {
+  const [, day, time = '00:00', seconds = '', fraction = '', zoneHours = '+00', zoneMinutes = '00'] =
+    INSTANT.exec(text) ?? []
+  if (day === undefined) return undefined
+  const midnight = new Date(`${day}T00:00Z`)
+  if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(day)) return undefined
+  const ms =
+    Date.parse(`${day}T${time}${seconds}${zoneHours}:${zoneMinutes}`) + Number(fraction.slice(0, 3).padEnd(3, '0'))
+  return Number.isNaN(ms) ? undefined : instantOf(ms, fraction.slice(3))
+}
+
+/** The number of digits after the second that the instant needs; at least 3. */
+export function digitCountOf(instant: Instant): number {
+  return typeof instant === 'number' ? 3 : 3 + instant.subMsDigits.length
+}
+
+export function truncateInstant(instant: Instant, precision: TimePrecision): Instant {
+  return typeof instant === 'number' ? instant : instantOf(instant.ms, instant.subMsDigits.slice(0, precision - 3))
+}
+
+export function fitsNanoseconds(instant: Instant): boolean {
+  return Math.abs(typeof instant === 'number' ? instant : instant.ms) <= NANOSECONDS_MS_MAX
+}
+
+/** Milliseconds, microseconds or nanoseconds since 1970. */
+export function instantUnits(instant: Instant, precision: TimePrecision): bigint {
+  const { ms, subMsDigits } = typeof instant === 'number' ? { ms: instant, subMsDigits: '' } : instant
+  const digitCount = precision - 3
+  return BigInt(ms) * 10n ** BigInt(digitCount) + BigInt(subMsDigits.slice(0, digitCount).padEnd(digitCount, '0'))
+}
+
+/** RFC 3339 in UTC, with the digits after the second in groups of three. Null beyond the range of a Date. */
+export function instantText(instant: Instant): string | null {
+  if (typeof instant === 'number') return Math.abs(instant) <= DATE_MS_MAX ? new Date(instant).toISOString() : null
+  const { ms, subMsDigits } = instant
+  return `${new Date(ms).toISOString().slice(0, -1)}${subMsDigits.padEnd(Math.ceil(subMsDigits.length / 3) * 3, '0')}Z`
+}
+
+function instantOf(ms: number, digits: string): Instant {
+  let end = digits.length
+  while (digits[end - 1] === '0') end--
+  return end === 0 ? ms : { ms, subMsDigits: digits.slice(0, end) }
+}

@@ -1,0 +1,128 @@
+/** `stratalog replay` and `consume` with nested and misspelt fields, precise times and binary records, against a real broker. */
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { after, before, test } from 'node:test'
+import { startTestBroker } from '@stratalog/broker/testing'
+import { createClient } from '@stratalog/client'
+import { clusterSource, type ReplaySummary, replay, topicCopy } from '@stratalog/consumer'
+import { createProducer, type ProducerRecord } from '@stratalog/producer'
+import { type CommandResult, runCommand } from './run-command.ts'
+import { TemporaryFolder } from './temporary-folder.ts'
+
+/** A zero byte, a schema id, and Avro that happens to be valid UTF-8. */
+const FRAMED = Buffer.from('00000000070a7573657231', 'hex')
+const AT = '2026-01-31T12:00:00.123456Z'
+
+let broker: Awaited<ReturnType<typeof startTestBroker>>
+
+before(async () => {
+  broker = await startTestBroker()
+  await fill('events', [
+    { partition: 0, value: JSON.stringify({ id: 1, at: AT }) },
+    { partition: 1, value: JSON.stringify({ id: 2, user: { city: 'Porto' } }) },
+  ])
+  await fill('framed', [{ key: FRAMED, value: FRAMED, headers: [{ key: 'h', value: FRAMED }] }])
+})
+after(() => broker[Symbol.asyncDispose]())
+
+async function fill(topic: string, records: readonly Omit<ProducerRecord, 'topic'>[]): Promise<void> {
+  await using client = createClient({ bootstrap: broker.bootstrap })
+  await client.admin.createTopic({ name: topic, partitionCount: 2 })
+  await using producer = createProducer(client)
+  await producer.sendBatch(records.map((record) => ({ topic, ...record })))
+}
+
+async function ok(...args: string[]): Promise<CommandResult> {
+  const result = await runCommand(args, { bootstrap: broker.bootstrap })
+  assert.equal(result.status, 0, result.stderr)
+  return result
+}
+
+test('only a field that no split has is reported, also with --quiet', async () => {
+  const fields = ['--fields', 'id,amuont,user.city,at:timestamp', '--no-place']
+  const { stdout, stderr } = await ok('replay', 'events', '--format', 'csv', ...fields, '--parallel', '2', '--quiet')
+  assert.equal(String(stdout), `id,amuont,user.city,at\n1,,,${AT}\n2,,Porto,\n`)
+  assert.deepEqual(stderr.match(/FIELD_NOT_FOUND: .*? of --\w+/g), [
+    'FIELD_NOT_FOUND: no record has the field "amuont" of --fields',
+  ])
+})
+
+test('a field of --where that no record has is reported, but not one that merely matches nothing', async () => {
+  const { stderr } = await ok(
+    'replay',
+    'events',
+    '--where',
+    'user.city=Faro',
+    '--where',
+    'user.zip=1',
+    '--parallel',
+    '1',
+  )
+  assert.deepEqual(stderr.match(/"\S+" of --where/g), ['"user.zip" of --where'])
+})
+
+test('the summary of files has the absent fields and the sampled precision, also after a resume', async () => {
+  using folder = new TemporaryFolder()
+  const out = folder.join('out')
+  const args = [
+    'replay',
+    'events',
+    '--format',
+    'parquet',
+    '--fields',
+    'at:timestamp,amuont',
+    '--out',
+    out,
+    '--parallel',
+    '1',
+  ]
+  await ok(...args)
+  assert.match((await ok(...args, '--resume')).stderr, /"amuont"/)
+  const { absentFields, misfits, form } = JSON.parse(readFileSync(`${out}/_summary.json`, 'utf8')) as ReplaySummary
+  assert.deepEqual([absentFields, misfits, form?.schema.fields[0]?.precision], [['amuont'], [], 6])
+})
+
+test('keys, values and headers with a schema id are binary in every output', async () => {
+  const base64 = FRAMED.toString('base64')
+  const { stdout: csv } = await ok('replay', 'framed', '--format', 'csv', '--parallel', '1')
+  assert.ok(String(csv).includes(`,${base64},${base64},`), String(csv))
+  const { stdout: text, stderr } = await ok(
+    'replay',
+    'framed',
+    '--format',
+    'csv',
+    '--columns',
+    'text',
+    '--parallel',
+    '1',
+  )
+  assert.equal(text.includes(0), false)
+  assert.match(stderr, /key: 1 that are not UTF-8 text/)
+  const { stdout: replayed } = await ok('replay', 'framed', '--parallel', '1')
+  const { stdout: consumed } = await ok('consume', 'framed', '--format', 'json')
+  for (const line of [replayed, consumed]) {
+    const { keyBase64, valueBase64, headers } = JSON.parse(String(line))
+    assert.deepEqual([keyBase64, valueBase64, headers], [base64, base64, [{ key: 'h', valueBase64: base64 }]])
+  }
+})
+
+test('binary values without a prefix make the columns raw, though most are valid UTF-8', async () => {
+  const protobuf = (number: number): Buffer => Buffer.from(number < 128 ? [8, number] : [8, number, 1])
+  await fill(
+    'protobuf',
+    Array.from({ length: 20 }, (_, index) => ({ value: protobuf(109 + index) })),
+  )
+  const { stdout } = await ok('replay', 'protobuf', '--format', 'csv', '--parallel', '1')
+  assert.ok(String(stdout).includes(`,${protobuf(109).toString('base64')},`), String(stdout))
+})
+
+test('a copy into a topic rejects a producer without acknowledgements', async () => {
+  await fill('copy', [])
+  await using client = createClient({ bootstrap: broker.bootstrap })
+  const source = clusterSource(client)
+  const producer = createProducer(client, { acks: 'none' })
+  const sink = topicCopy({ producer, topic: 'copy', destination: source, partitioning: 'same' })
+  await assert.rejects(replay({ source, plan: { topics: ['events'] }, sink, parallelism: 1 }), {
+    code: 'INVALID_CONFIG',
+  })
+})
