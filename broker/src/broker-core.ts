@@ -39,6 +39,7 @@ import type { MetadataImage } from './metadata/metadata-image.ts'
 import type { MetadataLog } from './metadata/metadata-log.ts'
 import type { Partition } from './partition/partition.ts'
 import type { LedPartition, PartitionContext } from './partition/partition-types.ts'
+import { CONCURRENT_LOOKUPS_MAX } from './partition/read-path.ts'
 import { BrokerTraffic } from './partition/traffic.ts'
 import type { ForeignPeer } from './peer/peer-port.ts'
 import { PeerRequests } from './peer/peer-requests.ts'
@@ -502,6 +503,7 @@ export class BrokerCore {
         indexBytesMax: limits.indexCacheBytes,
       }),
       tailCaches: new TailCacheBudget(limits.tailCacheBytes),
+      lookups: new Semaphore(CONCURRENT_LOOKUPS_MAX),
       groupStates,
       groups: new RaftGroupTable(clock),
       elections: new ElectionLimiter(groupStates.writeStall),

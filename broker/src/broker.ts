@@ -177,6 +177,12 @@ export class Broker {
     await createInitialTopics(this.#core.clients.topics, this.#server.localConnection(), topics)
   }
 
+  /** Memory reserved for records that are being read or sent, and the reads that wait for it. */
+  get fetchMemory(): { readonly usedBytes: number; readonly waitingCount: number } {
+    const { usedBytes, waitingCount } = this.#core.clients.fetch.memory
+    return { usedBytes, waitingCount }
+  }
+
   /** Client connections now open. */
   get connectionCount(): number {
     return this.#server.connectionCount

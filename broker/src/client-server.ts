@@ -62,7 +62,7 @@ export function parseAdvertised(text: string): HostPort | null {
 /** Its connections wait for {@link createBrokerServer}. */
 export function createClientPort(
   { settings }: BrokerConfig,
-  { produceBudget, fetchBudget }: Pick<ClientSettings, 'produceBudget' | 'fetchBudget'>,
+  { produceBudget, fetchMemory }: Pick<ClientSettings, 'produceBudget' | 'fetchMemory'>,
   logger: Logger,
   tls: ClientTls | null,
 ): ClientPort {
@@ -76,13 +76,13 @@ export function createClientPort(
     produceUnansweredBytes: () => settings['limits.produce.connection.unanswered.bytes'],
     fetchOutstandingBytes: () => settings['limits.fetch.connection.outstanding.bytes'],
     produceBudget,
-    fetchBudget,
+    fetchMemory,
   }
   return new ClientPort(limits, logger, tls)
 }
 
 export interface ClientServerOptions {
-  readonly clients: Pick<ClientSettings, 'produceBudget' | 'fetchBudget'>
+  readonly clients: Pick<ClientSettings, 'produceBudget' | 'fetchMemory'>
   /** Of all that speaks TLS. */
   readonly certificates: readonly CertificateFiles[]
   readonly config: BrokerConfig
@@ -148,7 +148,7 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
     produce: clients.produce,
     groups: clients.groups,
     image: () => core.image,
-    budgets: { produce: budgets.produceBudget, fetch: budgets.fetchBudget },
+    budgets: { produce: budgets.produceBudget, fetch: budgets.fetchMemory },
     connections: () => port.figures,
     certificates: () => certificates.map(({ expiry }) => expiry),
   })

@@ -8,6 +8,7 @@ import type { BalanceLimits } from './cluster/balance/cluster-balancer.ts'
 import type { DynamicSettings } from './config/dynamic-settings.ts'
 import { loginRules } from './login-rules.ts'
 import { ByteBudget } from './runtime/byte-budget.ts'
+import { FetchMemory } from './runtime/fetch-memory.ts'
 import { OWN_PROGRAM, principalText } from './security/principal.ts'
 import type { ClientSettings } from './service/client-services.ts'
 import { openFilesLimit } from './storage/open-files-limit.ts'
@@ -94,7 +95,7 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
   const { settings, topicDefaults } = dynamic
   return {
     produceBudget: new ByteBudget(() => settings['limits.produce.unanswered.bytes']),
-    fetchBudget: new ByteBudget(() => settings['limits.fetch.outstanding.bytes']),
+    fetchMemory: new FetchMemory(() => settings['limits.fetch.outstanding.bytes']),
     produceTimeoutDefaultMs: settings['produce.timeout.default.ms'],
     produceTimeoutMaxMs: settings['produce.timeout.max.ms'],
     replayBytesPerSecond: () => settings['replay.bytes.per.second'],

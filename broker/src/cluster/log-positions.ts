@@ -5,6 +5,8 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { decodeBatch, iterateBatches } from '@stratalog/proto/records'
 import type { Partition } from '../partition/partition.ts'
+import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
+import { Semaphore } from '../runtime/semaphore.ts'
 import type { BrokerContext } from './broker-context.ts'
 import type { PartitionLeaders } from './cluster-types.ts'
 import { unlessRefused } from './leader-requests.ts'
@@ -19,6 +21,8 @@ const DECODED_BYTES_MAX = 1024 * 1024
 
 /** One for each broker. */
 export class LogPositions {
+  /** Shared by all requests, because each read holds a batch in memory. */
+  readonly #reads = new Semaphore(CONCURRENT_READS_MAX)
   readonly #context: Pick<BrokerContext, 'image' | 'registry' | 'requests'>
   readonly #leaders: Pick<PartitionLeaders, 'leaderOf'>
 
@@ -78,7 +82,8 @@ export class LogPositions {
         logStartOffset: hasMissedNothing ? Math.min(offset, logStartOffset) : logStartOffset,
         visibleEnd,
         highWatermark,
-        recordTimestampMs: next !== null && next < visibleEnd ? await recordTimestamp(found, next) : null,
+        recordTimestampMs:
+          next !== null && next < visibleEnd ? await this.#reads.run(() => recordTimestamp(found, next)) : null,
         offsetForTimestamp:
           timestampMs === null ? null : ((await found.offsetForTimestamp(timestampMs))?.offset ?? null),
       }
@@ -96,7 +101,11 @@ async function recordTimestamp(partition: Partition, offset: number): Promise<nu
   for (const { position, header } of iterateBatches(bytes)) {
     if (header.lastOffset < offset) continue
     if (header.baseOffset >= offset || header.sizeBytes > DECODED_BYTES_MAX) return known(header.baseTimestamp)
-    for (const record of await decodeBatch(bytes, position)) if (record.offset >= offset) return known(record.timestamp)
+    const timestampMs = await withDecompressionLimit(header, async () => {
+      for (const record of await decodeBatch(bytes, position)) if (record.offset >= offset) return record.timestamp
+      return null
+    })
+    if (timestampMs !== null) return known(timestampMs)
   }
   return null
 }

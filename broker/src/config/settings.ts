@@ -252,16 +252,16 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Credit that a consumer may have open for one partition; more is refused with INVALID_REQUEST.',
   ),
   'limits.fetch.outstanding.bytes': integer({ default: 64 * MIB, min: 64 * KIB }).changeable(
-    'Data written to fetch streams and not yet taken by the network, over all connections. Beyond it each stream still may have one message under way, and each Kafka client one batch.',
+    'Memory for records that are being read for clients or are waiting to be sent, over all connections and protocols, including copies. Each read reserves its memory first. Above half of the limit responses get smaller; at the limit readers wait in turn. A batch larger than the limit is still delivered.',
   ),
   'limits.fetch.connection.outstanding.bytes': integer({ default: 4 * MIB, min: 64 * KIB }).changeable(
-    'The same for one connection. On a fast line a message of a fetch stream may be half as large again.',
+    'Unsent record bytes of one connection at which its fetch streams and plain-record reads pause. Each stream may still have one message in flight, which on a fast link may be 1.5 times this size.',
   ),
   'limits.fetch.handles.max': integer({ default: 10_000, min: 1, max: 1_000_000 }).describe(
     'Partitions that one fetch stream may read at a time.',
   ),
   'limits.write.stall.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).describe(
-    'A stream whose client takes nothing of what was sent for so long is closed. So is the connection of a Kafka client, also when it stops within a request, and after ten seconds already while limits.fetch.outstanding.bytes is used up.',
+    'A connection whose client reads nothing of its responses for this long is closed, as is that of a Kafka client that stops within a request. While other readers wait for limits.fetch.outstanding.bytes, a stalled connection is closed after 5 s.',
   ),
   'socket.request.max.bytes': integer({ default: 100 * MIB, min: 64 * KIB, max: 111 * MIB }).describe(
     'Largest request of Kafka clients; a larger one closes its connection. Requests other than Produce have 8 MiB at most, and no request more than 100,000 entries in its lists.',

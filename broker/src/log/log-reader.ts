@@ -27,6 +27,7 @@ import {
   NO_TIMESTAMP,
   sizeOf,
 } from '@stratalog/proto/records'
+import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { type FileHandle, fileErrorCode } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import { LogOffsetOutOfRangeError, LogSegmentCorruptError } from './log-errors.ts'
@@ -100,7 +101,11 @@ export class LogReader {
       if (from >= query.endOffset) return new ReadResult([], from)
       core.tail.spare()
       const cached = core.tail.read(from, query.endOffset, maxBytes, enoughBytes)
-      if (cached !== null) return resultOf(cached, from)
+      if (cached !== null) {
+        // A response keeps these batches in memory after the cache has evicted them.
+        const result = resultOf(cached, from)
+        return options.admission?.admit(result.sizeBytes) === false ? new ReadResult([], from) : result
+      }
       const found = await this.#readFiles(query)
       if (found !== null) return found
     }
@@ -260,9 +265,9 @@ export class LogReader {
 
   async #searchTimestamp(from: Offset, endOffset: Offset, timestampMs: number): Promise<TimestampHit | null> {
     for await (const { bytes } of this.#reads(from, endOffset, TIMESTAMP_READ_BYTES)) {
-      for (const { position } of iterateBatches(bytes)) {
+      for (const { position, header } of iterateBatches(bytes)) {
         if (maxTimestampOf(bytes, position) < timestampMs || isControl(bytes, position)) continue
-        const hit = await this.#firstRecordAt(bytes, position, timestampMs)
+        const hit = await withDecompressionLimit(header, () => this.#firstRecordAt(bytes, position, timestampMs))
         if (hit !== null) return hit
       }
     }
@@ -273,7 +278,9 @@ export class LogReader {
     let greatest = NO_TIMESTAMP
     for await (const { bytes } of this.#reads(from, endOffset, TIMESTAMP_READ_BYTES)) {
       for (const { position, header } of iterateBatches(bytes)) {
-        if (!header.control) greatest = Math.max(greatest, await greatestIn(bytes, position, header, from))
+        if (header.control) continue
+        const inBatch = await withDecompressionLimit(header, () => greatestIn(bytes, position, header, from))
+        greatest = Math.max(greatest, inBatch)
       }
     }
     return greatest

@@ -14,6 +14,7 @@ import {
   sizeOf,
 } from '@stratalog/proto/records'
 import { batchFault, placeFault } from '@stratalog/proto/segment-files'
+import type { ReadAdmission } from '../runtime/read-charge.ts'
 import type { FileHandle } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
@@ -23,11 +24,15 @@ import type { ReadStart, Segment } from './segment.ts'
 export interface ReadMemory {
   /** @returns a buffer of exactly `bytes`, with any content. */
   take(bytes: number): Buffer
+  /** The memory that a buffer of `bytes` occupies. */
+  capacityFor(bytes: number): number
 }
 
 export interface ReadOptions {
   /** For what is read from files: the chunks are valid until it is used again. */
   readonly memory?: ReadMemory | null
+  /** Consulted before memory is allocated for batches. If it refuses, the read returns no batches. */
+  readonly admission?: ReadAdmission | null
   /** Whoever gets the batches compares their CRC. */
   readonly skipsCrc?: boolean
   /** The read ends with the batch that reaches this size, unless its limit ends it before. At least 1. */
@@ -66,7 +71,7 @@ export class SegmentRead {
     return toOffset(this.#expectedBaseOffset!)
   }
 
-  /** Null if the limits leave no batch. */
+  /** Null if the limits leave no batch, or its memory is not admitted. */
   async run(start: ReadStart): Promise<Buffer | null | 'anchor-mismatch'> {
     const { baseOffset = this.#segment.baseOffset } = start
     this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null
@@ -75,7 +80,9 @@ export class SegmentRead {
     let wantBytes = (await this.#readEnd(position)) - position
     while (position < this.#limit) {
       const bytes = Math.min(wantBytes, this.#limit - position)
-      const buffer = this.#query.memory?.take(bytes) ?? Buffer.allocUnsafe(bytes)
+      const { memory, admission } = this.#query
+      if (admission?.admit(memory?.capacityFor(bytes) ?? bytes) === false) return null
+      const buffer = memory?.take(bytes) ?? Buffer.allocUnsafe(bytes)
       const readBytes = await this.#file.read(buffer, position)
       if (readBytes < buffer.length) throw this.#corrupt(position + readBytes, 'the file ends early')
       if (this.#expectedBaseOffset === null) {

@@ -25,6 +25,8 @@ export interface PartitionContext extends RaftGroupContext {
   readonly flusher: Semaphore
   readonly openFiles: OpenFileCache
   readonly tailCaches: TailCacheBudget
+  /** Limits concurrent lookups by timestamp or epoch, each of which holds a batch in memory. */
+  readonly lookups: Semaphore
   readonly groupStates: RaftGroupStateStore
   /**
    * A replica has lost acknowledged records and must be rebuilt as the next generation. Called once per replica; must

@@ -15,6 +15,9 @@ import type { Listeners } from '../runtime/listeners.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
 import type { Isolation, PartitionBounds, ReplicaParts } from './partition-types.ts'
 
+/** Per broker; see `PartitionContext.lookups`. */
+export const CONCURRENT_LOOKUPS_MAX = 4
+
 export interface PartitionReadOptions extends ReadOptions {
   /** Default `committed`. */
   readonly isolation?: Isolation
@@ -143,7 +146,7 @@ export class ReadPath {
   async #search<Found>(search: () => Promise<Found>): Promise<Found> {
     this.#assertReadable()
     try {
-      return await search()
+      return await this.#parts.context.lookups.run(search)
     } catch (error) {
       throw this.#clientError(error)
     }

@@ -67,7 +67,7 @@ test('property: a reader gets every batch with records once, nothing else, and a
         let next: Offset = toOffset(0)
         for (;;) {
           const memory = new PooledMemory(pool)
-          const read = await readRecordBatches(log, next, log.logEndOffset, maxBytes, memory)
+          const read = await readRecordBatches(log, next, log.logEndOffset, maxBytes, { memory })
           for (const chunk of read.chunks) {
             for (const { position, header } of iterateBatches(chunk)) {
               assert.ok(header.recordCount > 0 && !header.control)

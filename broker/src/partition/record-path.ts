@@ -21,7 +21,7 @@ import {
   sizeOf,
 } from '@stratalog/proto/records'
 import type { PartitionLog } from '../log/partition-log.ts'
-import type { ReadMemory } from '../log/segment-read.ts'
+import type { ReadOptions } from '../log/segment-read.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
 import type { Isolation, ReplicaParts } from './partition-types.ts'
@@ -37,11 +37,9 @@ export interface RecordRange {
   readonly leaderEpoch: number
 }
 
-export interface RecordReadOptions {
+export interface RecordReadOptions extends Pick<ReadOptions, 'memory' | 'admission'> {
   /** Default `uncommitted`, as in Kafka. */
   readonly isolation?: Isolation
-  /** Of what is read from files: the chunks are valid until it is used again. */
-  readonly memory?: ReadMemory | null
 }
 
 /** Batches, and for readers of committed records what they must leave out of them, by first offset. */
@@ -139,7 +137,7 @@ export class RecordPath {
   async read(
     offset: number,
     maxBytes: number,
-    { isolation = 'uncommitted', memory = null }: RecordReadOptions = {},
+    { isolation = 'uncommitted', memory = null, admission = null }: RecordReadOptions = {},
   ): Promise<RecordRead> {
     const { log, group, errors, context } = this.#parts
     const refusal = this.fault()
@@ -152,7 +150,7 @@ export class RecordPath {
       for (;;) {
         const { replacementCount } = log
         const end = this.#endFor(isolation)
-        const read = await readRecordBatches(log, toOffset(from), end, maxBytes, memory)
+        const read = await readRecordBatches(log, toOffset(from), end, maxBytes, { memory, admission })
         const hasTransactions = isolation === 'committed' && read.chunks.some(hasTransactional)
         const aborted = hasTransactions
           ? await log.transactions.aborted(toOffset(from), toOffset(read.nextOffset))
@@ -179,7 +177,7 @@ export class RecordPath {
     if (known === null) return { epoch, endOffset: this.range().start }
     if (known.endOffset >= group.highWatermark) return { epoch: known.epoch, endOffset: group.highWatermark }
     const from = Math.max(known.endOffset, log.readableFrom)
-    const { chunks, nextOffset } = await this.read(from, SEARCH_BYTES)
+    const { chunks, nextOffset } = await this.#parts.context.lookups.run(() => this.read(from, SEARCH_BYTES))
     const [first] = chunks
     return { epoch: known.epoch, endOffset: first === undefined ? nextOffset : baseOffsetOf(first, 0) }
   }
@@ -229,12 +227,12 @@ export async function readRecordBatches(
   from: Offset,
   endOffset: Offset,
   maxBytes: number,
-  memory: ReadMemory | null = null,
+  options: ReadOptions = {},
 ): Promise<PartitionRead> {
   let next = from
   for (;;) {
     if (next >= endOffset) return new PartitionRead([], next)
-    const { chunks, nextOffset } = await log.read(next, endOffset, maxBytes, { memory })
+    const { chunks, nextOffset } = await log.read(next, endOffset, maxBytes, options)
     if (chunks.length === 0) return new PartitionRead([], nextOffset)
     const pieces = piecesOf(
       withoutDeleted(new PartitionRead(chunks, nextOffset), log.readableFrom).chunks,

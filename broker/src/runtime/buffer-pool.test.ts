@@ -7,11 +7,12 @@ const MIB = 1024 * 1024
 
 test('a buffer is used again, for any read that fits', () => {
   const pool = new BufferPool({ clock: new ManualClock() })
-  const first = pool.take(10)
+  const first = pool.take(MIB)
   assert.ok(first.length >= MIB + 4096)
   pool.give(first)
   assert.equal(pool.take(MIB + 4096), first)
-  assert.notEqual(pool.take(10), first)
+  assert.notEqual(pool.take(MIB), first)
+  assert.ok(pool.take(10).length < 8192, 'a small read does not occupy a large buffer')
   const large = pool.take(3 * MIB)
   assert.ok(large.length >= 3 * MIB)
   pool.give(large)
@@ -22,11 +23,11 @@ test('a buffer is used again, for any read that fits', () => {
 test('what is kept has a limit, and is given up when nobody needs it', async () => {
   const clock = new ManualClock()
   const pool = new BufferPool({ clock, keptBytesMax: 3 * MIB })
-  const buffers = [pool.take(1), pool.take(1), pool.take(1)]
+  const buffers = [pool.take(MIB), pool.take(MIB), pool.take(MIB)]
   for (const buffer of buffers) pool.give(buffer)
   assert.ok(pool.keptBytes > MIB && pool.keptBytes <= 3 * MIB)
   await clock.advance(9_000)
-  pool.give(pool.take(1))
+  pool.give(pool.take(MIB))
   await clock.advance(9_000)
   assert.ok(pool.keptBytes > 0, 'it was used in between')
   await clock.advance(20_000)

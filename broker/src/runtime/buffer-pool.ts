@@ -5,8 +5,8 @@
  */
 import type { Clock } from './clock.ts'
 
-/** A read of 1 MiB, and what a log reads on in search of a batch boundary. */
-const UNIT_BYTES = 1024 * 1024 + 64 * 1024
+/** The smallest buffer. Sizes double from here, each a sixteenth above a power of two: a log reads ahead to find a batch boundary. */
+const UNIT_BYTES = 4096 + 256
 const UNUSED_MS = 10_000
 
 export interface BufferPoolOptions {
@@ -38,7 +38,7 @@ export class BufferPool {
     this.#wasUsed = true
     const size = sizeClassOf(bytes)
     const buffer = this.#free[size]?.pop()
-    if (buffer === undefined) return Buffer.allocUnsafeSlow(UNIT_BYTES * 2 ** size)
+    if (buffer === undefined) return Buffer.allocUnsafeSlow(capacityOf(bytes))
     this.#keptBytes -= buffer.length
     return buffer
   }
@@ -69,6 +69,10 @@ export class BufferPool {
   }
 }
 
+function capacityOf(bytes: number): number {
+  return UNIT_BYTES * 2 ** sizeClassOf(bytes)
+}
+
 function sizeClassOf(bytes: number): number {
   return Math.max(0, Math.ceil(Math.log2(bytes / UNIT_BYTES)))
 }
@@ -83,6 +87,11 @@ export class PooledMemory {
 
   constructor(pool: BufferPool) {
     this.#pool = pool
+  }
+
+  /** The size of the buffer behind a {@link take} of `bytes`. */
+  capacityFor(bytes: number): number {
+    return capacityOf(bytes)
   }
 
   /** Exactly `bytes` long; ends the use of what was taken before. */

@@ -42,12 +42,3 @@ test('giving back more than was taken, or waiting for room that is there, is a b
   assert.throws(() => budget.give(1), InvariantError)
   assert.throws(() => new ByteBudget(10).whenHalf(() => {}), InvariantError)
 })
-
-test('a piece may be half as large again as the own limit, while the parent has so much left', () => {
-  const parent = new ByteBudget(100)
-  const budget = new ByteBudget(40, parent)
-  budget.take(30)
-  assert.equal(budget.pieceBytesMax, 60)
-  parent.take(60)
-  assert.equal(budget.pieceBytesMax, 10)
-})

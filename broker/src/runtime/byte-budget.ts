@@ -33,13 +33,6 @@ export class ByteBudget {
     return this.#isFull || (this.#parent?.isOver ?? false)
   }
 
-  /** The most to take at once without adding to the bound of the parent: the own limit and half, or what the parent has left. */
-  get pieceBytesMax(): number {
-    const parent = this.#parent
-    const bytes = Math.floor(1.5 * this.limitBytes)
-    return parent === null ? bytes : Math.min(bytes, parent.limitBytes - parent.usedBytes)
-  }
-
   take(bytes: number): void {
     this.#usedBytes += bytes
     this.#parent?.take(bytes)

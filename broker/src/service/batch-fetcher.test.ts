@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
-import { type EpochEnd, RecordRead, type RecordReads } from '../partition/record-path.ts'
+import { type EpochEnd, RecordRead, type RecordReadOptions, type RecordReads } from '../partition/record-path.ts'
 import { BrokerTraffic, PartitionTraffic } from '../partition/traffic.ts'
+import { FetchMemory } from '../runtime/fetch-memory.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { memoryConnection, memoryContext } from '../testing/memory-stream-call.ts'
@@ -40,7 +41,7 @@ class MemoryRecords implements FetchablePartition, RecordReads {
   endOfEpoch = async () => this.epochEnd
   epochAt = () => 3
 
-  async read(offset: number, maxBytes: number): Promise<RecordRead> {
+  async read(offset: number, maxBytes: number, { admission }: RecordReadOptions = {}): Promise<RecordRead> {
     this.readCount++
     const chunks: Buffer[] = []
     let bytes = 0
@@ -51,13 +52,17 @@ class MemoryRecords implements FetchablePartition, RecordReads {
       bytes += size
       next++
     }
+    if (admission?.admit(bytes) === false) return new RecordRead({ chunks: [], nextOffset: offset }, [])
     return new RecordRead({ chunks, nextOffset: next }, [])
   }
 }
 
+const MEMORY_BYTES = 1_000_000
+
 function fetcherOf(...partitions: MemoryRecords[]) {
   const clock = new ManualClock()
-  const connection = memoryConnection(1e9)
+  const memory = new FetchMemory(MEMORY_BYTES, clock)
+  const connection = memoryConnection(1e9, null, memory)
   const abortion = new AbortController()
   const fetcher = new BatchFetcher({
     find: ({ partition }) => partitions[partition] ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION'),
@@ -81,27 +86,23 @@ function fetcherOf(...partitions: MemoryRecords[]) {
     const limits = { maxWaitMs: 500, minBytes: 1, maxBytes: 1_000_000 }
     return fetcher.fetch(memoryContext(connection, abortion.signal), { queries, ...limits, ...request })
   }
-  return { clock, connection, abortion, fetcher, fetch }
+  return { clock, memory, connection, abortion, fetcher, fetch }
 }
 
 const bytesOf = ({ partitions }: BatchAnswer): number[] =>
   partitions.map(({ chunks }) => chunks.reduce((sum, { length }) => sum + length, 0))
 
 test('partitions are read in the order of the request until the answer is full; the first batch may have any size', async () => {
-  const { fetch, connection } = fetcherOf(
-    new MemoryRecords(400, 400, 400),
-    new MemoryRecords(700),
-    new MemoryRecords(300),
-  )
+  const { fetch, memory } = fetcherOf(new MemoryRecords(400, 400, 400), new MemoryRecords(700), new MemoryRecords(300))
   const answer = await fetch({ maxBytes: 1_200 })
   assert.deepEqual(bytesOf(answer), [800, 0, 0])
   assert.deepEqual(bytesOf(await fetch({ maxBytes: 1_500 })), [800, 700, 0])
   assert.deepEqual(bytesOf(await fetch({ maxBytes: 2_000 })), [800, 700, 300])
   assert.deepEqual(bytesOf(await fetch({ maxBytes: 10 })), [400, 0, 0])
   assert.deepEqual(bytesOf(await fetch({ maxBytes: 10, maxWaitMs: 0 }, [3])), [0])
-  assert.equal(connection.fetchBudget.usedBytes, 800 + 1_500 + 1_800 + 400)
+  assert.equal(memory.usedBytes, 800 + 1_500 + 1_800 + 400)
   answer.release()
-  assert.equal(connection.fetchBudget.usedBytes, 1_500 + 1_800 + 400)
+  assert.equal(memory.usedBytes, 1_500 + 1_800 + 400)
 })
 
 test('a partition gets no more than its own limit, unless its first batch is the first of the answer', async () => {
@@ -170,10 +171,49 @@ test('whoever waits is answered when the broker stops, or the client is gone', a
   assert.deepEqual(bytesOf(await left), [0])
 })
 
-test('while clients do not take what was sent, answers are small, but nobody is cut off', async () => {
+test('responses are small under memory pressure, and no reader waits', async () => {
   const { fetch, connection } = fetcherOf(new MemoryRecords(60_000, 60_000))
-  connection.fetchBudget.take(2e9)
+  connection.fetchAccount.open().add(MEMORY_BYTES - 1)
   const queries = [{ topic: 't', partition: 0, topicId: Buffer.alloc(0), offset: 0, leaderEpoch: -1, lastEpoch: -1 }]
   const answer = await fetch({ queries: queries.map((query) => ({ ...query, maxBytes: 1e6, isolation: 'committed' })) })
   assert.deepEqual(bytesOf(answer), [60_000])
+})
+
+test('a request waits for memory, and then gets a batch that is larger than the limit', async () => {
+  const { fetch, connection, memory } = fetcherOf(new MemoryRecords(3 * MEMORY_BYTES))
+  const other = connection.fetchAccount.chargeSending(MEMORY_BYTES)
+  const answer = fetch({})
+  await settled()
+  assert.deepEqual([memory.isContended, memory.usedBytes], [true, MEMORY_BYTES])
+  other.release()
+  assert.deepEqual(bytesOf(await answer), [3 * MEMORY_BYTES])
+  assert.equal(memory.usedBytes, 3 * MEMORY_BYTES)
+})
+
+test('a wait for memory ends at the deadline, on cancellation and at shutdown', async () => {
+  for (const cause of ['deadline', 'cancellation', 'shutdown'] as const) {
+    const { fetch, connection, memory, clock, abortion, fetcher } = fetcherOf(new MemoryRecords(100))
+    connection.fetchAccount.open().add(MEMORY_BYTES)
+    const answer = fetch({})
+    await settled()
+    if (cause === 'deadline') await clock.advance(500)
+    else if (cause === 'cancellation') abortion.abort()
+    else fetcher.endWaits()
+    assert.deepEqual(bytesOf(await answer), [0], cause)
+    assert.deepEqual([memory.isContended, memory.usedBytes], [false, MEMORY_BYTES], cause)
+  }
+})
+
+test('an idle long poll holds no memory, and one below its minimum size responds when others wait', async () => {
+  const partition = new MemoryRecords()
+  const { fetch, connection, memory } = fetcherOf(partition)
+  const answer = fetch({ minBytes: 900, maxWaitMs: 60_000 })
+  await settled()
+  assert.equal(memory.usedBytes, 0)
+  partition.add(100)
+  await settled()
+  assert.equal(memory.usedBytes, 100)
+  connection.fetchAccount.open().add(MEMORY_BYTES)
+  void connection.fetchAccount.open().wait(1_000)
+  assert.deepEqual(bytesOf(await answer), [100])
 })

@@ -7,12 +7,14 @@
  *        └─────────────────────────────────────────────────────────────────┘  what was read stays, and more is added
  * ```
  * What comes from files is read into pooled buffers, which stay in use until the answer was sent; batches that are in memory
- * are passed on. Nothing is copied.
+ * are passed on. Nothing is copied. Each read is charged to the fetch memory first: a request that is refused responds with what it has, or
+ * waits its turn if that is nothing.
  */
 import type { StratalogError } from '@stratalog/proto'
 import { BufferPool } from '../runtime/buffer-pool.ts'
-import { ByteBudget } from '../runtime/byte-budget.ts'
 import type { Clock } from '../runtime/clock.ts'
+import type { FetchMemory, Reservation } from '../runtime/fetch-memory.ts'
+import { ReadCharge, socketCost } from '../runtime/read-charge.ts'
 import type { NamedPartition } from './batch-appender.ts'
 import { type BatchQuery, type FetchablePartition, type PartitionBatches, PartitionFetch } from './partition-fetch.ts'
 import type { ReplayThrottle } from './replay-throttle.ts'
@@ -47,15 +49,12 @@ export interface BatchFetcherOptions {
 
 /** Of one answer, whatever the client allows. */
 const ANSWER_BYTES_MAX = 56 * 1024 * 1024
-/** Of all reads under way: their bytes are in no other budget before they are known. */
-const READING_BYTES_MAX = 32 * 1024 * 1024
-/** While too much is on its way to clients: nobody is cut off because others do not read. */
-const ANSWER_BYTES_OVER_BUDGET_MAX = 64 * 1024
+/** A request that asks for an immediate response still waits this long for memory, so that its client does not spin. */
+export const MEMORY_WAIT_MS_MIN = 100
 
 export class BatchFetcher {
   readonly #options: BatchFetcherOptions
   readonly #pool: BufferPool
-  readonly #reading = new ByteBudget(READING_BYTES_MAX)
   readonly #waits = new Set<Wait>()
   #isEnding = false
 
@@ -68,30 +67,32 @@ export class BatchFetcher {
   async fetch({ connection, signal }: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
     const { clock, find, errorOf } = this.#options
     const { queries, minBytes, maxWaitMs } = request
-    const { fetchBudget } = connection
+    const { memory } = connection.fetchAccount
+    const reservation = connection.fetchAccount.open()
+    const costOf = socketCost(connection.isEncrypted)
     const reads = queries.map((query) => new PartitionFetch(query, find(query), this.#pool, errorOf))
     for (const read of reads) if (read.needsCheck) await read.check()
     let wait: Wait | null = null
     let bytes = 0
     for (;;) {
-      // Many may be woken at once, and the first of them may use up the budget again.
-      while (this.#reading.isOver) await new Promise<void>((resolve) => this.#reading.whenHalf(resolve))
-      const bytesMax = Math.min(request.maxBytes, fetchBudget.isOver ? ANSWER_BYTES_OVER_BUDGET_MAX : ANSWER_BYTES_MAX)
-      const wantedBytes = reads.reduce((sum, read) => sum + (read.hasMore ? read.wantedBytes : 0), 0)
-      const readingBytes = Math.min(wantedBytes, Math.max(0, bytesMax - bytes))
-      this.#reading.take(readingBytes)
-      const readBytes = await this.#readAll(reads, bytesMax - bytes, bytes === 0)
-      this.#reading.give(readingBytes)
-      fetchBudget.take(readBytes)
-      bytes += readBytes
+      const bytesMax = Math.min(request.maxBytes, ANSWER_BYTES_MAX, bytes + memory.responseBytesMax)
+      const read = await this.#readAll(reads, bytesMax - bytes, bytes === 0, reservation, costOf)
+      bytes += read.bytes
+      reservation.trim()
+      const needsMemory = bytes === 0 && reservation.isRefused
       const isEnough = bytes >= Math.min(minBytes, bytesMax) || reads.length === 0 || maxWaitMs <= 0
-      if (isEnough || reads.some(({ isOver }) => isOver) || this.#isEnding || wait?.isOver === true) break
+      // Waiting for `minBytes` must not hold memory that others need.
+      const mustYield = bytes > 0 && (read.isRefused || memory.isContended)
+      if ((isEnough && !needsMemory) || mustYield || this.#isEnding || wait?.isOver === true) break
+      if (!needsMemory && reads.some(({ isOver }) => isOver)) break
       if (wait === null) {
-        wait = new Wait(clock, maxWaitMs, signal, reads)
+        wait = new Wait(clock, needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs, signal, reads)
         this.#waits.add(wait)
       }
-      await wait.forNews()
+      if (!needsMemory) await wait.forNews(bytes > 0 ? memory : null)
+      else if (!(await wait.forMemory(reservation))) break
     }
+    reservation.markSending()
     if (wait !== null) {
       wait.end()
       this.#waits.delete(wait)
@@ -100,7 +101,7 @@ export class BatchFetcher {
       partitions: reads.map((read) => read.answer()),
       release: () => {
         for (const read of reads) read.release()
-        fetchBudget.give(bytes)
+        reservation.release()
       },
     }
   }
@@ -111,10 +112,17 @@ export class BatchFetcher {
     for (const wait of this.#waits) wait.stop()
   }
 
-  /** Reads each partition that has more, once, as far as the bytes reach. @returns what was read. */
-  async #readAll(reads: readonly PartitionFetch[], bytesMax: number, isFirst: boolean): Promise<number> {
+  /** Reads each partition that has more, once, as far as the bytes reach. @returns what was read, and whether memory ran out. */
+  async #readAll(
+    reads: readonly PartitionFetch[],
+    bytesMax: number,
+    isFirst: boolean,
+    reservation: Reservation,
+    costOf: (bytes: number) => number,
+  ): Promise<{ readonly bytes: number; readonly isRefused: boolean }> {
     const { throttle } = this.#options
     let bytes = 0
+    let isRefused = false
     for (let place = 0; bytes < bytesMax; ) {
       const group: PartitionFetch[] = []
       const left = bytesMax - bytes
@@ -127,18 +135,24 @@ export class BatchFetcher {
         group.push(read)
       }
       if (group.length === 0) break
+      const isEmpty = isFirst && bytes === 0
+      const charges = group.map((_, index) => new ReadCharge(reservation, isEmpty && index === 0, costOf))
       throttle.liveBegan()
-      await Promise.all(group.map((read) => read.read(left)))
+      await Promise.all(group.map((read, index) => read.read(left, charges[index]!)))
       throttle.liveEnded()
+      isRefused = charges.some((charge) => charge.isRefused)
       let isUsedUp = false
       for (const read of group) {
         const accepted = read.accept(isFirst && bytes === 0)
         if (accepted === null) isUsedUp = true
         else bytes += accepted
       }
-      if (isUsedUp) break
+      if (!isUsedUp) continue
+      if (bytes > 0 || !isFirst || !isRefused || reservation.isRefused) break
+      // The required read found nothing, so one of the refused reads is required now.
+      place = reads.indexOf(group[0]!) + 1
     }
-    return bytes
+    return { bytes, isRefused }
   }
 }
 
@@ -148,9 +162,13 @@ class Wait {
   #wake: (() => void) | null = null
   #hasNews = false
   #isOver = false
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #endMs: number
+  readonly #cancelTimer: () => void
+  #memoryWait: AbortController | null = null
 
   constructor(
-    clock: Pick<Clock, 'schedule'>,
+    clock: Pick<Clock, 'monotonicMs' | 'schedule'>,
     maxWaitMs: number,
     signal: AbortSignal,
     reads: readonly PartitionFetch[],
@@ -160,9 +178,12 @@ class Wait {
     const stop = (): void => this.stop()
     if (signal.aborted) stop()
     signal.addEventListener('abort', stop, { once: true })
+    this.#clock = clock
+    this.#endMs = clock.monotonicMs() + maxWaitMs
+    // A wait for memory has its own timeout, which keeps the client's position in the queue.
+    this.#cancelTimer = clock.schedule(maxWaitMs, () => this.#expire())
     this.#stops = [
       () => signal.removeEventListener('abort', stop),
-      clock.schedule(maxWaitMs, stop),
       ...reads.map((read) => read.onNews(() => this.#notify())),
     ]
   }
@@ -171,24 +192,42 @@ class Wait {
     return this.#isOver
   }
 
-  /** Resolves when a partition has had news since the last call, or the time is over. */
-  async forNews(): Promise<void> {
+  /**
+   * Resolves when a partition has had news since the last call, or the time is over.
+   * @param memory if given, also resolves when another reader starts to wait for it.
+   */
+  async forNews(memory: FetchMemory | null): Promise<void> {
     if (!this.#hasNews) {
+      const stopListening = memory?.onContention(() => this.#notify())
       await new Promise<void>((resolve) => {
         this.#wake = resolve
       })
+      stopListening?.()
     }
     this.#hasNews = false
   }
 
+  /** @returns whether the refused read was admitted in time. */
+  async forMemory(reservation: Reservation): Promise<boolean> {
+    if (this.#isOver) return false
+    this.#memoryWait ??= new AbortController()
+    return await reservation.wait(Math.max(0, this.#endMs - this.#clock.monotonicMs()), this.#memoryWait.signal)
+  }
+
   stop(): void {
-    this.#isOver = true
-    this.#notify()
+    this.#memoryWait?.abort()
+    this.#expire()
   }
 
   /** Frees timer and listeners. */
   end(): void {
+    this.#cancelTimer()
     for (const stop of this.#stops) stop()
+  }
+
+  #expire(): void {
+    this.#isOver = true
+    this.#notify()
   }
 
   #notify(): void {

@@ -15,6 +15,7 @@ import type { ByteBudget } from '../runtime/byte-budget.ts'
 import type { CertificateExpiry } from '../runtime/certificate-files.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
+import type { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { Live } from '../runtime/live.ts'
 import { errorNamer } from '../runtime/name-error.ts'
 import { AccessControl, type RightsSettings } from '../security/access-control.ts'
@@ -62,7 +63,7 @@ export interface ClientSettings {
   /** Batches of all connections that are received and not yet answered. */
   readonly produceBudget: ByteBudget
   /** Data of all connections that is read and not yet taken by the network. */
-  readonly fetchBudget: ByteBudget
+  readonly fetchMemory: FetchMemory
   readonly produceTimeoutDefaultMs: number
   readonly produceTimeoutMaxMs: number
   /** 0 = no limit. */
@@ -229,7 +230,7 @@ export class ClientServices {
       ...parts,
       answers,
       ...{ deadLetters, delayed, warn, doneJobs: new DoneJobs({ ...options, locator: groups.locator }) },
-      read: (request, signal) => fetch.fetchOwn(settings.fetchBudget, request, signal),
+      read: (request, signal) => fetch.fetchOwn(request, signal),
     })
   }
 

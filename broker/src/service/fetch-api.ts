@@ -1,8 +1,9 @@
 /** What clients may read: partitions as streams of batches, offsets, splits, and plain records. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { EpochEnd } from '../partition/record-path.ts'
-import type { ByteBudget } from '../runtime/byte-budget.ts'
+import { ByteBudget } from '../runtime/byte-budget.ts'
 import type { Clock } from '../runtime/clock.ts'
+import { FetchAccount, type FetchMemory, type Reservation } from '../runtime/fetch-memory.ts'
 import type { Live } from '../runtime/live.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { AccessControl } from '../security/access-control.ts'
@@ -21,14 +22,14 @@ import {
 } from './offset-queries.ts'
 import type { BatchQuery, FetchablePartition, PartitionBatches } from './partition-fetch.ts'
 import { type FetchPosition, PartitionReader, type ReadablePartition } from './partition-reader.ts'
-import { AnswerMemory } from './plain-records/answer-memory.ts'
-import { RecordFetcher, type RecordFetcherOptions } from './plain-records/fetch-records.ts'
+import { type Reader, RecordFetcher, type RecordFetcherOptions } from './plain-records/fetch-records.ts'
 import {
   checkRecordRequest,
   type PartitionRecords,
   type RecordQuery,
   type RecordRequest,
 } from './plain-records/record-types.ts'
+import { RECORD_COPIES, reserve } from './plain-records/response-memory.ts'
 import type { Quotas } from './quotas.ts'
 import { ReadLimit } from './read-limit.ts'
 import {
@@ -39,7 +40,7 @@ import {
   RecordOffsets,
 } from './record-offsets.ts'
 import { LiveRecords, type LiveRecordsOptions } from './record-search/live-records.ts'
-import type { RecordFacts } from './record-search/record-facts.ts'
+import { type RecordFacts, VALUE_BYTES_MAX } from './record-search/record-facts.ts'
 import { type PartialActivity, RecordQueries, type RecordQueriesOptions } from './record-search/record-queries.ts'
 import { RecordTail, type TailRequest } from './record-search/record-tail.ts'
 import { sizeOf as sizeOfRecord } from './record-search/search-progress.ts'
@@ -76,10 +77,16 @@ export class FetchApi {
   readonly #records: RecordFetcher
   readonly #batches: BatchFetcher
   readonly #queries: RecordQueries
+  /** Stands in for a connection when the broker reads for itself. */
+  readonly #own: Reader['connection']
 
   constructor(options: FetchApiOptions) {
     const { registry, errors, nameError, clock, writeCount } = options
     this.#options = options
+    this.#own = {
+      fetchBudget: new ByteBudget(Number.POSITIVE_INFINITY),
+      fetchAccount: new FetchAccount(options.fetchMemory),
+    }
     this.#throttle = new ReplayThrottle({
       rate: new TokenBucket(clock, options.replayBytesPerSecond),
       rateBesideLive: new TokenBucket(clock, options.replayBesideLiveBytesPerSecond),
@@ -95,6 +102,10 @@ export class FetchApi {
     this.#recordOffsets = new RecordOffsets(find, errorOf)
     const nowMs = (): number => clock.nowMs()
     this.#queries = new RecordQueries({ ...options, nowMs, errorOf, find: (start) => this.#find(start) })
+  }
+
+  get memory(): FetchMemory {
+    return this.#options.fetchMemory
   }
 
   /** Reads a partition from a position on, or says why that cannot be; see {@link reportError}. */
@@ -174,8 +185,8 @@ export class FetchApi {
   }
 
   /** For the broker itself. Errors: as {@link fetchRecords}, but none of rights and quotas. @param signal releases the memory of the answer. */
-  fetchOwn(budget: ByteBudget, request: RecordRequest, signal: AbortSignal): Promise<readonly PartitionRecords[]> {
-    return this.#records.fetch({ connection: { fetchBudget: budget }, signal }, request)
+  fetchOwn(request: RecordRequest, signal: AbortSignal): Promise<readonly PartitionRecords[]> {
+    return this.#records.fetch({ connection: this.#own, signal }, request)
   }
 
   /** The newest records of a topic that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED, OVERLOADED; see {@link RecordQueries.search}. */
@@ -183,12 +194,10 @@ export class FetchApi {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
     if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
-    if (context.signal.aborted) throw new StratalogError('CANCELLED')
-    const memory = new AnswerMemory(context.connection.fetchBudget)
-    context.signal.addEventListener('abort', () => memory.release(), { once: true })
-    await memory.reserve(MATCH_BYTES_MAX)
+    const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
     const answer = await this.#queries.search(request, context.signal)
     const bytes = answer.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
+    keepForSending(reservation, bytes)
     if (quotas.read.isUsed) quotas.read.spend(context, bytes)
     return answer
   }
@@ -203,7 +212,9 @@ export class FetchApi {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', topic)
     if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
+    const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const facts = await this.#queries.describe(topic, partition, offset)
+    keepForSending(reservation, sizeOfRecord(facts.record))
     if (quotas.read.isUsed) quotas.read.spend(context, sizeOfRecord(facts.record))
     return facts
   }
@@ -295,6 +306,22 @@ export class FetchApi {
   #rightsTo(operation: 'read' | 'describe', context: RequestContext): TopicRights {
     return new TopicRights(this.#options.access, context, operation)
   }
+}
+
+/** Reserves memory for up to `bytes` of records until the call ends. Errors: OVERLOADED, CANCELLED. */
+async function reserveResponse({ connection, signal }: RequestContext, bytes: number): Promise<Reservation> {
+  if (signal.aborted) throw new StratalogError('CANCELLED')
+  const reservation = connection.fetchAccount.open()
+  signal.addEventListener('abort', () => reservation.release(), { once: true })
+  await reserve(reservation, RECORD_COPIES * bytes, signal)
+  return reservation
+}
+
+/** Adjusts a reservation to the `bytes` of records that its response has. */
+function keepForSending(reservation: Reservation, bytes: number): void {
+  reservation.remove(reservation.usedBytes)
+  reservation.add(RECORD_COPIES * bytes)
+  reservation.markSending()
 }
 
 function sizeOf(answers: readonly (readonly Uint8Array[])[]): number {

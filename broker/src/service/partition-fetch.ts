@@ -5,6 +5,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { Isolation } from '../partition/partition-types.ts'
 import type { EpochEnd, RecordRange, RecordRead, RecordReads } from '../partition/record-path.ts'
 import { type BufferPool, PooledMemory } from '../runtime/buffer-pool.ts'
+import type { ReadCharge } from '../runtime/read-charge.ts'
 import type { NamedPartition } from './batch-appender.ts'
 
 export interface BatchQuery extends NamedPartition {
@@ -57,6 +58,7 @@ export class PartitionFetch {
   #aborted: readonly AbortedTransaction[] = []
   #found: RecordRead | null = null
   #memory: PooledMemory | null = null
+  #charge: ReadCharge | null = null
   /** Of the chunks. */
   readonly #memories: PooledMemory[] = []
 
@@ -115,10 +117,11 @@ export class PartitionFetch {
   }
 
   /** Reads from the position on; {@link accept} must follow. */
-  async read(bytesMax: number): Promise<void> {
+  async read(bytesMax: number, charge: ReadCharge): Promise<void> {
     this.#allowedBytes = Math.min(this.wantedBytes, bytesMax)
     this.#memory = new PooledMemory(this.#pool)
-    const options = { isolation: this.#query.isolation, memory: this.#memory }
+    this.#charge = charge
+    const options = { isolation: this.#query.isolation, memory: this.#memory, admission: charge }
     try {
       this.#found = await this.#partition!.records.read(this.#position, this.#allowedBytes, options)
     } catch (error) {
@@ -130,25 +133,28 @@ export class PartitionFetch {
 
   /**
    * Adds what was found to the answer.
-   * @param isFirst nothing else is in the answer: a batch may have any size. @returns its bytes; null if it does not fit.
+   * @param isFirst nothing else is in the answer: a batch may have any size. @returns its bytes; null if it does not fit or its memory was refused.
    */
   accept(isFirst: boolean): number | null {
     const found = this.#found
     const memory = this.#memory!
+    const charge = this.#charge!
     this.#found = null
     this.#memory = null
+    this.#charge = null
     const fits = found === null || found.sizeBytes <= this.#allowedBytes || isFirst
-    if (found === null || !fits) {
+    if (found === null || !fits || found.sizeBytes === 0) {
       memory.release()
+      charge.reduceTo(0)
+    }
+    if (charge.isRefused) return null
+    if (found === null || !fits) {
       this.#isFull = true
       return fits ? 0 : null
     }
     this.#isCaughtUp = found.nextOffset === this.#position
     this.#position = found.nextOffset
-    if (found.sizeBytes === 0) {
-      memory.release()
-      return 0
-    }
+    if (found.sizeBytes === 0) return 0
     this.#memories.push(memory)
     this.#chunks = this.#bytes === 0 ? found.chunks : [...this.#chunks, ...found.chunks]
     if (found.aborted.length > 0) this.#addAborted(found.aborted)

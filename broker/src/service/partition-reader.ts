@@ -119,11 +119,11 @@ export class PartitionReader {
     return !this.isReplay || this.#throttle.tryBegin(wake)
   }
 
-  /** Resolves when it may read; {@link read} must follow. */
+  /** Resolves when the replay throttle allows a read, regardless of the client's quota; {@link read} must follow. */
   async whenAllowed(): Promise<void> {
     for (let isAllowed = !this.isReplay; !isAllowed; ) {
       await new Promise<void>((resolve) => {
-        isAllowed = this.mayRead(resolve)
+        isAllowed = this.#throttle.tryBegin(resolve)
         if (isAllowed) resolve()
       })
     }
@@ -143,11 +143,11 @@ export class PartitionReader {
 
   /**
    * Whole committed batches from the position on, which moves past them; null when there are none: then it may have moved
-   * over control batches. Errors: those of the partition.
+   * over control batches, or `admission` has refused. Errors: those of the partition.
    */
   async read(
     bytesMax: number,
-    { memory = null, enoughBytes = bytesMax }: Omit<ReadOptions, 'skipsCrc'> = {},
+    { memory = null, admission = null, enoughBytes = bytesMax }: Omit<ReadOptions, 'skipsCrc'> = {},
   ): Promise<Buffer | null> {
     let bytes: Buffer | null = null
     this.#isReading = true
@@ -156,7 +156,7 @@ export class PartitionReader {
       const refusal = this.#refusal()
       if (refusal !== null) throw refusal
       const { anyReplica, checksCrc = false, isolation = 'committed' } = this.#start
-      const options = { memory, enoughBytes, skipsCrc: checksCrc, isolation }
+      const options = { memory, admission, enoughBytes, skipsCrc: checksCrc, isolation }
       const read = anyReplica
         ? await this.#partition.readCommitted(this.position, bytesMax, options)
         : await this.#partition.read(this.position, bytesMax, options)
@@ -165,7 +165,7 @@ export class PartitionReader {
         this.#limit?.spend(bytes.length)
         this.#partition.traffic.read(bytes.length)
       }
-      this.#isCaughtUp = bytes === null && read.nextOffset === this.position
+      this.#isCaughtUp = bytes === null && read.nextOffset === this.position && admission?.isRefused !== true
       this.position = read.nextOffset
       return bytes
     } finally {

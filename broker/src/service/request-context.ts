@@ -1,6 +1,7 @@
 /** Who asks, from where, and for how long. */
 import type { HostPort } from '../config/host-port.ts'
 import type { ByteBudget } from '../runtime/byte-budget.ts'
+import type { FetchAccount } from '../runtime/fetch-memory.ts'
 import type { Principal } from '../security/principal.ts'
 
 export { CLUSTER } from '../security/access-control.ts'
@@ -61,9 +62,11 @@ export interface ClientConnection {
   readonly certificateExpiresAtMs: number | null
   /** Null once somebody has logged in, and where nobody must: the client is then given memory as it needs. */
   readonly newcomer: Newcomer | null
-  /** For batches received over it and not yet answered. It counts against the broker's budget, too, as does the next. */
+  /** For batches received over it and not yet answered. It counts against the broker's budget, too. */
   readonly produceBudget: ByteBudget
-  /** For data that is read for it and not yet taken by the network. */
+  /** Flow control: record bytes that its fetch streams and plain-record reads have not sent yet. */
   readonly fetchBudget: ByteBudget
+  /** Every read for this connection reserves its memory here first. */
+  readonly fetchAccount: FetchAccount
   destroy(): void
 }

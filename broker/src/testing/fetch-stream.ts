@@ -5,7 +5,7 @@ import type { ReadOptions } from '../log/segment-read.ts'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
 import type { PartitionBounds, PartitionState } from '../partition/partition-types.ts'
 import { BrokerTraffic, PartitionTraffic } from '../partition/traffic.ts'
-import { ByteBudget } from '../runtime/byte-budget.ts'
+import { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { AccessControl } from '../security/access-control.ts'
 import { FetchStreamHandler } from '../server/grpc/fetch-stream-handler.ts'
 import { FetchApi } from '../service/fetch-api.ts'
@@ -60,7 +60,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     }
   }
 
-  async read(offset: number, maxBytes: number, { enoughBytes = maxBytes }: ReadOptions = {}): Promise<Read> {
+  async read(offset: number, maxBytes: number, { enoughBytes = maxBytes, admission }: ReadOptions = {}): Promise<Read> {
     this.readCount++
     if (this.failure !== null) throw this.failure
     let next = offset
@@ -75,6 +75,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
       next++
     }
     while (this.control.has(next)) next++
+    if (admission?.admit(bytes) === false) return { bytes: null, nextOffset: offset }
     return { bytes: bytes === 0 ? null : Buffer.alloc(bytes), nextOffset: next }
   }
 
@@ -141,13 +142,14 @@ export interface TestFetchStream {
   readonly settle: () => Promise<Data[]>
   readonly clock: { nowMs: number; writeCount: number }
   readonly passTime: (ms: number) => void
-  readonly budget: ByteBudget
+  readonly budget: FetchMemory
   readonly quotas: TestQuotas
 }
 
 export function open(
   options: {
     outstandingBytes?: number
+    memoryBytes?: number
     replayBytesPerSecond?: number
     besideLiveBytesPerSecond?: number
     access?: AccessControl
@@ -156,9 +158,9 @@ export function open(
   const partitions = new Map<string, MemoryPartition>()
   const clock = { nowMs: 0, writeCount: 0 }
   const { time, passTime } = timersOf(clock)
-  const budget = new ByteBudget(1e9)
+  const budget = new FetchMemory(options.memoryBytes ?? 1e9, time)
   const call = new MemoryStreamCall<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>(
-    memoryConnection(options.outstandingBytes ?? 1e9, budget),
+    memoryConnection(options.outstandingBytes ?? 1e9, null, budget),
   )
   const report = (error: StratalogError, done: ErrorCallback): void => done(error)
   const quotas = new TestQuotas(time)
@@ -174,7 +176,7 @@ export function open(
     requests: new LinkedRequests().add(rawIdentity(1)),
     assertStarted: () => undefined,
     clock: time,
-    fetchBudget: budget,
+    fetchMemory: budget,
     replayBytesPerSecond: options.replayBytesPerSecond ?? 0,
     replayBesideLiveBytesPerSecond: options.besideLiveBytesPerSecond ?? 0,
     writeCount: () => clock.writeCount,

@@ -1,6 +1,7 @@
 /** Settings of tests and simulations, unless they say. */
 import type { GroupSettings } from '../broker-core-options.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
+import { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import { NO_LOGINS } from './logins.ts'
 
@@ -25,7 +26,7 @@ export const TEST_GROUPS: GroupSettings = {
 export function testClients(): ClientSettings {
   return {
     produceBudget: new ByteBudget(2 ** 30),
-    fetchBudget: new ByteBudget(2 ** 30),
+    fetchMemory: new FetchMemory(2 ** 30),
     produceTimeoutDefaultMs: 30_000,
     produceTimeoutMaxMs: 300_000,
     replayBytesPerSecond: 0,

@@ -13,6 +13,7 @@ import {
   SIZE_BYTES,
 } from '@stratalog/kafka'
 import { ByteBudget } from '../runtime/byte-budget.ts'
+import { FetchAccount, FetchMemory } from '../runtime/fetch-memory.ts'
 import type { KafkaContext, KafkaHandler } from '../server/kafka/handler.ts'
 import { ShareSessions } from '../server/kafka/share-sessions.ts'
 import { ANONYMOUS, defaultListener, type Principal } from '../service/request-context.ts'
@@ -54,6 +55,7 @@ function contextOf({ clientId, apiVersion }: ReturnType<typeof readRequestHeader
       newcomer: null,
       produceBudget: new ByteBudget(2 ** 30),
       fetchBudget: new ByteBudget(2 ** 30),
+      fetchAccount: new FetchAccount(new FetchMemory(2 ** 30)),
       destroy: () => undefined,
     },
     principal,

@@ -4,6 +4,7 @@
  */
 import type { StratalogError } from '@stratalog/proto'
 import { ByteBudget } from '../runtime/byte-budget.ts'
+import { FetchAccount, FetchMemory } from '../runtime/fetch-memory.ts'
 import type { StreamCall } from '../server/stream-call.ts'
 import {
   ANONYMOUS,
@@ -17,6 +18,7 @@ import {
 export function memoryConnection(
   limitBytes: number,
   parent: ByteBudget | null = null,
+  fetchMemory: FetchMemory = new FetchMemory(2 ** 30),
 ): ClientConnection & { isDestroyed: boolean } {
   return {
     listener: defaultListener(null),
@@ -27,7 +29,8 @@ export function memoryConnection(
     certificateExpiresAtMs: null,
     newcomer: null,
     produceBudget: new ByteBudget(limitBytes, parent),
-    fetchBudget: new ByteBudget(limitBytes, parent),
+    fetchBudget: new ByteBudget(limitBytes),
+    fetchAccount: new FetchAccount(fetchMemory),
     isDestroyed: false,
     destroy() {
       this.isDestroyed = true

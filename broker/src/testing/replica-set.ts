@@ -14,6 +14,7 @@ import { TailCacheBudget } from '../log/tail-cache.ts'
 import { Partition } from '../partition/partition.ts'
 import type { LostReplica, PartitionContext, PartitionSpec } from '../partition/partition-types.ts'
 import type { Acks, ProduceOutcome } from '../partition/produce-outcome.ts'
+import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
 import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
@@ -379,6 +380,7 @@ export class ReplicaSet {
       flusher: new Semaphore(8),
       openFiles: new OpenFileCache({ fileSystem }),
       tailCaches: new TailCacheBudget(this.#options.tailBytes),
+      lookups: new Semaphore(CONCURRENT_LOOKUPS_MAX),
       groupStates: await RaftGroupStateStore.open(store),
       groups: new RaftGroupTable(this.clock),
       elections: new ElectionLimiter(),

@@ -11,6 +11,7 @@
 import type { Socket } from 'node:net'
 import { dataFrame, StratalogError, type stratalog, writeFrame } from '@stratalog/proto'
 import { PooledMemory } from '../../runtime/buffer-pool.ts'
+import { sentBytesOf } from '../../runtime/socket-progress.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import { endConnection } from '../port/end-connection.ts'
@@ -196,7 +197,9 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     this.#socket = socket
     const onMessage = (message: Buffer): void => this.#call.receive(message)
     readSocket(socket, messageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
+    const stopTracking = this.context.connection.fetchAccount.trackProgress(() => sentBytesOf(socket))
     socket.once('close', () => {
+      stopTracking()
       if (!this.#isOver && !this.#isEnding)
         this.fail(new StratalogError('NETWORK_EXCEPTION', 'the data connection of this stream was lost'))
     })

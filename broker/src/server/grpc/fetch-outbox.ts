@@ -3,22 +3,34 @@
  * taken by the network.
  *
  * All of them count against the budget of the connection. A stream over budget still may have one message under way, so that
- * others cannot starve it.
- * Invariant: what was taken from the budget is given back, at the latest when the outbox is closed.
+ * other streams of the connection cannot starve it. The outbox also holds the fetch memory of each read until its bytes are flushed.
+ * Invariant: budget and fetch memory are released, at the latest when the outbox is closed.
  */
 import type { stratalog } from '@stratalog/proto'
 import type { PooledMemory } from '../../runtime/buffer-pool.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
+import type { FetchMemory, Reservation } from '../../runtime/fetch-memory.ts'
 import type { OutboundStream } from '../stream-call.ts'
 
 type FetchData = stratalog.v1.FetchData.$Properties
 
-/** Size that messages are filled to, and that a read may always have. */
+/** Size that messages are filled to. */
 export const MESSAGE_TARGET_BYTES: number = 1024 * 1024
+
+/** The memory behind the batches of one read. */
+export interface HeldMemory {
+  readonly reservation: Reservation
+  readonly pooled: PooledMemory | null
+}
 
 export class FetchOutbox {
   readonly #call: OutboundStream<stratalog.v1.FetchResponse.$Properties>
   readonly #budget: ByteBudget
+  readonly #fetchMemory: FetchMemory
+  /** In the order of their data, each with the value of `#putBytes` at its end. */
+  readonly #reservations: Array<{ readonly reservation: Reservation; readonly endBytes: number }> = []
+  #putBytes = 0
+  #flushedBytes = 0
   readonly #nowMs: () => number
   #data: FetchData[] = []
   #dataBytes = 0
@@ -32,6 +44,7 @@ export class FetchOutbox {
   constructor(call: OutboundStream<stratalog.v1.FetchResponse.$Properties>, nowMs: () => number) {
     this.#call = call
     this.#budget = call.context.connection.fetchBudget
+    this.#fetchMemory = call.context.connection.fetchAccount.memory
     this.#nowMs = nowMs
     this.#lastProgressMs = nowMs()
   }
@@ -43,12 +56,18 @@ export class FetchOutbox {
 
   /** Bytes that a read may have now: more than usual only where the line and the budgets have room for them. */
   get readBytesMax(): number {
-    return Math.max(MESSAGE_TARGET_BYTES, Math.min(this.#call.bulkReadBytes ?? 0, this.#budget.pieceBytesMax))
+    const bulkBytes = Math.min(this.#call.bulkReadBytes ?? 0, Math.floor(1.5 * this.#budget.limitBytes))
+    return Math.min(Math.max(MESSAGE_TARGET_BYTES, bulkBytes), this.#fetchMemory.responseBytesMax)
   }
 
-  /** Whether nothing more should be read or sent now. */
-  get mustWait(): boolean {
+  /** Whether the connection has too many unsent bytes for anything more to be sent. */
+  get isFull(): boolean {
     return this.#outstandingBytes > 0 && this.#budget.isOver
+  }
+
+  /** Whether nothing more should be read now. Under memory pressure a stream has one read in flight. */
+  get mustWait(): boolean {
+    return this.isFull || (this.#outstandingBytes > 0 && this.#fetchMemory.isUnderPressure)
   }
 
   /** Calls `wake` when other streams have given back enough; the call itself reports this stream's bytes. */
@@ -66,11 +85,20 @@ export class FetchOutbox {
     return this.#call.unflushedBytes === 0 ? 0 : this.#nowMs() - this.#lastProgressMs
   }
 
-  /** Gathers an answer. @returns whether there was enough for a message, which is then sent. */
-  put(data: FetchData, bytes: number, memory: PooledMemory | null = null): boolean {
-    if (this.#isClosed) return false
+  /** Gathers a response, and takes over the memory of its batches. @returns whether there was enough for a message, which is then sent. */
+  put(data: FetchData, bytes: number, held: HeldMemory | null = null): boolean {
+    if (this.#isClosed) {
+      held?.reservation.release()
+      return false
+    }
     this.#data.push(data)
-    if (memory !== null) this.#memories.push(memory)
+    this.#putBytes += bytes
+    if (held !== null) {
+      const { reservation, pooled } = held
+      if (pooled !== null) this.#memories.push(pooled)
+      reservation.markSending()
+      this.#reservations.push({ reservation, endBytes: this.#putBytes })
+    }
     this.#dataBytes += bytes
     this.take(bytes)
     if (this.#dataBytes < MESSAGE_TARGET_BYTES) return false
@@ -94,6 +122,10 @@ export class FetchOutbox {
   /** The network has taken bytes. */
   onFlush(bytes: number): void {
     this.#lastProgressMs = this.#nowMs()
+    this.#flushedBytes += bytes
+    while (this.#reservations.length > 0 && this.#reservations[0]!.endBytes <= this.#flushedBytes) {
+      this.#reservations.shift()!.reservation.release()
+    }
     this.give(bytes)
   }
 
@@ -115,6 +147,7 @@ export class FetchOutbox {
   close(): void {
     this.give(this.#outstandingBytes)
     this.#isClosed = true
+    for (const { reservation } of this.#reservations.splice(0)) reservation.release()
     this.#data = []
   }
 }

@@ -202,6 +202,22 @@ test('a client that stops reading is held to the outstanding bytes, then disconn
   assert.equal(call.connection.fetchBudget.usedBytes, 0)
 })
 
+test('a stream that waits for fetch memory reads nothing, sends heartbeats, and continues in its turn', async () => {
+  const { partition, request, call, session, settle, clock, budget } = open({ memoryBytes: 1 << 20 })
+  for (const topic of ['a', 'b']) partition(topic, 2).batchBytes = 2 << 20
+  const other = call.connection.fetchAccount.chargeSending(1 << 20)
+  request({ starts: ['a', 'b'].map((topic, handle) => ({ handle, topic, offset: 0, creditBytes: 16 << 20 })) })
+  assert.equal(bytesOf(await settle()), 0)
+  assert.deepEqual([budget.isContended, budget.usedBytes], [true, 1 << 20])
+  clock.nowMs = 3_000
+  session.tick()
+  assert.equal((await settle()).length, 2)
+  request({ stops: [{ handle: 1 }] })
+  other.release()
+  assert.equal(bytesOf(await settle()), 4 << 20)
+  assert.deepEqual([budget.isContended, budget.usedBytes], [false, 0])
+})
+
 test('partitions take turns and messages stay near their target', async () => {
   const { partition, request, call, settle } = open({ outstandingBytes: 2 << 20 })
   for (const topic of ['a', 'b', 'c']) partition(topic, 100_000).batchBytes = 10_000

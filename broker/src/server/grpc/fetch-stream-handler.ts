@@ -5,18 +5,20 @@
  *  commit, credit, start -> changed -> ready, ready replays -> reads (few at a time, in turn) -> outbox -> one message
  * ```
  * Bounded by bytes: a read reserves its size in the outbox, the reservation becomes what was read, and it is given back when the
- * network has taken it.
+ * network has taken it. A read that is refused fetch memory waits its turn; heartbeats continue meanwhile.
  * Invariant: credit falls below zero only by the last batch sent, and nothing is read while it is not positive.
  */
 import { isStratalogError, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
-import type { PooledMemory } from '../../runtime/buffer-pool.ts'
+import type { Reservation } from '../../runtime/fetch-memory.ts'
+import { ReadCharge } from '../../runtime/read-charge.ts'
 import type { FetchApi } from '../../service/fetch-api.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { PartitionReader } from '../../service/partition-reader.ts'
 import { isolationOf, isReplay } from '../../service/peer-requests.ts'
 import type { StreamCall } from '../stream-call.ts'
+import { GRPC_COPIES } from './charged-writes.ts'
 import { errorForClient } from './error-for-client.ts'
-import { FetchOutbox, MESSAGE_TARGET_BYTES } from './fetch-outbox.ts'
+import { FetchOutbox, type HeldMemory, MESSAGE_TARGET_BYTES } from './fetch-outbox.ts'
 
 type FetchRequest = stratalog.v1.FetchRequest
 type FetchStart = stratalog.v1.FetchStart
@@ -41,6 +43,8 @@ interface Handle {
   /** Nothing more is sent for it. */
   isEnded: boolean
   lastSentMs: number
+  /** Set while a read waits for fetch memory. */
+  waiting: Reservation | null
   readonly stopListening: () => void
 }
 
@@ -106,7 +110,7 @@ export class FetchStreamHandler {
       return
     }
     for (const handle of this.#handles.values()) {
-      if (now - handle.lastSentMs < heartbeatMs || this.#outbox.mustWait) continue
+      if (now - handle.lastSentMs < heartbeatMs || this.#outbox.isFull) continue
       if (!this.#endIfFaulty(handle)) this.#send(handle, null)
     }
   }
@@ -133,7 +137,7 @@ export class FetchStreamHandler {
       this.#changed.add(handle)
       this.#schedule()
     })
-    const handle: Handle = { id, reader, creditBytes, isEnded: false, lastSentMs: 0, stopListening }
+    const handle: Handle = { id, reader, creditBytes, isEnded: false, lastSentMs: 0, waiting: null, stopListening }
     this.#handles.set(id, handle)
     this.#send(handle, null)
     if (reader.hasReachedEnd) this.#remove(handle)
@@ -236,35 +240,65 @@ export class FetchStreamHandler {
 
   /** Never rejects. */
   async #read(handle: Handle): Promise<void> {
-    const { reader } = handle
-    // A replay gives credit back message by message, and would wait for each if one took all of it.
-    const messageBytes = reader.isReplay ? MESSAGE_TARGET_BYTES : this.#outbox.readBytesMax
-    const bytesMax = Math.min(messageBytes, reader.readBytesMax)
-    // A read that stopped short of the credit would be followed by one for a single batch, which costs almost as much.
-    const enoughBytes = Math.min(handle.creditBytes, bytesMax)
+    const reservation = this.#call.context.connection.fetchAccount.open()
+    let isHandedOver = false
     this.#readCount++
-    this.#outbox.take(enoughBytes)
-    const memory = this.#call.newMemory?.() ?? null
     try {
-      const bytes = await reader.read(bytesMax, { memory, enoughBytes })
-      const isWanted = !handle.isEnded && !this.#isOver
-      if (bytes === null || !isWanted) memory?.release()
-      if (isWanted) this.#onRead(handle, bytes, bytes === null ? null : memory)
+      isHandedOver = await this.#readOnce(handle, reservation)
+      while (reservation.isRefused && (await this.#waitForMemory(handle, reservation))) {
+        isHandedOver = await this.#readOnce(handle, reservation)
+      }
     } catch (error) {
       if (!handle.isEnded) this.#endWith(handle, error)
     } finally {
+      if (!isHandedOver) reservation.release()
       this.#readCount--
-      this.#outbox.give(enoughBytes)
       this.#changed.add(handle)
       this.#schedule()
     }
   }
 
-  #onRead(handle: Handle, bytes: Buffer | null, memory: PooledMemory | null): void {
+  /** @returns whether batches were read, whose reservation the outbox now holds. */
+  async #readOnce(handle: Handle, reservation: Reservation): Promise<boolean> {
+    const { reader } = handle
+    // A replay gives credit back message by message, and would wait for each if one took all of it.
+    const messageBytes = reader.isReplay ? MESSAGE_TARGET_BYTES : Number.POSITIVE_INFINITY
+    const bytesMax = Math.min(messageBytes, this.#outbox.readBytesMax, reader.readBytesMax)
+    // A read that stopped short of the credit would be followed by one for a single batch, which costs almost as much.
+    const enoughBytes = Math.min(handle.creditBytes, bytesMax)
+    const pooled = this.#call.newMemory?.() ?? null
+    const copies = (pooled === null ? GRPC_COPIES : 1) + (this.#call.context.connection.isEncrypted ? 1 : 0)
+    const admission = new ReadCharge(reservation, true, (bytes) => copies * bytes)
+    this.#outbox.take(enoughBytes)
+    try {
+      const bytes = await reader.read(bytesMax, { memory: pooled, admission, enoughBytes })
+      const hasBatches = bytes !== null && !handle.isEnded
+      if (!hasBatches) {
+        pooled?.release()
+        admission.reduceTo(0)
+      }
+      if (!handle.isEnded) this.#onRead(handle, bytes, hasBatches ? { reservation, pooled } : null)
+      return hasBatches
+    } finally {
+      this.#outbox.give(enoughBytes)
+    }
+  }
+
+  /** @returns whether the read is to be repeated, which it then must be. */
+  async #waitForMemory(handle: Handle, reservation: Reservation): Promise<boolean> {
+    if (handle.isEnded) return false
+    handle.waiting = reservation
+    const isAdmitted = await reservation.wait(Number.POSITIVE_INFINITY)
+    if (isAdmitted) await handle.reader.whenAllowed()
+    handle.waiting = null
+    return isAdmitted
+  }
+
+  #onRead(handle: Handle, bytes: Buffer | null, held: HeldMemory | null): void {
     const { hasReachedEnd } = handle.reader
     if (bytes !== null || hasReachedEnd) {
       handle.creditBytes -= bytes?.length ?? 0
-      this.#send(handle, bytes, memory)
+      this.#send(handle, bytes, held)
     }
     if (hasReachedEnd) this.#remove(handle)
   }
@@ -292,6 +326,7 @@ export class FetchStreamHandler {
 
   #remove(handle: Handle): void {
     handle.isEnded = true
+    handle.waiting?.release()
     handle.stopListening()
     this.#handles.delete(handle.id)
     this.#ready.delete(handle)
@@ -300,7 +335,7 @@ export class FetchStreamHandler {
   }
 
   /** Sends batches, if there are any, and where the reader stands. */
-  #send(handle: Handle, recordBatches: Buffer | null, memory: PooledMemory | null = null): void {
+  #send(handle: Handle, recordBatches: Buffer | null, held: HeldMemory | null = null): void {
     const { id, reader } = handle
     const { highWatermark, visibleEnd, logStartOffset, leaderEpoch } = reader.bounds()
     const data: FetchData = {
@@ -314,11 +349,11 @@ export class FetchStreamHandler {
       endReached: reader.hasReachedEnd,
     }
     handle.lastSentMs = this.#options.nowMs()
-    this.#put(data, DATA_OVERHEAD_BYTES + (recordBatches?.length ?? 0), memory)
+    this.#put(data, DATA_OVERHEAD_BYTES + (recordBatches?.length ?? 0), held)
   }
 
-  #put(data: FetchData, bytes: number, memory: PooledMemory | null = null): void {
-    if (!this.#isOver && !this.#outbox.put(data, bytes, memory)) this.#schedule()
+  #put(data: FetchData, bytes: number, held: HeldMemory | null = null): void {
+    if (!this.#outbox.put(data, bytes, held)) this.#schedule()
   }
 
   #endIfNothingMoreCanCome(): void {
@@ -336,6 +371,6 @@ export class FetchStreamHandler {
 }
 
 /** Whether a read now may bring something that may be sent. */
-function canRead({ isEnded, creditBytes, reader }: Handle): boolean {
-  return !isEnded && creditBytes > 0 && reader.hasMore
+function canRead({ isEnded, creditBytes, waiting, reader }: Handle): boolean {
+  return !isEnded && creditBytes > 0 && waiting === null && reader.hasMore
 }

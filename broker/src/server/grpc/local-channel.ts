@@ -76,11 +76,15 @@ export class LocalChannel {
       if (!this.#calls.delete(abort)) return
       setImmediate(() => callback(outcome === null ? null : errorOf(outcome), response as never))
     }
-    const abort = (code: status, details: string): void => {
-      answer(statusOf(code, details))
-      if (call === null) return
+    // As in grpc-js, `cancelled` also follows a response: it aborts the signal that releases the call's memory.
+    const endCall = (): void => {
+      if (call === null || call.cancelled) return
       call.cancelled = true
       call.emit('cancelled', 'cancelled')
+    }
+    const abort = (code: status, details: string): void => {
+      answer(statusOf(code, details))
+      endCall()
     }
     this.#calls.add(abort)
     const method = this.#methodOf(path, abort)
@@ -94,6 +98,7 @@ export class LocalChannel {
       const answered: Answer = (failure, response) => {
         if (failure !== null) answer(failure)
         else answer(null, deserialize(copyOf(method.responseSerialize(response as never))))
+        endCall()
       }
       method.handle(call as never, answered as never)
     })

@@ -9,8 +9,10 @@ import {
   refusalMessages,
   statsMessage,
 } from '../../service/queues/queue-messages.ts'
+import { chargeResponse } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
+import { sizeOf } from './work-outbox.ts'
 import { WorkStreamHandler } from './work-stream-handler.ts'
 
 /** What became of thousands of jobs. */
@@ -30,7 +32,9 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return await queues.create(context, request)
   })
   server.unary(QueuesService.takeJobs, async ({ start, count, waitMs }, context) => {
-    return { jobs: (await queues.take(context, startOf(start), count, waitMs)).map(jobMessage) }
+    const deliveries = await queues.take(context, startOf(start), count, waitMs)
+    chargeResponse(context, sizeOf(deliveries))
+    return { jobs: deliveries.map(jobMessage) }
   })
   server.unary(
     QueuesService.settleJobs,
@@ -75,7 +79,9 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return { ...statsMessage(description), scheduled: description.scheduled, dead: description.dead ?? -1 }
   })
   server.unary(QueuesService.peekJobs, async ({ queue, group, count }, context) => {
-    return { jobs: (await queues.peek(context, queue, group, count)).map(jobMessage) }
+    const deliveries = await queues.peek(context, queue, group, count)
+    chargeResponse(context, sizeOf(deliveries))
+    return { jobs: deliveries.map(jobMessage) }
   })
   server.unary(QueuesService.purgeQueue, async ({ queue, group }, context) => {
     await queues.purge(context, queue, group)

@@ -85,10 +85,12 @@ export class WorkOutbox {
   }
 }
 
-function sizeOf(deliveries: readonly Delivery[]): number {
+/** The approximate size of these jobs in a message. */
+export function sizeOf(deliveries: readonly Delivery[]): number {
   let bytes = 0
   for (const { content } of deliveries) {
     bytes += OVERHEAD_BYTES + (content.key?.length ?? 0) + (content.value?.length ?? 0)
+    for (const { key, value } of content.headers) bytes += key.length + (value?.length ?? 0)
   }
   return bytes
 }

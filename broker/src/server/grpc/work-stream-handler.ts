@@ -4,6 +4,7 @@ import { invalidField } from '../../service/invalid-field.ts'
 import { checkTake, type QueueApi, type WorkSession } from '../../service/queue-api.ts'
 import { type Delivery, jobResultOf } from '../../service/queues/queue-messages.ts'
 import type { StreamCall } from '../stream-call.ts'
+import { chargeWrites } from './charged-writes.ts'
 import { WorkOutbox } from './work-outbox.ts'
 
 type WorkRequest = stratalog.v1.WorkRequest
@@ -35,7 +36,7 @@ export class WorkStreamHandler {
     this.#call = call
     this.#queues = queues
     this.#nameError = nameError
-    this.#outbox = new WorkOutbox(call)
+    this.#outbox = new WorkOutbox(chargeWrites(call))
     call.onMessage((request) => this.#onRequest(request))
     call.onHalfClose(() => {
       void this.#lastAnswer.then(() => {

@@ -1,10 +1,11 @@
 /** An answer of server-sent events. */
 import type { ServerResponse } from 'node:http'
 import { LastingAnswer } from './lasting-answer.ts'
+import type { UnsentBytes } from './unsent-bytes.ts'
 
 export class EventStream extends LastingAnswer {
-  constructor(response: ServerResponse) {
-    super(response, ':\n\n')
+  constructor(response: ServerResponse, unsent: UnsentBytes) {
+    super(response, ':\n\n', unsent)
   }
 
   send(event: string, data: object = {}): void {

@@ -8,6 +8,7 @@ import { ANONYMOUS, type ClientConnection, type Principal, type RequestContext }
 import type { Session } from '../../service/session.ts'
 import { EventStream } from './event-stream.ts'
 import { LastingAnswer } from './lasting-answer.ts'
+import { UnsentBytes } from './unsent-bytes.ts'
 import type { OpenWebSocket } from './web-sockets.ts'
 
 /** With all answers. Records are never shown as a page, and no other page may embed or read anything of a broker. */
@@ -34,6 +35,7 @@ export class HttpCall implements RequestContext {
   meter: CallMeter | null = null
   /** Null when the client asks for none. */
   readonly openWebSocket: OpenWebSocket | null
+  readonly unsent: UnsentBytes
   readonly #end = new AbortController()
   #endLasting: (() => void) | null = null
 
@@ -47,8 +49,16 @@ export class HttpCall implements RequestContext {
     this.request = request
     this.response = response
     this.connection = connection
-    // Also after a whole answer: what was read for it is no longer held.
-    response.once('close', () => this.#end.abort())
+    this.unsent = new UnsentBytes(connection.fetchAccount, this.#end.signal)
+    const { socket } = request
+    const end = (): void => {
+      socket.off('close', end)
+      this.#end.abort()
+    }
+    // Also after a complete response, which releases the memory that was reserved for it.
+    response.once('close', end)
+    // A pipelined response that is still queued does not report that its connection has closed.
+    if (response.socket === null) socket.setMaxListeners(0).once('close', end)
   }
 
   get principal(): Principal {
@@ -90,13 +100,14 @@ export class HttpCall implements RequestContext {
     const isUnread = !request.complete && request.headers['content-length'] !== '0'
     const length = status === 204 ? {} : { 'content-length': Buffer.byteLength(body) }
     response.writeHead(status, { ...SAFETY_HEADERS, ...length, ...(isUnread && { connection: 'close' }), ...headers })
+    this.unsent.hold(body.length)
     response.end(request.method === 'HEAD' || status === 204 ? undefined : body)
   }
 
   /** Begins an answer that lasts until somebody ends it. */
   openEvents(): EventStream {
     this.response.writeHead(200, { ...SAFETY_HEADERS, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' })
-    const events = new EventStream(this.response)
+    const events = new EventStream(this.response, this.unsent)
     this.onEnd(() => events.end())
     return events
   }
@@ -105,7 +116,7 @@ export class HttpCall implements RequestContext {
   openLines(): LastingAnswer {
     const type = { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' }
     this.response.writeHead(200, { ...SAFETY_HEADERS, ...type })
-    const lines = new LastingAnswer(this.response, '\n')
+    const lines = new LastingAnswer(this.response, '\n', this.unsent)
     this.onEnd(() => lines.breakOff())
     return lines
   }

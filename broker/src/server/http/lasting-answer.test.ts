@@ -3,7 +3,9 @@ import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { test } from 'node:test'
+import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import { LastingAnswer } from './lasting-answer.ts'
+import { UnsentBytes } from './unsent-bytes.ts'
 
 test('who still writes to an answer that was ended from outside is told, and nothing breaks', async (t) => {
   const server = createServer().listen(0, '127.0.0.1')
@@ -15,13 +17,16 @@ test('who still writes to an answer that was ended from outside is told, and not
   })
   client.write('GET / HTTP/1.1\r\nhost: localhost\r\n\r\n')
   const [, response] = (await once(server, 'request')) as [unknown, ServerResponse]
-  const answer = new LastingAnswer(response, '\n')
+  const memory = new FetchMemory(1024)
+  const answer = new LastingAnswer(response, '\n', new UnsentBytes(new FetchAccount(memory), t.signal))
   // More than the network takes for a client that does not read.
   const taken = answer.write('x'.repeat(20_000_000))
   assert.equal(answer.isOpen, true)
+  assert.equal(memory.usedBytes, 20_000_000)
   answer.end()
   assert.deepEqual([answer.isOpen, response.destroyed], [false, false])
   await answer.write('late')
   client.resume()
   await taken
+  assert.equal(memory.usedBytes, 0)
 })

@@ -1,15 +1,18 @@
 /** An answer that is sent piece by piece for as long as it lasts, with a sign of life now and then. */
 import type { ServerResponse } from 'node:http'
+import type { UnsentBytes } from './unsent-bytes.ts'
 
 /** Proxies close answers that are silent for longer, and a client that is gone is noticed by it. */
 const SIGN_OF_LIFE_MS = 15_000
 
 export class LastingAnswer {
   readonly #response: ServerResponse
+  readonly #unsent: UnsentBytes
 
   /** @param signOfLife text that clients ignore. */
-  constructor(response: ServerResponse, signOfLife: string) {
+  constructor(response: ServerResponse, signOfLife: string, unsent: UnsentBytes) {
     this.#response = response
+    this.#unsent = unsent
     const timer = setInterval(() => void this.write(signOfLife), SIGN_OF_LIFE_MS).unref()
     response.once('close', () => clearInterval(timer))
     response.flushHeaders()
@@ -27,7 +30,8 @@ export class LastingAnswer {
 
   /** Who sends much waits for it. @returns resolves when the network has taken the text, or nobody will. */
   async write(text: string): Promise<void> {
-    if (this.isOpen) await new Promise<void>((resolve) => this.#response.write(text, () => resolve()))
+    if (!this.isOpen) return
+    await this.#unsent.holdDuring(text.length, new Promise((resolve) => this.#response.write(text, () => resolve())))
   }
 
   onClose(listener: () => void): void {

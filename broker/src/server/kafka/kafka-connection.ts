@@ -51,7 +51,7 @@ const LOGIN_REQUESTS_MAX = 10
 const LOGIN_BYTES_MAX = 512 * 1024
 /** From the reason for a failed login to the end of the connection: kafka-python drops an answer that comes together with the end. */
 const REFUSAL_READ_MS = 500
-/** How often a silent connection is looked at, and how long answers may lie untaken while others wait for their memory. */
+/** Interval at which a silent connection is checked. */
 const SILENT_PERIOD_MS = 10_000
 /** Items of all arrays of a request: each is an object of a hundred bytes or so. */
 const ITEMS_MAX = 100_000
@@ -327,7 +327,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     const silentMs = this.#silentPeriods * this.#periodMs
     const isStalled = silentMs >= stallMs
     if (this.#isEnding) this.#socket.destroy()
-    else if (this.#unsentBytes > 0 && (isStalled || this.#connection.fetchBudget.isOver)) {
+    else if (this.#unsentBytes > 0 && isStalled) {
       this.close('the client takes none of its answers')
     } else if (isStalled && this.#reader.isWithinRequest && !this.#isPaused) {
       this.close('the client has stopped within a request')

@@ -193,7 +193,13 @@ export class ClientPort {
       return
     }
     const key = connectionKey(socket)
-    const connection = new PortConnection(socket, listener, this.#limits)
+    const connection = new PortConnection(socket, listener, this.#limits, () => {
+      const fields = { peer: connection.clientAddress, setting: 'limits.fetch.outstanding.bytes' }
+      this.#warnings.warn(
+        fields,
+        'closed a connection that did not read its responses while other readers waited for memory',
+      )
+    })
     this.#connections.set(key, connection)
     this.#unidentified.add(connection)
     socket.once('close', () => {

@@ -2,7 +2,9 @@
 import type { Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
 import { ByteBudget } from '../../runtime/byte-budget.ts'
+import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import type { Live } from '../../runtime/live.ts'
+import { sentBytesOf } from '../../runtime/socket-progress.ts'
 import type { ClientConnection, Listener, Newcomer, Principal } from '../../service/request-context.ts'
 import type { Protocol } from './first-bytes.ts'
 import type { Newcomers, WaitingClient } from './newcomers.ts'
@@ -13,7 +15,7 @@ export interface ConnectionBudgets {
   readonly fetchOutstandingBytes: Live<number>
   /** Of all connections together; default: no limit. */
   readonly produceBudget?: ByteBudget
-  readonly fetchBudget?: ByteBudget
+  readonly fetchMemory?: FetchMemory
 }
 
 /** Both ends of a connection: a client may use one port of its own for several listeners. */
@@ -34,6 +36,7 @@ export class PortConnection implements ClientConnection {
   readonly brokerAddress: HostPort
   readonly produceBudget: ByteBudget
   readonly fetchBudget: ByteBudget
+  readonly fetchAccount: FetchAccount
   isEncrypted = false
   hasNoLogin = false
   certificatePrincipal: Principal | null = null
@@ -50,14 +53,20 @@ export class PortConnection implements ClientConnection {
   #receivedBytes = 0
   #silentChecks = 0
 
-  constructor(socket: Socket | null, listener: Listener, budgets: ConnectionBudgets) {
+  /** @param onStall is called before the connection is closed for holding fetch memory that others wait for. */
+  constructor(socket: Socket | null, listener: Listener, budgets: ConnectionBudgets, onStall: () => void = () => {}) {
     this.#tcpSocket = socket
     this.#socket = socket
     this.listener = listener
     this.clientAddress = socket === null ? 'this process' : `${socket.remoteAddress}:${socket.remotePort}`
     this.brokerAddress = { host: withoutIpv4Mapping(socket?.localAddress ?? ''), port: socket?.localPort ?? 0 }
     this.produceBudget = new ByteBudget(budgets.produceUnansweredBytes, budgets.produceBudget)
-    this.fetchBudget = new ByteBudget(budgets.fetchOutstandingBytes, budgets.fetchBudget)
+    this.fetchBudget = new ByteBudget(budgets.fetchOutstandingBytes)
+    this.fetchAccount = new FetchAccount(budgets.fetchMemory ?? new FetchMemory(Number.POSITIVE_INFINITY), () => {
+      onStall()
+      this.destroy()
+    })
+    if (socket !== null) this.fetchAccount.trackProgress(() => sentBytesOf(socket))
   }
 
   /** What its client says is read from here; null for a connection that is gone. */

@@ -4,6 +4,7 @@ import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
+import type { FetchMemory } from '../../runtime/fetch-memory.ts'
 import { roomLimits } from '../../storage/disk-room.ts'
 import type { Quotas } from '../quotas.ts'
 import { type CertificateExpiry, certificateReadings } from './certificate-readings.ts'
@@ -17,7 +18,7 @@ export interface BrokerSources {
   readonly cluster: Pick<ClusterView, 'disk'>
   readonly environment: PartitionContext
   readonly quotas: Pick<Quotas, 'all'>
-  readonly budgets: { readonly produce: ByteBudget; readonly fetch: ByteBudget }
+  readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
   readonly certificates: () => readonly CertificateExpiry[]
 }
 
@@ -38,6 +39,7 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
     yield reading('stratalog_client_buffer_bytes', budget.usedBytes, { use })
     yield reading('stratalog_client_buffer_limit_bytes', budget.limitBytes, { use })
   }
+  yield reading('stratalog_fetch_memory_waiting_reads', budgets.fetch.waitingCount)
   const { disk } = cluster
   if (disk !== null) {
     yield reading('stratalog_disk_size_bytes', disk.totalBytes)

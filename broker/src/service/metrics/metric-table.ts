@@ -44,10 +44,13 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_connections_refused_total: counter('Connections that were closed at once: there were too many.'),
     stratalog_throttled_total: counter('How often clients had to wait as they were over a quota.', 'quota'),
     stratalog_client_buffer_bytes: gauge(
-      'Batches that wait for their answer (produce), and data that the network has not taken (fetch).',
+      'Batches that await their acknowledgement (produce), and memory reserved for records that are being read or sent (fetch).',
       'use',
     ),
     stratalog_client_buffer_limit_bytes: gauge('From then on clients have to wait.', 'use'),
+    stratalog_fetch_memory_waiting_reads: gauge(
+      'Reads that are waiting because limits.fetch.outstanding.bytes is exhausted.',
+    ),
   },
   'Records and topics': {
     stratalog_topic_records_in_total: counter('Records that clients wrote to partitions led by this broker.', 'topic'),

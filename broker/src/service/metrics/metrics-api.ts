@@ -10,6 +10,7 @@ import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { CallMeters } from '../../runtime/call-meter.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import type { FetchMemory } from '../../runtime/fetch-memory.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { GroupApi } from '../group-api.ts'
 import type { ProduceApi } from '../produce-api.ts'
@@ -36,7 +37,7 @@ export interface MetricsApiOptions {
   readonly quotas: Quotas
   readonly groups: Pick<GroupApi, 'progress' | 'rebalanceCount'>
   readonly produce: Pick<ProduceApi, 'refusals'>
-  readonly budgets: { readonly produce: ByteBudget; readonly fetch: ByteBudget }
+  readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
   readonly connections: () => ConnectionFigures
   readonly certificates: () => readonly CertificateExpiry[]
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>

@@ -10,13 +10,23 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
+import type { ByteBudget } from '../../runtime/byte-budget.ts'
+import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { LEADERLESS, type LeaderErrors } from '../leader-errors.ts'
-import { FETCH_RECORDS } from '../peer-requests.ts'
+import { decodeRecords, FETCH_RECORDS } from '../peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
-import { AnswerMemory } from './answer-memory.ts'
-import { LeaderRecords, type ServingOptions, serveLeaderRecords } from './leader-records.ts'
+import { FORWARDED_BYTES_MAX, LeaderRecords, type ServingOptions, serveLeaderRecords } from './leader-records.ts'
 import { LocalRecords, type LocalRecordsOptions } from './local-records.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
+import {
+  hasRecords,
+  MEMORY_TIMEOUT_MS,
+  outOfFetchMemory,
+  RECORD_COPIES,
+  readWhenAdmitted,
+  recordBytesOf,
+  resumed,
+} from './response-memory.ts'
 
 export interface RecordFetcherOptions extends LocalRecordsOptions, ServingOptions {
   readonly errors: Pick<LeaderErrors, 'otherLeaderOf'>
@@ -25,7 +35,7 @@ export interface RecordFetcherOptions extends LocalRecordsOptions, ServingOption
 
 /** Who reads: a client, or the broker itself. */
 export interface Reader extends Pick<RequestContext, 'signal'> {
-  readonly connection: Pick<RequestContext['connection'], 'fetchBudget'>
+  readonly connection: Pick<RequestContext['connection'], 'fetchBudget' | 'fetchAccount'>
 }
 
 /** Partitions of a request that one broker answers for. */
@@ -38,7 +48,8 @@ interface Share {
 
 /** A request that is being answered. */
 interface Call {
-  readonly newMemory: () => AnswerMemory
+  /** For the whole response. */
+  readonly reservation: Reservation
   /** Ends all waiting: the client is gone, or the broker stops. */
   readonly signal: AbortSignal
   /** A leader of an older release takes no forwarded requests: the client must ask it directly. */
@@ -64,27 +75,34 @@ export class RecordFetcher {
   }
 
   /**
-   * The bytes of the answer count against the budget until `context.signal` aborts. Errors: OVERLOADED.
+   * The bytes of the answer count against the connection's budget and the fetch memory until `context.signal` aborts. Errors: OVERLOADED.
    * @param request was checked, and the client may read all that it names.
    */
   async fetch({ connection, signal }: Reader, request: RecordRequest): Promise<readonly PartitionRecords[]> {
     const wait = new AbortController()
-    const memories: AnswerMemory[] = []
-    const newMemory = (): AnswerMemory => {
-      const memory = new AnswerMemory(connection.fetchBudget)
-      memories.push(memory)
-      if (signal.aborted) memory.release()
-      return memory
-    }
+    const { fetchBudget, fetchAccount } = connection
+    const reservation = fetchAccount.open()
+    let unsentBytes = 0
     const end = (): void => {
       this.#waits.delete(wait)
       wait.abort()
-      for (const memory of memories) memory.release()
+      reservation.release()
+      fetchBudget.give(unsentBytes)
     }
     this.#waits.add(wait)
     if (signal.aborted) end()
     else signal.addEventListener('abort', end, { once: true })
-    return await this.#fetch(request, { newMemory, signal: wait.signal, hasOlderLeader: false })
+    try {
+      if (fetchBudget.isOver) await whenDrained(fetchBudget, wait.signal)
+      const answers = await this.#fetch(request, { reservation, signal: wait.signal, hasOlderLeader: false })
+      reservation.markSending()
+      if (!signal.aborted) unsentBytes = recordBytesOf(answers)
+      fetchBudget.take(unsentBytes)
+      return answers
+    } catch (error) {
+      reservation.release()
+      throw error
+    }
   }
 
   /** Readers that wait are answered with what there is: the broker stops. */
@@ -98,39 +116,45 @@ export class RecordFetcher {
     let electionEndMs = Number.POSITIVE_INFINITY
     let asked = request
     for (;;) {
-      const answers = await this.#round(asked, call)
+      const found = await readWhenAdmitted(asked, call.reservation, call.signal, (next) => this.#round(next, call))
+      // Ended before another broker was asked: its clients are sent there.
+      const answers = found ?? (await this.#local.fetch({ ...asked, maxWaitMs: 0 }, call.reservation, call.signal))
       if (!isLeaderless(answers) || call.hasOlderLeader || call.signal.aborted) return answers
       const nowMs = performance.now()
       // From when it was noticed: the leader may end after a long wait.
       electionEndMs = Math.min(electionEndMs, nowMs + ELECTION_MS)
       if (nowMs >= electionEndMs || nowMs + RETRY_MS >= endMs) return answers
+      call.reservation.trim()
       await pause(RETRY_MS)
       const queries = resumed(asked.queries, answers)
       asked = { ...request, queries, maxWaitMs: Math.max(0, endMs - performance.now()) }
     }
   }
 
-  /** Asks all leaders once, and if none of them has anything, again to wait for the first that has. */
-  async #round(request: RecordRequest, call: Call): Promise<PartitionRecords[]> {
-    const { newMemory, signal } = call
+  /**
+   * Asks all leaders once, and if none of them has anything, again to wait for the first that has.
+   * Null if the memory for the responses of other brokers was refused.
+   */
+  async #round(request: RecordRequest, call: Call): Promise<PartitionRecords[] | null> {
+    const { reservation, signal } = call
     const shares = this.#shares(request.queries)
+    const remoteCount = shares.filter(({ leaderId }) => leaderId !== null).length
+    if (remoteCount === 0) return await this.#local.fetch(request, reservation, signal)
+    const shared = withShareOf(request, shares.length)
+    const remoteBytes = RECORD_COPIES * Math.min(shared.limits.bytes, FORWARDED_BYTES_MAX)
+    if (!reservation.tryAdd(remoteCount * remoteBytes, true)) return null
     const answers = new Array<PartitionRecords>(request.queries.length)
     const ask = async (share: Share, queries: readonly RecordQuery[], maxWaitMs: number, end: AbortSignal) => {
-      const part = { ...request, queries: share.places.map((place) => queries[place]!), maxWaitMs }
-      const found = await this.#ask(share.leaderId, withShareOf(part, shares.length), call, end)
+      const part = { ...shared, queries: share.places.map((place) => queries[place]!), maxWaitMs }
+      const found = await this.#ask(share.leaderId, part, maxWaitMs === 0 ? remoteBytes : 0, call, end)
       for (const [i, place] of share.places.entries()) if (found !== null) answers[place] = found[i]!
-      return found?.some(hasResult) ?? false
-    }
-    if (shares.length === 1) {
-      await ask(shares[0]!, request.queries, request.maxWaitMs, signal)
-      if (answers[0] !== undefined) return answers
-      // Ended while another broker was waiting for records: its clients are sent there.
-      return await this.#local.fetch({ ...request, maxWaitMs: 0 }, newMemory(), signal)
+      return reservation.isRefused || (found?.some(hasResult) ?? false)
     }
     const startMs = performance.now()
     const found = await Promise.all(shares.map((share) => ask(share, request.queries, 0, new AbortController().signal)))
     const leftMs = request.maxWaitMs - (performance.now() - startMs)
     if (found.includes(true) || leftMs <= 0 || signal.aborted) return answers
+    reservation.trim()
     const queries = resumed(request.queries, answers)
     const over = new AbortController()
     const end = (): void => over.abort()
@@ -143,19 +167,28 @@ export class RecordFetcher {
     return answers
   }
 
-  /** Null when `signal` ended it. A leader that cannot be asked is named in the errors, for the client to go there. */
+  /**
+   * Null when `signal` ended it. A leader that cannot be asked is named in the errors, for the client to go there.
+   * @param reservedBytes what was added to the reservation for the response of another broker.
+   */
   async #ask(
     leaderId: number | null,
     request: RecordRequest,
+    reservedBytes: number,
     call: Call,
     signal: AbortSignal,
   ): Promise<readonly PartitionRecords[] | null> {
-    const memory = call.newMemory()
-    if (leaderId === null) return await this.#local.fetch(request, memory, signal)
-    const found = await this.#leaders.fetch(leaderId, request, memory, signal)
-    if (!isStratalogError(found)) return found
+    const { reservation } = call
+    if (leaderId === null) return await this.#local.fetch(request, reservation, signal)
+    const found = await this.#leaders.fetch(leaderId, request, signal)
+    reservation.remove(reservedBytes)
+    if (found === null) return null
+    if (!isStratalogError(found)) {
+      const bytes = RECORD_COPIES * recordBytesOf(found)
+      return reservation.tryAdd(bytes, true) ? found : found.map(withoutRecords)
+    }
     if (isUnknownRequest(found, FETCH_RECORDS)) call.hasOlderLeader = true
-    return await this.#local.fetch({ ...request, maxWaitMs: 0 }, memory, signal)
+    return await this.#local.fetch({ ...request, maxWaitMs: 0 }, reservation, signal)
   }
 
   #shares(queries: readonly RecordQuery[]): Share[] {
@@ -176,16 +209,32 @@ function withShareOf(request: RecordRequest, count: number): RecordRequest {
   return { ...request, limits: { records: Math.ceil(records / count), bytes: Math.ceil(bytes / count) } }
 }
 
-/** The same queries, from where the answers have come to: an anchor or a time is looked up once. */
-function resumed(queries: readonly RecordQuery[], answers: readonly PartitionRecords[]): RecordQuery[] {
-  return queries.map((query, place) => {
-    const { error, nextOffset } = answers[place]!
-    return error !== null || nextOffset < 0 ? query : { ...query, offset: nextOffset, anchor: null, timestampMs: null }
-  })
+/** Discards records for which there is no memory, so that they are read again: they ended a long poll, or exceeded the limits. */
+function withoutRecords(answer: PartitionRecords): PartitionRecords {
+  const [first] = decodeRecords(answer.records)
+  return first === undefined ? answer : { ...answer, records: [], nextOffset: first.offset }
 }
 
-function hasResult({ error, records, decoded = [] }: PartitionRecords): boolean {
-  return records.length + decoded.length > 0 || error !== null
+/** Waits while the connection has too many unsent bytes, or until `signal` aborts. Errors: OVERLOADED. */
+async function whenDrained(budget: ByteBudget, signal: AbortSignal): Promise<void> {
+  const endMs = performance.now() + MEMORY_TIMEOUT_MS
+  while (budget.isOver && !signal.aborted && performance.now() < endMs) {
+    await new Promise<void>((resolve) => {
+      const wake = (): void => {
+        clearTimeout(timer)
+        signal.removeEventListener('abort', wake)
+        resolve()
+      }
+      const timer = setTimeout(wake, endMs - performance.now())
+      signal.addEventListener('abort', wake)
+      budget.whenHalf(wake)
+    })
+  }
+  if (budget.isOver && !signal.aborted) throw outOfFetchMemory('limits.fetch.connection.outstanding.bytes')
+}
+
+function hasResult(answer: PartitionRecords): boolean {
+  return hasRecords(answer) || answer.error !== null
 }
 
 /** Nothing but partitions without a leader, and others that have no records either. */

@@ -8,13 +8,17 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { ByteBudget } from '../../runtime/byte-budget.ts'
+import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import { END_FETCH_RECORDS, FETCH_RECORDS } from '../peer-requests.ts'
-import { AnswerMemory } from './answer-memory.ts'
 import type { LocalRecords } from './local-records.ts'
 import { checkRecordRequest, type PartitionRecords, type RecordRequest } from './record-types.ts'
+import { readWhenAdmitted } from './response-memory.ts'
 
-const FORWARDED_BYTES_MAX = 512 * 1024
+export const FORWARDED_BYTES_MAX: number = 512 * 1024
+/** For a request that waits at the leader, because no memory is reserved for its response. */
+const WAITING_BYTES_MAX = 64 * 1024
+/** The size of the separate fetch memory for other brokers' requests, as a fraction of that for clients. */
+const PEER_MEMORY_FRACTION = 1 / 4
 const WAIT_ID_END = 2 ** 32
 /**
  * Requests that may wait at one leader: as many in all may be open between two brokers, and their own must not be refused. A
@@ -33,25 +37,21 @@ export class LeaderRecords {
     this.#requests = requests
   }
 
-  /**
-   * As LocalRecords.fetch, of partitions that `leaderId` leads; the error when it cannot be asked, null when `signal` ended it.
-   * Errors: OVERLOADED when this broker has no memory for the answer.
-   */
+  /** As LocalRecords.fetch, of partitions that `leaderId` leads; the error when it cannot be asked, null when `signal` ended it. */
   async fetch(
     leaderId: number,
     request: RecordRequest,
-    memory: AnswerMemory,
     signal: AbortSignal,
   ): Promise<readonly PartitionRecords[] | StratalogError | null> {
-    if (request.maxWaitMs === 0) return await this.#ask(leaderId, request, memory, signal)
+    if (request.maxWaitMs === 0) return await this.#ask(leaderId, request, signal)
     const waitCount = this.#waitCounts.get(leaderId) ?? 0
     if (waitCount >= WAITS_MAX) {
       await pause(Math.min(request.maxWaitMs, RETRY_MS), null, { signal }).catch(() => {})
-      return signal.aborted ? null : await this.#ask(leaderId, { ...request, maxWaitMs: 0 }, memory, signal)
+      return signal.aborted ? null : await this.#ask(leaderId, { ...request, maxWaitMs: 0 }, signal)
     }
     this.#waitCounts.set(leaderId, waitCount + 1)
     try {
-      return await this.#ask(leaderId, request, memory, signal)
+      return await this.#ask(leaderId, request, signal)
     } finally {
       this.#waitCounts.set(leaderId, this.#waitCounts.get(leaderId)! - 1)
     }
@@ -60,12 +60,10 @@ export class LeaderRecords {
   async #ask(
     leaderId: number,
     request: RecordRequest,
-    memory: AnswerMemory,
     signal: AbortSignal,
   ): Promise<readonly PartitionRecords[] | StratalogError | null> {
-    const limits = { ...request.limits, bytes: Math.min(request.limits.bytes, FORWARDED_BYTES_MAX) }
-    // A reader that waits holds nothing, and there are few of them; but no leader is asked while answers fill the memory.
-    await memory.reserve(request.maxWaitMs === 0 ? limits.bytes : 0)
+    const bytesMax = request.maxWaitMs === 0 ? FORWARDED_BYTES_MAX : WAITING_BYTES_MAX
+    const limits = { ...request.limits, bytes: Math.min(request.limits.bytes, bytesMax) }
     this.#lastWaitId = (this.#lastWaitId + 1) % WAIT_ID_END
     const waitId = this.#lastWaitId
     const timeoutMs = request.maxWaitMs + FETCH_RECORDS.timeoutMs
@@ -73,10 +71,8 @@ export class LeaderRecords {
     try {
       const answers = await unlessAborted(answer, signal)
       if (answers === null) void this.#requests.ask(leaderId, END_FETCH_RECORDS, waitId).catch(() => {})
-      memory.keep(answers?.reduce((sum, { records }) => sum + (records[0]?.length ?? 0), 0) ?? 0)
       return answers
     } catch (error) {
-      memory.keep(0)
       if (isStratalogError(error)) return error
       throw error
     }
@@ -87,28 +83,31 @@ export interface ServingOptions {
   readonly requests: Pick<PeerRequests, 'serve'>
   /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */
   readonly assertStarted: () => void
-  /** Of the whole broker: for answers to other brokers. */
-  readonly fetchBudget: ByteBudget
+  readonly fetchMemory: FetchMemory
 }
 
 /** Answers requests that other brokers forward to this one, the leader. @returns how to end their waiting. */
 export function serveLeaderRecords(
-  { requests, assertStarted, fetchBudget }: ServingOptions,
+  { requests, assertStarted, fetchMemory }: ServingOptions,
   local: LocalRecords,
 ): () => void {
   const waits = new Map<string, AbortController>()
+  // With one limit for both, two brokers could each fill it with reservations for requests that wait for memory at the other.
+  const peerMemory = new FetchMemory(() => fetchMemory.limitBytes * PEER_MEMORY_FRACTION, fetchMemory.clock)
+  const account = new FetchAccount(peerMemory)
   requests.serve(FETCH_RECORDS, async ({ request, waitId }, { brokerId }) => {
     assertStarted()
     const key = `${brokerId} ${waitId}`
     const wait = new AbortController()
-    const memory = new AnswerMemory(fetchBudget)
+    const reservation = account.open()
     waits.set(key, wait)
     try {
       checkRecordRequest(request)
-      return await local.fetch(request, memory, wait.signal)
+      const read = (next: RecordRequest) => local.fetch(next, reservation, wait.signal)
+      return (await readWhenAdmitted(request, reservation, wait.signal, read))!
     } finally {
       waits.delete(key)
-      memory.release()
+      reservation.release()
     }
   })
   requests.serve(END_FETCH_RECORDS, (waitId, { brokerId }) => {

@@ -2,16 +2,18 @@
  * Reads plain records of the partitions that this broker leads, and waits for records when there are none.
  *
  * The partitions of a request share its limits, and another one begins each time, so that none keeps the others waiting. A
- * reader that waits costs a timer and a listener for each partition, and no memory of the budget.
+ * reader that waits costs a timer and a listener for each partition, and no fetch memory.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { Reservation } from '../../runtime/fetch-memory.ts'
+import { ReadCharge } from '../../runtime/read-charge.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
 import type { LeaderErrorDelay } from '../leader-error-delay.ts'
 import type { FetchPosition, PartitionReader } from '../partition-reader.ts'
-import type { AnswerMemory } from './answer-memory.ts'
 import { RecordPacker } from './record-packer.ts'
 import type { PartitionRecords, RecordLimits, RecordQuery, RecordRequest } from './record-types.ts'
+import { RECORD_COPIES } from './response-memory.ts'
 
 /** Of one read: compressed batches may expand to more than fits. */
 const READ_BYTES_MAX = 256 * 1024
@@ -39,9 +41,9 @@ export class LocalRecords {
 
   /**
    * Answers in the order of the queries: at once when there are records or errors, else when there are, when the time is over, or
-   * when `signal` aborts.
+   * when `signal` aborts. It does not wait for memory: if `reservation` is refused, the result may be empty.
    */
-  async fetch(request: RecordRequest, memory: AnswerMemory, signal: AbortSignal): Promise<PartitionRecords[]> {
+  async fetch(request: RecordRequest, reservation: Reservation, signal: AbortSignal): Promise<PartitionRecords[]> {
     const endMs = performance.now() + request.maxWaitMs
     const reads = request.queries.map((query) => new QueryRead(query, request, this.#options))
     const searches = new Semaphore(SEARCHES_AT_ONCE)
@@ -50,9 +52,10 @@ export class LocalRecords {
     const stops = request.maxWaitMs === 0 ? [] : reads.map(({ reader }) => reader?.onAdvance(changes.notify))
     try {
       for (;;) {
-        await this.#readAll(reads, request.limits, memory, signal)
+        await this.#readAll(reads, request.limits, reservation, signal)
         const leftMs = endMs - performance.now()
-        if (leftMs <= 0 || signal.aborted || reads.some(({ hasResult }) => hasResult)) break
+        if (leftMs <= 0 || signal.aborted || reservation.isRefused || reads.some(({ hasResult }) => hasResult)) break
+        reservation.trim()
         await changes.next(leftMs)
         // What is committed in the same turn comes in the same answer.
         await nextTurn()
@@ -66,23 +69,22 @@ export class LocalRecords {
   async #readAll(
     reads: readonly QueryRead[],
     limits: RecordLimits,
-    memory: AnswerMemory,
+    reservation: Reservation,
     signal: AbortSignal,
   ): Promise<void> {
     const ready = reads.filter((read) => read.canRead())
     if (ready.length === 0) return
-    await memory.reserve(limits.bytes)
     const first = this.#turn++ % ready.length
     const inTurn = [...ready.slice(first), ...ready.slice(0, first)]
     let left = limits
     let bytes = 0
     for (const [place, read] of inTurn.entries()) {
       if (left.records === 0 || left.bytes === 0 || signal.aborted) break
-      const packer = await read.fill(shareOf(left, ready.length - place), bytes === 0, signal)
+      const packer = await read.fill(shareOf(left, ready.length - place), bytes === 0, reservation, signal)
       bytes += packer.bytes
+      if (read.isRefused) break
       left = { records: left.records - packer.recordCount, bytes: Math.max(0, limits.bytes - bytes) }
     }
-    memory.keep(bytes)
   }
 }
 
@@ -94,6 +96,8 @@ class QueryRead {
   readonly #options: LocalRecordsOptions
   #error: StratalogError | null = null
   #packer: RecordPacker | null = null
+  /** Whether the last {@link fill} ran out of memory. */
+  isRefused = false
   readonly #isDecoded: boolean
 
   constructor(
@@ -143,18 +147,44 @@ class QueryRead {
     return this.#error === null && reader.hasMore
   }
 
-  /** Reads until the limits are reached, or the end of the log. An error behind records is that of the next request. */
-  async fill(limits: RecordLimits, isOversizeAllowed: boolean, signal: AbortSignal): Promise<RecordPacker> {
+  /**
+   * Reads until the limits are reached, the log ends or memory is refused. An error behind records is that of the next request.
+   * @param isFirst whether the response has no records yet.
+   */
+  async fill(
+    limits: RecordLimits,
+    isFirst: boolean,
+    reservation: Reservation,
+    signal: AbortSignal,
+  ): Promise<RecordPacker> {
     const reader = this.reader!
-    const packer = new RecordPacker(this.#query, reader.position, limits, isOversizeAllowed, this.#isDecoded)
+    // All records of the first read are required: otherwise a batch would be read again for each of them under memory pressure.
+    let isRequired = isFirst
+    this.isRefused = false
+    const admit = (bytes: number): boolean => {
+      this.isRefused = !reservation.tryAdd(RECORD_COPIES * bytes, isRequired)
+      return !this.isRefused
+    }
+    const options = { limits, isOversizeAllowed: isFirst, isDecoded: this.#isDecoded, admit }
+    const packer = new RecordPacker(this.#query, reader.position, options)
+    const costOf = (bytes: number): number => bytes + RECORD_COPIES * Math.min(bytes, packer.bytesLeft)
     this.#packer = packer
     try {
-      while (!packer.isFull && !signal.aborted && reader.hasMore) {
+      while (!packer.isFull && !this.isRefused && !signal.aborted && reader.hasMore) {
+        isRequired = isFirst && packer.recordCount === 0
         await reader.whenAllowed()
-        const bytesMax = Math.min(packer.bytesLeft, READ_BYTES_MAX, reader.readBytesMax)
-        const bytes = await reader.read(Math.max(1, bytesMax))
-        if (bytes === null) packer.position = reader.position
-        else await packer.add(bytes, reader.position)
+        const admission = new ReadCharge(reservation, isRequired, costOf)
+        try {
+          const bytesMax = Math.min(packer.bytesLeft, READ_BYTES_MAX, reader.readBytesMax)
+          const bytes = await reader.read(Math.max(1, bytesMax), { admission })
+          this.isRefused = admission.isRefused
+          // The rest of the charge stays reserved for the records that are packed now.
+          admission.reduceTo(bytes?.length ?? 0)
+          if (bytes === null) packer.position = reader.position
+          else await packer.add(bytes, reader.position)
+        } finally {
+          admission.reduceTo(0)
+        }
       }
     } catch (error) {
       if (packer.recordCount === 0) this.#error = this.#options.nameError(error)

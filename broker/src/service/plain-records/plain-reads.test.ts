@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { StratalogError, stratalog } from '@stratalog/proto'
 import { lastOffsetOf, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
 import { BrokerTraffic, PartitionTraffic } from '../../partition/traffic.ts'
-import { ByteBudget } from '../../runtime/byte-budget.ts'
+import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import { TokenBucket } from '../../runtime/token-bucket.ts'
 import { LinkedRequests } from '../../testing/linked-requests.ts'
 import { memoryConnection, memoryContext } from '../../testing/memory-stream-call.ts'
@@ -13,7 +13,6 @@ import { rawIdentity } from '../../testing/raw-peer.ts'
 import type { ErrorCallback } from '../leader-error-delay.ts'
 import { type FetchPosition, PartitionReader, type ReadablePartition } from '../partition-reader.ts'
 import { ReplayThrottle } from '../replay-throttle.ts'
-import { AnswerMemory } from './answer-memory.ts'
 import { RecordFetcher } from './fetch-records.ts'
 import { LeaderRecords, serveLeaderRecords } from './leader-records.ts'
 import { LocalRecords } from './local-records.ts'
@@ -107,7 +106,7 @@ class MemoryPartition implements ReadablePartition {
 /** A broker that leads partitions 0 to 2 of the topic `t`. */
 class Leader {
   readonly partitions = [new MemoryPartition(), new MemoryPartition(), new MemoryPartition()]
-  readonly budget = new ByteBudget(BUDGET_BYTES)
+  readonly budget = new FetchMemory(BUDGET_BYTES)
   readonly local: LocalRecords
 
   constructor() {
@@ -136,7 +135,7 @@ function queryOf(partition: number, position: Partial<RecordQuery>): RecordQuery
 
 test('who waits holds no memory, and leaves nothing when it is gone', async () => {
   const { local, budget, partitions } = new Leader()
-  const memory = new AnswerMemory(budget)
+  const memory = new FetchAccount(budget).open()
   const call = new AbortController()
   const answer = local.fetch(requestOf({ anchor: LATEST }), memory, call.signal)
   while (partitions[2]!.listenerCount === 0) await nextTurn()
@@ -157,7 +156,7 @@ test('partitions take turns when an answer has room for one record', async () =>
   for (const partition of partitions) for (const value of ['a', 'b', 'c']) partition.write(value)
   const seen: number[] = []
   for (let i = 0; i < 6; i++) {
-    const memory = new AnswerMemory(budget)
+    const memory = new FetchAccount(budget).open()
     const answers = await local.fetch(requestOf({ offset: 0 }, { records: 1 }), memory, new AbortController().signal)
     seen.push(answers.findIndex(({ records }) => records.length > 0))
     assert.ok(budget.usedBytes > 0)
@@ -170,13 +169,12 @@ test('partitions take turns when an answer has room for one record', async () =>
 test('a leader is informed when no client waits at the other broker any more, and answers those that do', async () => {
   const leader = new Leader()
   const links = new LinkedRequests()
-  const serving = { requests: links.add(rawIdentity(1)), assertStarted: () => undefined, fetchBudget: leader.budget }
+  const serving = { requests: links.add(rawIdentity(1)), assertStarted: () => undefined, fetchMemory: leader.budget }
   serveLeaderRecords(serving, leader.local)
   const asker = new LeaderRecords(links.add(rawIdentity(2)))
-  const memory = new AnswerMemory(new ByteBudget(BUDGET_BYTES))
   const gone = new AbortController()
-  const first = asker.fetch(1, requestOf({ anchor: LATEST }), memory, gone.signal)
-  const second = asker.fetch(1, requestOf({ anchor: LATEST }), memory, new AbortController().signal)
+  const first = asker.fetch(1, requestOf({ anchor: LATEST }), gone.signal)
+  const second = asker.fetch(1, requestOf({ anchor: LATEST }), new AbortController().signal)
   while (leader.listenerCount < 6) await nextTurn()
   gone.abort()
   assert.equal(await first, null)
@@ -196,37 +194,16 @@ test('a leader is informed when no client waits at the other broker any more, an
   assert.equal(leader.budget.usedBytes, 0)
 })
 
-test('no leader is asked while the answers of others fill the memory', async () => {
-  const budget = new ByteBudget(BUDGET_BYTES)
-  let askedCount = 0
-  const request = async () => {
-    askedCount++
-    throw new StratalogError('BROKER_NOT_AVAILABLE')
-  }
-  const asker = new LeaderRecords(new LinkedRequests(request).add(rawIdentity(9)))
-  budget.take(BUDGET_BYTES)
-  const memory = new AnswerMemory(budget)
-  const waits = [0, 60_000].map((maxWaitMs) =>
-    asker.fetch(1, { ...requestOf({ anchor: LATEST }), maxWaitMs }, memory, new AbortController().signal),
-  )
-  await nextTurn()
-  assert.equal(askedCount, 0)
-  budget.give(BUDGET_BYTES)
-  for (const found of await Promise.all(waits)) assert.ok(found instanceof StratalogError)
-  assert.equal(askedCount, 2)
-  assert.equal(budget.usedBytes, 0)
-})
-
 /** A broker that leads nothing: partition 0 is led by broker 2, partition 1 by broker 3, and `request` is what they answer. */
 class Follower {
-  readonly budget = new ByteBudget(BUDGET_BYTES)
+  readonly budget = new FetchMemory(BUDGET_BYTES)
   readonly #records: RecordFetcher
 
   constructor(request: () => Promise<Buffer>) {
     this.#records = new RecordFetcher({
       ...OPTIONS,
       find: () => new StratalogError('NOT_LEADER_OR_FOLLOWER'),
-      fetchBudget: this.budget,
+      fetchMemory: this.budget,
       assertStarted: () => undefined,
       requests: new LinkedRequests(request).add(rawIdentity(9)),
       errors: { otherLeaderOf: (_, partition) => partition + 2 },
@@ -237,7 +214,7 @@ class Follower {
   ask(partitionCount: number): { readonly answer: Promise<readonly PartitionRecords[]>; readonly leave: () => void } {
     const queries = Array.from({ length: partitionCount }, (_, partition) => queryOf(partition, { offset: 0 }))
     const call = new AbortController()
-    const context = memoryContext(memoryConnection(BUDGET_BYTES, this.budget), call.signal)
+    const context = memoryContext(memoryConnection(BUDGET_BYTES, null, this.budget), call.signal)
     return { answer: this.#records.fetch(context, { ...requestOf({}), queries }), leave: () => call.abort() }
   }
 }
@@ -269,4 +246,54 @@ test('a client that leaves during an election leaves no memory taken', async () 
   leave()
   await answer
   assert.equal(follower.budget.usedBytes, 0)
+})
+
+/** The response of a leader with one record at offset 0. */
+function leaderResponse(valueBytes: number): Buffer {
+  const records = stratalog.v1.PartitionRecords.encode({
+    records: [{ offset: 0, value: Buffer.alloc(valueBytes) }],
+  }).finish()
+  const partitions = [{ head: { nextOffset: 1 }, records }]
+  return Buffer.from(stratalog.v1.PeerFetchedRecords.encode({ partitions }).finish())
+}
+
+test('a request is forwarded only after memory was reserved for its response', async () => {
+  const reservedBytes: number[] = []
+  const follower: Follower = new Follower(async () => {
+    reservedBytes.push(follower.budget.usedBytes)
+    return leaderResponse(10)
+  })
+  const other = new FetchAccount(follower.budget).chargeSending(BUDGET_BYTES)
+  const { answer, leave } = follower.ask(1)
+  while (!follower.budget.isContended) await nextTurn()
+  assert.equal(reservedBytes.length, 0)
+  other.release()
+  assert.equal((await answer)[0]?.records.length, 1)
+  assert.ok(reservedBytes[0]! >= 10_000)
+  leave()
+  assert.equal(follower.budget.usedBytes, 0)
+})
+
+test('a forwarded record that exceeds its reservation is discarded and read again if memory is exhausted', async () => {
+  const follower = new Follower(async () => {
+    if (++askedCount === 1) other.add(BUDGET_BYTES)
+    return leaderResponse(2 * BUDGET_BYTES)
+  })
+  const other = new FetchAccount(follower.budget).open()
+  let askedCount = 0
+  const { answer } = follower.ask(1)
+  while (!follower.budget.isContended) await nextTurn()
+  assert.equal(follower.budget.usedBytes, BUDGET_BYTES)
+  other.release()
+  assert.deepEqual([(await answer)[0]?.records.length, askedCount], [1, 2])
+})
+
+test('a client that leaves while it waits for memory leaves the queue', async () => {
+  const follower = new Follower(async () => leaderResponse(10))
+  new FetchAccount(follower.budget).open().add(BUDGET_BYTES)
+  const { answer, leave } = follower.ask(1)
+  while (!follower.budget.isContended) await nextTurn()
+  leave()
+  await answer
+  assert.deepEqual([follower.budget.isContended, follower.budget.usedBytes], [false, BUDGET_BYTES])
 })

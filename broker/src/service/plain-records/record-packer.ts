@@ -25,6 +25,16 @@ const STEP_BYTES = 64 * 1024
 const RECORD_OVERHEAD_BYTES = 40
 const HEADER_OVERHEAD_BYTES = 12
 
+export interface PackerOptions {
+  readonly limits: RecordLimits
+  /** Whether the first record is packed however large it is. */
+  readonly isOversizeAllowed: boolean
+  /** See RecordRequest. */
+  readonly isDecoded: boolean
+  /** Reserves the memory for a record before it is packed; false makes the packer full. */
+  readonly admit: (bytes: number) => boolean
+}
+
 /** The records of one partition in one answer. */
 export class RecordPacker {
   /** Where the reader goes on: after what was packed, or at the record that did not fit. */
@@ -40,18 +50,17 @@ export class RecordPacker {
   readonly #name: { readonly topic: string; readonly partition: number }
   readonly #limits: RecordLimits
   readonly #isOversizeAllowed: boolean
+  readonly #admit: (bytes: number) => boolean
   #step: PlainRecord[] = []
   #stepBytes = 0
   #walkedCount = 0
 
-  /** @param isOversizeAllowed the first record comes however large it is. @param isDecoded see RecordRequest. */
   constructor(
     name: { readonly topic: string; readonly partition: number },
     position: number,
-    limits: RecordLimits,
-    isOversizeAllowed: boolean,
-    isDecoded = false,
+    { limits, isOversizeAllowed, isDecoded, admit }: PackerOptions,
   ) {
+    this.#admit = admit
     this.decoded = isDecoded ? [] : null
     this.#name = name
     this.position = position
@@ -106,7 +115,7 @@ export class RecordPacker {
     const plain = plainRecord(record)
     const bytes = bytesOf(plain)
     const isFirst = this.recordCount === 0 && this.#isOversizeAllowed
-    if (this.recordCount >= this.#limits.records || (bytes > this.bytesLeft && !isFirst)) {
+    if (this.recordCount >= this.#limits.records || (bytes > this.bytesLeft && !isFirst) || !this.#admit(bytes)) {
       this.isFull = true
       return false
     }

@@ -1,5 +1,5 @@
 /** Reads the jobs of a queue from its topic, wherever the partitions are led. */
-import { StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
@@ -54,7 +54,24 @@ export class JobReader {
     { count, waitMs }: { readonly count: number; readonly waitMs: number },
   ): Promise<readonly ReadJobs[]> {
     const queries = partitions.map((partition) => this.#queryOf(partition, { offset: positions[partition]! }))
-    return await this.#query({ queries, limits: { records: count, bytes: READ_BYTES_MAX }, maxWaitMs: waitMs })
+    for (;;) {
+      try {
+        return await this.#query({ queries, limits: { records: count, bytes: READ_BYTES_MAX }, maxWaitMs: waitMs })
+      } catch (error) {
+        // The wait for fetch memory has timed out; the next one resumes its position in the queue.
+        if (!isStratalogError(error, 'OVERLOADED')) throw error
+        if (this.#closing.aborted) {
+          return queries.map(({ offset }) => ({
+            jobs: [],
+            nextOffset: offset!,
+            logStartOffset: 0,
+            visibleEnd: 0,
+            error,
+          }))
+        }
+        await pauseOn(this.#options.clock, RETRY_MS)
+      }
+    }
   }
 
   /** One past the last record of each partition. Errors: those of the first that does not say. */

@@ -1,4 +1,5 @@
 /** What a queue says of itself: how many jobs there are, and which come next. Changes nothing. */
+import { sizeOf } from '../../coordinator/queues/job-content.ts'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
@@ -16,6 +17,8 @@ export interface QueueViewOptions {
 
 /** Of one read. */
 const COUNT_MAX = 1000
+/** A peek stops reading once it holds this many bytes of jobs. */
+const PEEK_BYTES_MAX = 16 * 1024 * 1024
 
 export class QueueView {
   readonly #ledgers: readonly JobLedger[]
@@ -81,12 +84,13 @@ export class QueueView {
     })
   }
 
-  /** The first jobs that are not done, of each partition in turn. */
+  /** The first jobs that are not done, of each partition in turn; fewer than `count` if they are large. */
   async peek(count: number): Promise<readonly Delivery[]> {
     const positions = this.#ledgers.map(({ firstOpenOffset }) => firstOpenOffset)
     const found: Delivery[][] = this.#ledgers.map(() => [])
     const left = new Set(this.#ledgers.keys())
-    while (left.size > 0 && !this.#isClosed()) {
+    let bytes = 0
+    while (left.size > 0 && bytes < PEEK_BYTES_MAX && !this.#isClosed()) {
       const asked = [...left]
       const answers = await this.#reader.read(asked, positions, { count: COUNT_MAX, waitMs: 0 })
       for (const [i, { jobs: read, nextOffset, error }] of answers.entries()) {
@@ -97,6 +101,7 @@ export class QueueView {
           const job = ledger.find(offset)
           if (job === null && offset < ledger.nextOffset) continue
           const place = { partition, offset, attempt: job?.attempts ?? 0, epoch: this.#epoch }
+          bytes += sizeOf(content)
           jobs.push({ ...place, content, lockedUntilMs: job?.isTaken ? job.deadlineMs : 0 })
         }
         positions[partition] = nextOffset

@@ -30,7 +30,7 @@ export interface RecordFacts extends FoundRecord {
 }
 
 /** Larger values are for those who want a file. */
-const VALUE_BYTES_MAX = 1024 * 1024
+export const VALUE_BYTES_MAX: number = 1024 * 1024
 const WAIT_MS = 2_000
 
 /** A record among others. */

@@ -3,6 +3,7 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
+import { Semaphore } from '../../runtime/semaphore.ts'
 import { type ActivityQuery, type PartitionActivity, partitionActivity } from './activity.ts'
 import { LeaderQueries, type LeaderQueriesOptions } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
@@ -24,6 +25,8 @@ export interface PartialActivity extends TopicActivity {
 /** Looked up for one answer in all partitions together: each may read from disk. */
 const TIMES_MAX = 4_000
 const LEADERS_AT_ONCE = 8
+/** Queries of one kind that a leader runs concurrently, for all clients and brokers. Each holds batches in memory while it examines them. */
+const CONCURRENT_QUERIES_MAX = 4
 
 export class RecordQueries {
   readonly #options: RecordQueriesOptions
@@ -34,9 +37,18 @@ export class RecordQueries {
   constructor(options: RecordQueriesOptions) {
     const leaders = new LeaderQueries(options)
     this.#options = options
-    this.#search = new TopicSearch(leaders.serve(SEARCH_PARTITION, (query) => searchPartition(query, options)))
-    this.#describe = leaders.serve(DESCRIBE_RECORD, (place) => describeRecord(place, options))
-    this.#activity = leaders.serve(PARTITION_ACTIVITY, (query) => partitionActivity(query, options))
+    const searches = new Semaphore(CONCURRENT_QUERIES_MAX)
+    const descriptions = new Semaphore(CONCURRENT_QUERIES_MAX)
+    const activities = new Semaphore(CONCURRENT_QUERIES_MAX)
+    const search = leaders.serve(SEARCH_PARTITION, (query) => {
+      const endMs = performance.now() + query.waitMs
+      return searches.run(() => searchPartition({ ...query, waitMs: Math.max(0, endMs - performance.now()) }, options))
+    })
+    this.#search = new TopicSearch(search)
+    this.#describe = leaders.serve(DESCRIBE_RECORD, (place) => descriptions.run(() => describeRecord(place, options)))
+    this.#activity = leaders.serve(PARTITION_ACTIVITY, (query) =>
+      activities.run(() => partitionActivity(query, options)),
+    )
   }
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION, and as of {@link TopicSearch.search}. */

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { baseOffsetOf } from '@stratalog/proto/records'
 import { PartitionRead } from '../../partition/read-path.ts'
+import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
+import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
 import { dataBatch } from '../../testing/batches.ts'
 import { readJobBatches } from './job-batches.ts'
 
@@ -23,7 +25,9 @@ const records = {
 } as unknown as Parameters<typeof readJobBatches>[0]
 
 async function read(offsets: readonly number[], maxBytes = 1_000_000): Promise<[number[], number]> {
-  const { chunks, sizeBytes, endOffset } = await readJobBatches(records, offsets, maxBytes)
+  const reservation = new FetchAccount(new FetchMemory(1_000_000)).open()
+  const newCharge = (): ReadCharge => new ReadCharge(reservation, true, socketCost(false))
+  const { chunks, sizeBytes, endOffset } = await readJobBatches(records, offsets, maxBytes, newCharge)
   assert.equal(sizeBytes, Buffer.concat([...chunks]).length)
   return [chunks.map((chunk) => baseOffsetOf(chunk, 0)), endOffset]
 }

@@ -8,7 +8,10 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ShareHeartbeat, ShareMember } from '../../coordinator/share-groups/share-members.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import type { Reservation } from '../../runtime/fetch-memory.ts'
+import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
 import type { AccessControl } from '../../security/access-control.ts'
+import { MEMORY_WAIT_MS_MIN } from '../batch-fetcher.ts'
 import type { GroupApi } from '../group-api.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
 import type { FetchablePartition } from '../partition-fetch.ts'
@@ -46,6 +49,17 @@ export interface NamedTopic {
 
 const COUNT_MAX = 1000
 const WAIT_MS_MAX = 300_000
+
+/** Records of one partition that a member has acquired. */
+export interface ShareRead {
+  readonly topic: NamedTopic
+  readonly partition: number
+  /** Ascending. */
+  readonly offsets: readonly number[]
+  readonly maxBytes: number
+  /** The deadline of the request, on the clock of {@link ShareApi.nowMs}. */
+  readonly untilMs: number
+}
 
 export class ShareApi {
   readonly #options: ShareApiOptions
@@ -171,20 +185,30 @@ export class ShareApi {
     return await this.#options.coordinators.ask(groupId, SETTLE_JOBS, { queue, groupId, results })
   }
 
-  /** The batches with these records. Errors: those of the partition, with its leader. */
+  /**
+   * The batches with these records, as far as memory is admitted for them. The first read of a response waits for it until `untilMs`.
+   * Errors: those of the partition, with its leader.
+   */
   async read(
-    { name, topicId }: NamedTopic,
-    partition: number,
-    offsets: readonly number[],
-    maxBytes: number,
+    { connection, signal }: RequestContext,
+    { topic, partition, offsets, maxBytes, untilMs }: ShareRead,
+    reservation: Reservation,
   ): Promise<JobBatches> {
-    const found = this.#partition(name, topicId, partition)
+    const found = this.#partition(topic.name, topic.topicId, partition)
+    const costOf = socketCost(connection.isEncrypted)
+    const newCharge = (): ReadCharge => new ReadCharge(reservation, reservation.usedBytes === 0, costOf)
+    const heldBytes = reservation.usedBytes
     try {
       if (isStratalogError(found)) throw found
-      const batches = await readJobBatches(found.records, offsets, maxBytes)
-      found.traffic.read(batches.sizeBytes)
-      return batches
+      for (;;) {
+        const batches = await readJobBatches(found.records, offsets, maxBytes, newCharge)
+        found.traffic.read(batches.sizeBytes)
+        if (!reservation.isRefused || reservation.usedBytes > 0) return batches
+        const timeoutMs = Math.max(MEMORY_WAIT_MS_MIN, untilMs - this.nowMs())
+        if (!(await reservation.wait(timeoutMs, signal))) return batches
+      }
     } catch (error) {
+      reservation.remove(reservation.usedBytes - heldBytes)
       throw isStratalogError(error) ? this.#options.errors.of(error) : error
     }
   }

@@ -152,6 +152,7 @@ class ShareRequest {
   ): Promise<{ readonly errorCode: number; readonly errorMessage: string } | null> {
     const { shares } = this.#services
     if (maxRecords <= 0 || shares.isOverQuota(this.#context)) return null
+    const untilMs = shares.nowMs() + maxWaitMs
     const topics = this.#readableTopics(session)
     if (session.unsent().length === 0 && topics.length > 0) {
       const hasNews = this.#answers.size > 0
@@ -171,7 +172,7 @@ class ShareRequest {
       }
     }
     if (session.isClosed) await this.#release(session)
-    else await this.#send(session, maxBytes)
+    else await this.#send(session, maxBytes, untilMs)
     return null
   }
 
@@ -193,10 +194,11 @@ class ShareRequest {
     return [...topics.values()]
   }
 
-  /** Adds the batches of the session's records to the answer, as many as fit. */
-  async #send(session: ShareSession, maxBytes: number): Promise<void> {
+  /** Adds the batches of the session's records to the answer, as many as fit. The others stay in the session for its next request. */
+  async #send(session: ShareSession, maxBytes: number, untilMs: number): Promise<void> {
     const { shares, topicNames } = this.#services
-    const { fetchBudget } = this.#context.connection
+    const reservation = this.#context.connection.fetchAccount.open()
+    this.#context.onSent(() => reservation.release())
     let bytes = 0
     for (const { topicId, partition, offsets } of session.unsent()) {
       if (bytes >= maxBytes) break
@@ -204,17 +206,15 @@ class ShareRequest {
       try {
         const name = topicNames.of(this.#context, 'read', topicId)
         if (isStratalogError(name)) throw name
-        const { chunks, sizeBytes, endOffset } = await shares.read(
-          { name, topicId },
-          partition,
-          offsets,
-          maxBytes - bytes,
-        )
+        const read = { topic: { name, topicId }, partition, offsets, maxBytes: maxBytes - bytes, untilMs }
+        const { chunks, sizeBytes, endOffset } = await shares.read(this.#context, read, reservation)
         bytes += sizeBytes
         const acquiredRecords = session.sent(place, endOffset).map(({ firstOffset, lastOffset, attempt }) => {
           return { firstOffset, lastOffset, deliveryCount: attempt }
         })
         this.#answer(topicId, partition, { records: chunks, acquiredRecords })
+        const isCutShort = endOffset <= offsets.at(-1)!
+        if (isCutShort) break
       } catch (error) {
         if (!isStratalogError(error)) throw error
         await this.#giveBack(session, place, offsets)
@@ -222,8 +222,7 @@ class ShareRequest {
       }
     }
     shares.spend(this.#context, bytes)
-    fetchBudget.take(bytes)
-    this.#context.onSent(() => fetchBudget.give(bytes))
+    reservation.markSending()
   }
 
   /** The partition has moved to another leader since: from there the records can be had, and nobody has seen them yet. */

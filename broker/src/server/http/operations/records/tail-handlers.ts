@@ -38,7 +38,7 @@ function outputOf(call: HttpCall, tail: RecordTail): TailOutput | null {
   if (call.openWebSocket === null) return new TailEvents(call.openEvents(), tailPositionsText(tail.positions))
   const socket = call.openWebSocket()
   if (socket === null) return null
-  const output = new TailSocket(socket)
+  const output = new TailSocket(socket, call.unsent)
   call.onEnd(() => output.end(null))
   return output
 }

@@ -5,6 +5,7 @@ import type { WebSocket } from 'ws'
 import { apiErrorOf } from '../../error-answer.ts'
 import type { EventStream } from '../../event-stream.ts'
 import type { LastingAnswer } from '../../lasting-answer.ts'
+import type { UnsentBytes } from '../../unsent-bytes.ts'
 
 /** Records of a partition, or that some are gone. */
 export interface TailPart {
@@ -85,8 +86,10 @@ const INTERNAL_ERROR = 1011
 
 export class TailSocket implements TailOutput {
   readonly #socket: WebSocket
+  readonly #unsent: UnsentBytes
 
-  constructor(socket: WebSocket) {
+  constructor(socket: WebSocket, unsent: UnsentBytes) {
+    this.#unsent = unsent
     this.#socket = socket
     let unanswered = 0
     const timer = setInterval(() => {
@@ -110,10 +113,13 @@ export class TailSocket implements TailOutput {
     const messages: TailMessage[] = records.map((record) => ({ next: positionAt(record.offset + 1), ...record }))
     if (gap !== null) messages.push({ next: positionAt(nextOffset), gap })
     let taken: Promise<void> | null = null
+    let length = 0
     for (const message of messages) {
-      taken = new Promise((resolve) => this.#socket.send(JSON.stringify(message), () => resolve()))
+      const text = JSON.stringify(message)
+      length += text.length
+      taken = new Promise((resolve) => this.#socket.send(text, () => resolve()))
     }
-    await taken
+    if (taken !== null) await this.#unsent.holdDuring(length, taken)
   }
 
   end(error: StratalogError | null): void {

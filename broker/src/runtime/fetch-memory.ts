@@ -1,0 +1,325 @@
+/**
+ * Bounds the memory of records that are being read for clients or are waiting to be sent.
+ *
+ * ```
+ *  tryAdd ── admitted ──► read ──► markSending ──► release
+ *     └── refused ──► respond with what was read, or, if that is nothing, wait (first in, first out) and read again
+ * ```
+ * A read is *required* if its response has no records without it. It is admitted at any size while the others use less than the limit, so a
+ * batch larger than the limit is delivered. Further reads only get the lower half of the limit: responses shrink before any reader waits.
+ *
+ * Invariants: admitted bytes never exceed the limit by more than one reservation, and a reservation waits only while it holds nothing,
+ * which rules out deadlock. While readers wait, connections that do not accept their responses are closed.
+ */
+import { invariant } from '@stratalog/proto'
+import { type Clock, SYSTEM_CLOCK } from './clock.ts'
+import { Listeners } from './listeners.ts'
+import { current, type Live } from './live.ts'
+
+/** The response size that any reader may reach under memory pressure: this fraction of the limit, but at least the minimum. */
+const SMALL_RESPONSE_FRACTION = 1 / 256
+const SMALL_RESPONSE_BYTES_MIN = 64 * 1024
+/** Connections are checked for stalls at this interval, and only while readers wait. */
+const CHECK_INTERVAL_MS = 1_000
+/** Checks after which a connection with an unsent response is closed if it made no progress. */
+const STALLED_CHECKS_MAX = 5
+/** Checks after which it is closed despite progress, which may be a trickle or belong to other streams. */
+const SENDING_CHECKS_MAX = 60
+/** Pings and heartbeats stay below this. */
+const PROGRESS_BYTES_MIN = 16 * 1024
+
+interface Waiter {
+  /** Position in the queue: lower tickets go first. */
+  readonly ticket: number
+  readonly admit: () => void
+}
+
+/** The limit that all readers of a broker share. Readers use it through a {@link FetchAccount}. */
+export class FetchMemory {
+  readonly clock: Pick<Clock, 'schedule'>
+  readonly #limitBytes: Live<number>
+  readonly #waiters: Waiter[] = []
+  readonly #contention = new Listeners()
+  /** Responses that were handed to the network, with the number of checks that found them unsent. */
+  readonly #sending = new Map<Reservation, number>()
+  #usedBytes = 0
+  #lastTicket = 0
+  #isCheckScheduled = false
+  #hasWaitedSinceCheck = false
+
+  constructor(limitBytes: Live<number>, clock: Pick<Clock, 'schedule'> = SYSTEM_CLOCK) {
+    this.#limitBytes = limitBytes
+    this.clock = clock
+  }
+
+  get limitBytes(): number {
+    return current(this.#limitBytes)
+  }
+
+  get usedBytes(): number {
+    return this.#usedBytes
+  }
+
+  /** Reads that are waiting for memory. */
+  get waitingCount(): number {
+    return this.#waiters.length
+  }
+
+  get isContended(): boolean {
+    return this.#waiters.length > 0
+  }
+
+  /** Whether only required reads and small responses are admitted. */
+  get isUnderPressure(): boolean {
+    return this.#usedBytes > this.limitBytes / 2
+  }
+
+  get smallResponseBytes(): number {
+    return Math.max(SMALL_RESPONSE_BYTES_MIN, Math.floor(this.limitBytes * SMALL_RESPONSE_FRACTION))
+  }
+
+  /** The size that a new response should aim for. */
+  get responseBytesMax(): number {
+    return Math.max(this.smallResponseBytes, Math.floor(this.limitBytes / 2) - this.#usedBytes)
+  }
+
+  /** Calls `listener` whenever a reader starts to wait. @returns a function that removes the listener. */
+  onContention(listener: () => void): () => void {
+    return this.#contention.add(listener)
+  }
+
+  /** Whether a reservation of `heldBytes` may grow to `totalBytes`. One that holds nothing does not overtake waiting readers. */
+  admits(heldBytes: number, totalBytes: number, isRequired: boolean): boolean {
+    const { limitBytes } = this
+    const otherBytes = this.#usedBytes - heldBytes
+    if (isRequired) return otherBytes < limitBytes && (heldBytes > 0 || !this.isContended)
+    if (this.isContended || otherBytes >= limitBytes) return false
+    return otherBytes + totalBytes <= limitBytes / 2 || totalBytes <= this.smallResponseBytes
+  }
+
+  /** @param bytes negative to free memory. */
+  charge(bytes: number): void {
+    this.#usedBytes += bytes
+    invariant(this.#usedBytes >= 0, () => `${-this.#usedBytes} bytes were released twice`)
+    if (bytes < 0) this.#admitWaiters()
+  }
+
+  nextTicket(): number {
+    return ++this.#lastTicket
+  }
+
+  /** `waiter.admit` must charge its bytes synchronously, and may be called before this returns. */
+  enqueue(waiter: Waiter): void {
+    const index = this.#waiters.findLastIndex(({ ticket }) => ticket <= waiter.ticket) + 1
+    this.#waiters.splice(index, 0, waiter)
+    this.#admitWaiters()
+    if (!this.isContended) return
+    this.#hasWaitedSinceCheck = true
+    this.#scheduleCheck()
+    this.#contention.notify()
+  }
+
+  dequeue(waiter: Waiter): void {
+    const index = this.#waiters.indexOf(waiter)
+    if (index >= 0) this.#waiters.splice(index, 1)
+  }
+
+  setSending(reservation: Reservation, isSending: boolean): void {
+    if (isSending) this.#sending.set(reservation, 0)
+    else this.#sending.delete(reservation)
+  }
+
+  #admitWaiters(): void {
+    while (this.isContended && this.#usedBytes < this.limitBytes) this.#waiters.shift()!.admit()
+  }
+
+  #scheduleCheck(): void {
+    if (this.#isCheckScheduled) return
+    this.#isCheckScheduled = true
+    this.clock.schedule(CHECK_INTERVAL_MS, () => {
+      this.#isCheckScheduled = false
+      // The limit may have been raised.
+      this.#admitWaiters()
+      if (!this.isContended && !this.#hasWaitedSinceCheck) return
+      this.#hasWaitedSinceCheck = false
+      this.#closeStalled()
+      this.#scheduleCheck()
+    })
+  }
+
+  #closeStalled(): void {
+    const oldest = new Map<FetchAccount, number>()
+    for (const [reservation, checks] of this.#sending) {
+      this.#sending.set(reservation, checks + 1)
+      oldest.set(reservation.account, Math.max(checks + 1, oldest.get(reservation.account) ?? 0))
+    }
+    for (const [account, checks] of oldest) {
+      const stalledChecks = Math.min(checks, account.checkProgress())
+      if (stalledChecks >= STALLED_CHECKS_MAX || checks >= SENDING_CHECKS_MAX) account.onStall()
+    }
+  }
+}
+
+/** The share of one connection in a {@link FetchMemory}. */
+export class FetchAccount {
+  readonly memory: FetchMemory
+  /** Must close the connection, which releases its reservations. */
+  readonly onStall: () => void
+  /** The queue position of a wait that timed out. The next wait resumes there, so that clients with short deadlines are not starved. */
+  ticket: number | null = null
+  readonly #sentCounters = new Set<() => number>()
+  #sentBytes = 0
+  #stalledChecks = 0
+
+  constructor(memory: FetchMemory, onStall: () => void = () => {}) {
+    this.memory = memory
+    this.onStall = onStall
+  }
+
+  /** An empty reservation. */
+  open(): Reservation {
+    return new Reservation(this)
+  }
+
+  /** Charges a response that already exists and is being sent. */
+  chargeSending(bytes: number): Reservation {
+    const reservation = this.open()
+    reservation.add(bytes)
+    reservation.markSending()
+    return reservation
+  }
+
+  /** @param sentBytes counts what one socket of the client has sent. @returns a function that removes the counter. */
+  trackProgress(sentBytes: () => number): () => void {
+    this.#sentCounters.add(sentBytes)
+    return () => this.#sentCounters.delete(sentBytes)
+  }
+
+  /** @returns the number of consecutive checks without progress. */
+  checkProgress(): number {
+    let sentBytes = 0
+    for (const counter of this.#sentCounters) sentBytes += counter()
+    if (Math.abs(sentBytes - this.#sentBytes) < PROGRESS_BYTES_MIN) return ++this.#stalledChecks
+    this.#sentBytes = sentBytes
+    this.#stalledChecks = 0
+    return 0
+  }
+}
+
+/** The memory of one response. Bytes that are removed stay reserved for its next read until {@link trim}. */
+export class Reservation {
+  readonly account: FetchAccount
+  #usedBytes = 0
+  /** Charged to the limit; at least `#usedBytes`. */
+  #heldBytes = 0
+  /** The size that a refused required read needs; 0 if none was refused. */
+  #neededBytes = 0
+  #endWait: (() => void) | null = null
+  #isSending = false
+  #isReleased = false
+
+  constructor(account: FetchAccount) {
+    this.account = account
+  }
+
+  get usedBytes(): number {
+    return this.#usedBytes
+  }
+
+  /** Whether a required read was refused since the last {@link wait}. */
+  get isRefused(): boolean {
+    return this.#neededBytes > 0
+  }
+
+  /** @param isRequired whether the response has no records without these bytes. @returns whether they may be allocated. */
+  tryAdd(bytes: number, isRequired: boolean): boolean {
+    if (this.#isReleased) return false
+    const totalBytes = this.#usedBytes + bytes
+    if (totalBytes > this.#heldBytes && !this.account.memory.admits(this.#heldBytes, totalBytes, isRequired)) {
+      if (isRequired) this.#neededBytes = Math.max(this.#neededBytes, totalBytes)
+      return false
+    }
+    this.add(bytes)
+    return true
+  }
+
+  /** Charges bytes that are already allocated, regardless of the limit. */
+  add(bytes: number): void {
+    if (this.#isReleased) return
+    this.#usedBytes += bytes
+    if (this.#usedBytes > this.#heldBytes) this.#hold(this.#usedBytes)
+  }
+
+  remove(bytes: number): void {
+    if (this.#isReleased) return
+    this.#usedBytes -= bytes
+    invariant(this.#usedBytes >= 0, () => `${-this.#usedBytes} bytes were removed twice`)
+  }
+
+  /** Frees what is reserved and not in use. */
+  trim(): void {
+    this.#hold(this.#usedBytes)
+  }
+
+  /**
+   * Waits until the refused read is admitted; the caller then repeats it. Nothing may be in use.
+   *
+   * @param timeoutMs may be infinite. @returns false if the timeout, the signal or {@link release} came first.
+   */
+  wait(timeoutMs: number, signal: AbortSignal | null = null): Promise<boolean> {
+    invariant(this.#usedBytes === 0 && this.#endWait === null, 'a reservation waits only while it holds nothing')
+    const { account } = this
+    const { memory } = account
+    const bytes = Math.max(this.#neededBytes, memory.smallResponseBytes)
+    this.#neededBytes = 0
+    this.trim()
+    if (this.#isReleased || signal?.aborted) return Promise.resolve(false)
+    const ticket = account.ticket ?? memory.nextTicket()
+    account.ticket = null
+    return new Promise((resolve) => {
+      const end = (isAdmitted: boolean): void => {
+        this.#endWait = null
+        cancelTimer?.()
+        signal?.removeEventListener('abort', cancel)
+        if (isAdmitted) this.#hold(bytes)
+        else memory.dequeue(waiter)
+        resolve(isAdmitted)
+      }
+      const cancel = (): void => end(false)
+      const expire = (): void => {
+        account.ticket = Math.min(ticket, account.ticket ?? ticket)
+        cancel()
+      }
+      const waiter: Waiter = { ticket, admit: () => end(true) }
+      const cancelTimer = Number.isFinite(timeoutMs) ? memory.clock.schedule(timeoutMs, expire) : null
+      signal?.addEventListener('abort', cancel, { once: true })
+      this.#endWait = cancel
+      memory.enqueue(waiter)
+    })
+  }
+
+  /** The response is complete: from now on only the client determines when its memory is freed. */
+  markSending(): void {
+    this.trim()
+    if (this.#isSending || this.#heldBytes === 0) return
+    this.#isSending = true
+    this.account.memory.setSending(this, true)
+  }
+
+  /** Frees everything and ends a wait. Further calls have no effect, and further reads are not admitted. */
+  release(): void {
+    this.#isReleased = true
+    this.#endWait?.()
+    if (this.#isSending) this.account.memory.setSending(this, false)
+    this.#isSending = false
+    this.#usedBytes = 0
+    this.#neededBytes = 0
+    this.trim()
+  }
+
+  #hold(bytes: number): void {
+    const change = bytes - this.#heldBytes
+    this.#heldBytes = bytes
+    if (change !== 0) this.account.memory.charge(change)
+  }
+}

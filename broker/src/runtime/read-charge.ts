@@ -1,0 +1,47 @@
+/** Charges one read of a log to a reservation, before the read allocates its buffer. */
+import type { Reservation } from './fetch-memory.ts'
+
+export interface ReadAdmission {
+  /** Called with the size of each buffer that the read needs; a later buffer replaces the earlier one. @returns whether it may have it. */
+  admit(bytes: number): boolean
+  /** Whether the read ended without batches because a buffer was not admitted. */
+  readonly isRefused: boolean
+}
+
+export class ReadCharge implements ReadAdmission {
+  isRefused = false
+  readonly #reservation: Reservation
+  readonly #isRequired: boolean
+  readonly #costOf: (bytes: number) => number
+  #bytes = 0
+
+  /**
+   * @param isRequired see {@link Reservation.tryAdd}.
+   * @param costOf the memory that a buffer takes together with the copies that will be made of it.
+   */
+  constructor(reservation: Reservation, isRequired: boolean, costOf: (bytes: number) => number) {
+    this.#reservation = reservation
+    this.#isRequired = isRequired
+    this.#costOf = costOf
+  }
+
+  admit(bytes: number): boolean {
+    const extraBytes = this.#costOf(bytes) - this.#bytes
+    if (extraBytes <= 0) return true
+    this.isRefused = !this.#reservation.tryAdd(extraBytes, this.#isRequired)
+    if (!this.isRefused) this.#bytes += extraBytes
+    return !this.isRefused
+  }
+
+  /** Lowers the charge to at most `bytes`; 0 when the buffer is discarded. */
+  reduceTo(bytes: number): void {
+    if (bytes >= this.#bytes) return
+    this.#reservation.remove(this.#bytes - bytes)
+    this.#bytes = bytes
+  }
+}
+
+/** The cost of batches that are written to a socket as they are. TLS holds an encrypted copy until they are sent. */
+export function socketCost(isEncrypted: boolean): (bytes: number) => number {
+  return (bytes) => (isEncrypted ? 2 * bytes : bytes)
+}

@@ -1,0 +1,67 @@
+/** How responses with plain records are charged to the fetch memory, and how a request waits for it. */
+import { StratalogError } from '@stratalog/proto'
+import type { Reservation } from '../../runtime/fetch-memory.ts'
+import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
+
+/** A record is held as it was packed, in the serialized or decoded response, and in the frame that carries it. */
+export const RECORD_COPIES = 3
+/** How long a request waits for memory, unless its own wait is longer. */
+export const MEMORY_TIMEOUT_MS = 10_000
+
+/**
+ * Repeats `read` after a wait for memory until it yields records or was not refused. When `signal` aborts, the result may be empty.
+ *
+ * @param read never waits for memory itself; null if it could not start. Errors: OVERLOADED.
+ */
+export async function readWhenAdmitted(
+  request: RecordRequest,
+  reservation: Reservation,
+  signal: AbortSignal,
+  read: (request: RecordRequest) => Promise<readonly PartitionRecords[] | null>,
+): Promise<readonly PartitionRecords[] | null> {
+  const endMs = performance.now() + request.maxWaitMs
+  for (let next = request; ; ) {
+    const responses = await read(next)
+    if (!reservation.isRefused || responses?.some(hasRecords)) return responses
+    if (!(await reservation.wait(Math.max(MEMORY_TIMEOUT_MS, endMs - performance.now()), signal))) {
+      if (signal.aborted) return responses
+      throw outOfFetchMemory()
+    }
+    const queries = responses === null ? next.queries : resumed(next.queries, responses)
+    next = { ...request, queries, maxWaitMs: Math.max(0, Math.floor(endMs - performance.now())) }
+  }
+}
+
+/** Reserves the memory of a response whose maximum size is known. Errors: OVERLOADED, CANCELLED. */
+export async function reserve(reservation: Reservation, bytes: number, signal: AbortSignal): Promise<void> {
+  while (!reservation.tryAdd(bytes, true)) {
+    if (await reservation.wait(MEMORY_TIMEOUT_MS, signal)) continue
+    throw signal.aborted ? new StratalogError('CANCELLED') : outOfFetchMemory()
+  }
+}
+
+/** @param setting the limit that is exhausted. */
+export function outOfFetchMemory(setting = 'limits.fetch.outstanding.bytes'): StratalogError {
+  return new StratalogError('OVERLOADED', `no memory for this read: unsent responses have exhausted ${setting}`, {
+    hint: `Retry later, or raise ${setting}.`,
+  })
+}
+
+export function hasRecords({ records, decoded = [] }: PartitionRecords): boolean {
+  return records.length + decoded.length > 0
+}
+
+/** The size of the encoded records. */
+export function recordBytesOf(responses: readonly PartitionRecords[]): number {
+  let bytes = 0
+  for (const { records } of responses) for (const { length } of records) bytes += length
+  return bytes
+}
+
+/** The same queries, continuing where the responses ended, so that an anchor or a timestamp is resolved only once. */
+export function resumed(queries: readonly RecordQuery[], responses: readonly PartitionRecords[]): RecordQuery[] {
+  return queries.map((query, index) => {
+    const { error, nextOffset } = responses[index]!
+    return error !== null || nextOffset < 0 ? query : { ...query, offset: nextOffset, anchor: null, timestampMs: null }
+  })
+}
