@@ -1,6 +1,6 @@
 /** Reads a segment file in chunks of whole batches, for recovery, compaction, index repair and the segment tools. */
 import { RECORD_BATCH_OVERHEAD_BYTES } from '@stratalog/proto/records'
-import { nextBatch } from '@stratalog/proto/segment-files'
+import { nextBatch, type SegmentBytes } from '@stratalog/proto/segment-files'
 import type { FileHandle } from '../storage/file-system.ts'
 
 const CHUNK_BYTES = 1024 * 1024
@@ -69,6 +69,11 @@ export async function scanBatches(
       if (reason !== null) return { position, reason, scannedBytes }
     }
   }
+}
+
+/** The first `sizeBytes` of a file, for the functions that search it after corruption. */
+export function segmentBytes(file: FileHandle, sizeBytes: number): SegmentBytes {
+  return { sizeBytes, read: (buffer, position) => file.read(buffer, position) }
 }
 
 interface Split {

@@ -4,8 +4,8 @@
  * Accepts a `.log`, `.index`, `.timeindex` or `.txnindex` file or a partition's folder, read only, also of a running broker: a batch
  * that is being written appears as the incomplete end of the last file.
  */
-import { basename, join } from 'node:path'
-import { isStratalogError } from '@stratalog/proto'
+import { basename, dirname, join } from 'node:path'
+import { isStratalogError, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import {
   type AbortedTransaction,
   type BatchHeader,
@@ -16,17 +16,23 @@ import {
 } from '@stratalog/proto/records'
 import {
   ABORTED_INDEX_ENTRY_BYTES,
+  type EpochEntry,
+  findCorruption,
+  isContinued,
   OFFSET_INDEX_ENTRY_BYTES,
   parseSegmentFileName,
+  placeFault,
   readAbortedIndexEntry,
   readOffsetIndexEntry,
   readTimeIndexEntry,
+  type SegmentBytes,
   type SegmentFileKind,
   TIME_INDEX_ENTRY_BYTES,
 } from '@stratalog/proto/segment-files'
-import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
+import { type FileHandle, type FileSystem, fileErrorCode } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
-import { scanChunks } from './batch-scan.ts'
+import { type ScanEnd, scanChunks, segmentBytes } from './batch-scan.ts'
+import { SyncedState } from './synced-state.ts'
 
 export type SegmentDumpEntry = { readonly path: string } & (
   | { readonly kind: 'file'; readonly sizeBytes: number }
@@ -36,6 +42,8 @@ export type SegmentDumpEntry = { readonly path: string } & (
       readonly position: number
       readonly header: BatchHeader
       readonly crcMatches: boolean
+      /** Why its base offset or leader epoch, which are outside the CRC, cannot be right; else null. */
+      readonly headerFault: string | null
       /** Only on request, null if they cannot be decoded; valid until the next entry. */
       readonly records: Iterable<LogRecord> | null
       readonly recordsFault: string | null
@@ -43,9 +51,13 @@ export type SegmentDumpEntry = { readonly path: string } & (
   | { readonly kind: 'index-entry'; readonly lastOffset: number; readonly position: number }
   | { readonly kind: 'timeindex-entry'; readonly timestamp: number; readonly lastOffset: number }
   | ({ readonly kind: 'txnindex-entry' } & AbortedTransaction)
+  /** Bytes that are neither valid batches nor a torn write. */
+  | { readonly kind: 'corrupt'; readonly position: number; readonly sizeBytes: number; readonly reason: string }
   /** The rest of the file is not a batch. */
   | { readonly kind: 'incomplete'; readonly position: number; readonly sizeBytes: number; readonly reason: string }
 )
+
+type BatchEntry = Extract<SegmentDumpEntry, { kind: 'batch' }>
 
 export interface SegmentDumpOptions {
   /** Default the real one. */
@@ -97,50 +109,119 @@ async function listFolder(path: string, fileSystem: FileSystem): Promise<string[
 }
 
 export async function* dumpSegment(path: string, options: SegmentDumpOptions = {}): AsyncGenerator<SegmentDumpEntry> {
-  const fileSystem = options.fileSystem ?? new NodeFileSystem()
-  for (const file of await segmentPaths(path, fileSystem)) {
+  const { fileSystem = new NodeFileSystem(), records = false } = options
+  const files = await segmentPaths(path, fileSystem)
+  const directory = dirname(files[0]!.path)
+  const synced = await SyncedState.read(directory, fileSystem)
+  const names = await fileSystem.readDirectory(directory)
+  const lastLog = names.map(parseSegmentFileName).findLast((file) => file?.kind === 'log')
+  for (const file of files) {
     yield { kind: 'file', path: file.path, sizeBytes: await fileSystem.size(file.path) }
-    if (file.kind === 'log') yield* dumpLog(file.path, fileSystem, options.records ?? false)
-    else yield* dumpIndex(file, await fileSystem.readFile(file.path))
+    if (file.kind !== 'log') {
+      yield* dumpIndex(file, await fileSystem.readFile(file.path))
+      continue
+    }
+    const handle = await fileSystem.open(file.path, { readonly: true })
+    try {
+      yield* new LogDump(handle, file.baseOffset, {
+        records,
+        synced,
+        isLast: file.baseOffset === lastLog?.offset,
+      }).entries()
+    } finally {
+      await handle.close()
+    }
   }
 }
 
-async function* dumpLog(path: string, fileSystem: FileSystem, records: boolean): AsyncGenerator<SegmentDumpEntry> {
-  const file = await fileSystem.open(path, { readonly: true })
-  try {
-    const sizeBytes = await file.size()
-    const chunks = scanChunks(file, 0, sizeBytes)
+interface LogDumpOptions {
+  readonly records: boolean
+  readonly synced: SyncedState
+  /** Whether no segment follows. */
+  readonly isLast: boolean
+}
+
+/** Lists the batches of one `.log` file, and continues with the next valid batch after corruption. */
+class LogDump {
+  readonly #file: FileHandle
+  readonly #baseOffset: number
+  readonly #options: LogDumpOptions
+  /** The offset at which the next batch should begin. */
+  #offset: number
+  /** Where each epoch begins, ascending. */
+  readonly #epochs: EpochEntry[] = []
+  #isFlawless = true
+
+  constructor(file: FileHandle, baseOffset: number, options: LogDumpOptions) {
+    this.#file = file
+    this.#baseOffset = baseOffset
+    this.#options = options
+    this.#offset = baseOffset
+  }
+
+  async *entries(): AsyncGenerator<SegmentDumpEntry> {
+    const { path } = this.#file
+    const { synced, isLast } = this.#options
+    const bytes = segmentBytes(this.#file, await this.#file.size())
+    for (let start = 0; start < bytes.sizeBytes; ) {
+      const { position, reason } = yield* this.#batches(start, bytes)
+      if (reason === null) break
+      const corruption = await findCorruption(bytes, position, this.#offset)
+      const wasSynced = isLast && this.#offset < synced.endOffset
+      const evidence =
+        corruption?.evidence ?? (wasSynced ? `the log was synced up to offset ${synced.endOffset}` : null)
+      start = corruption?.next?.position ?? bytes.sizeBytes
+      const sizeBytes = start - position
+      if (evidence === null) {
+        yield { kind: 'incomplete', path, position, sizeBytes, reason }
+        break
+      }
+      yield { kind: 'corrupt', path, position, sizeBytes, reason: `${reason}; ${evidence}` }
+      this.#isFlawless = false
+      this.#offset = corruption?.next?.header.baseOffset ?? this.#offset
+    }
+    const reason = this.#isFlawless ? synced.digestFault(this.#epochs, this.#baseOffset, this.#offset) : null
+    if (reason !== null) yield { kind: 'corrupt', path, position: 0, sizeBytes: bytes.sizeBytes, reason }
+  }
+
+  /** Yields batches for as long as their lengths can be trusted. */
+  async *#batches(start: number, bytes: SegmentBytes): AsyncGenerator<SegmentDumpEntry, ScanEnd> {
+    const chunks = scanChunks(this.#file, start, bytes.sizeBytes)
     for (;;) {
       const { done, value } = await chunks.next()
-      if (!done) {
-        for (const at of value.starts) yield await describeBatch(path, value.buffer, at, value.position + at, records)
-        continue
+      if (done) return value
+      for (const at of value.starts) {
+        const entry = await this.#describe(value.buffer, at, value.position + at)
+        const { position, header } = entry
+        yield entry
+        // With a corrupt length, the next batch is not where this header says.
+        if (!entry.crcMatches && !(await isContinued(bytes, entry))) {
+          return { position, reason: 'CRC-32C does not match' }
+        }
+        this.#offset = header.lastOffset + 1
       }
-      const { position, reason } = value
-      if (reason !== null) yield { kind: 'incomplete', path, position, sizeBytes: sizeBytes - position, reason }
-      return
     }
-  } finally {
-    await file.close()
   }
-}
 
-async function describeBatch(
-  path: string,
-  buffer: Buffer,
-  at: number,
-  position: number,
-  withRecords: boolean,
-): Promise<SegmentDumpEntry> {
-  const header = readBatchHeader(buffer, at)
-  const crcMatches = verifyBatchCrc(buffer, at, header.sizeBytes)
-  const entry = { kind: 'batch', path, position, header, crcMatches } as const
-  if (!withRecords) return { ...entry, records: null, recordsFault: null }
-  try {
-    return { ...entry, records: await decodeBatch(buffer, at), recordsFault: null }
-  } catch (error) {
-    if (!isStratalogError(error)) throw error
-    return { ...entry, records: null, recordsFault: error.message }
+  async #describe(buffer: Buffer, at: number, position: number): Promise<BatchEntry> {
+    const header = readBatchHeader(buffer, at)
+    const { baseOffset, leaderEpoch, sizeBytes } = header
+    const crcMatches = verifyBatchCrc(buffer, at, sizeBytes)
+    const epochBefore = this.#epochs.at(-1)?.epoch
+    const headerFault =
+      placeFault(buffer, at, this.#offset, epochBefore ?? 0) ?? this.#options.synced.epochFault(baseOffset, leaderEpoch)
+    if (!crcMatches || headerFault !== null) this.#isFlawless = false
+    else if (leaderEpoch !== epochBefore) {
+      this.#epochs.push({ epoch: toLeaderEpoch(leaderEpoch), startOffset: toOffset(baseOffset) })
+    }
+    const entry = { kind: 'batch', path: this.#file.path, position, header, crcMatches, headerFault } as const
+    if (!this.#options.records) return { ...entry, records: null, recordsFault: null }
+    try {
+      return { ...entry, records: await decodeBatch(buffer, at), recordsFault: null }
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      return { ...entry, records: null, recordsFault: error.message }
+    }
   }
 }
 

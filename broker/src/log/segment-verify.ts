@@ -1,32 +1,29 @@
 /**
  * Verifies segment files for `stratalog segment verify`.
  *
- * Log: sizes, magic, offsets without gaps, ascending epochs, CRCs. Indexes: every entry names an existing batch.
- * Folder: contiguous segments, epochs as in the epoch file, nothing missing that was synced. Read only; if a broker is
- * running, an incomplete last batch is no fault.
+ * Log: sizes, magic, offsets without gaps, epochs as in the checkpoint, CRCs, nothing missing up to the next segment or the
+ * synced end. Indexes: every entry names an existing batch. Directory: epochs as in the epoch file. Read only. An
+ * incomplete last batch is no fault if it may be a torn write, or one in progress.
  */
 import { basename, dirname, join } from 'node:path'
+import { toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf, maxTimestampOf, recordCountOf } from '@stratalog/proto/records'
 import {
   batchFault,
   decodeEpochCheckpoint,
-  decodeLogCheckpoint,
-  decodeRecoveryPoints,
+  findCorruption,
   LEADER_EPOCH_CHECKPOINT_FILE,
-  LOG_CHECKPOINT_FILE,
   OFFSET_INDEX_ENTRY_BYTES,
-  RECOVERY_POINT_FILE,
   readOffsetIndexEntry,
   readTimeIndexEntry,
   TIME_INDEX_ENTRY_BYTES,
 } from '@stratalog/proto/segment-files'
 import { type FileHandle, type FileSystem, readIfExists } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
-import { scanBatches } from './batch-scan.ts'
+import { scanBatches, segmentBytes } from './batch-scan.ts'
 import { segmentFilePath } from './file-names.ts'
 import { segmentPaths } from './segment-dump.ts'
-
-const NOTHING = Buffer.alloc(0)
+import { SyncedState } from './synced-state.ts'
 
 export interface SegmentProblem {
   readonly path: string
@@ -43,7 +40,7 @@ export interface SegmentVerdict {
   readonly sizeBytes: number
   readonly batchCount: number
   readonly recordCount: number
-  /** Bytes after the last valid batch of the last segment: a torn or running write. */
+  /** Bytes after the last valid batch. Without a problem, they are a torn write or one in progress. */
   readonly incompleteBytes: number
   readonly problems: readonly SegmentProblem[]
 }
@@ -69,53 +66,44 @@ export async function verifySegment(path: string, options: SegmentVerifyOptions 
   const paths = await segmentPaths(path, fileSystem)
   const single = paths.length === 1 && paths[0]!.path === path
   const folder = single ? dirname(path) : path
-  // Before the segments, to which a running broker may append.
-  const syncedEnd = single ? 0 : await syncedEndOf(folder, fileSystem)
+  const synced = await SyncedState.read(folder, fileSystem)
   const bases = [...new Set(paths.map((file) => file.baseOffset))]
+  const laterBase = single ? await nextBase(folder, bases[0]!, fileSystem) : null
   const segments: SegmentVerdict[] = []
   const epochStarts = new Map<number, number>()
-  for (const baseOffset of bases) {
-    const isLast = single ? await hasNoLater(folder, baseOffset, fileSystem) : baseOffset === bases.at(-1)
-    segments.push(await new SegmentCheck(fileSystem, folder, baseOffset, isLast, epochStarts).run())
+  for (const [index, baseOffset] of bases.entries()) {
+    const nextBaseOffset = bases[index + 1] ?? laterBase
+    const options = { fileSystem, folder, baseOffset, nextBaseOffset, synced, epochStarts }
+    segments.push(await new SegmentCheck(options).run())
   }
-  const problems = segments.flatMap((segment) => segment.problems)
-  if (!single) {
-    problems.push(...holes(segments), ...lostEnd(segments, syncedEnd))
-    problems.push(...(await checkEpochFile(fileSystem, folder, segments, epochStarts)))
-  }
-  return { sound: problems.length === 0, segments, problems }
+  const checked = withEpochDigest(segments, synced, epochStarts)
+  const problems = checked.flatMap((segment) => segment.problems)
+  if (!single) problems.push(...(await checkEpochFile(fileSystem, folder, segments, epochStarts)))
+  return { sound: problems.length === 0, segments: checked, problems }
 }
 
-async function hasNoLater(folder: string, baseOffset: number, fileSystem: FileSystem): Promise<boolean> {
+/** Base offset of the segment after the one at `baseOffset`; null if that is the last. */
+async function nextBase(folder: string, baseOffset: number, fileSystem: FileSystem): Promise<number | null> {
   const siblings = await segmentPaths(folder, fileSystem)
-  return siblings.every((file) => file.baseOffset <= baseOffset)
+  return siblings.find((file) => file.baseOffset > baseOffset)?.baseOffset ?? null
 }
 
-function holes(segments: readonly SegmentVerdict[]): SegmentProblem[] {
-  const problems: SegmentProblem[] = []
-  for (const [index, segment] of segments.entries()) {
-    const next = segments[index + 1]
-    if (next === undefined || next.baseOffset === segment.endOffset) continue
-    const reason = `ends at offset ${segment.endOffset}, the next segment begins at ${next.baseOffset}`
-    problems.push({ path: segment.path, position: segment.sizeBytes, reason })
-  }
-  return problems
-}
-
-/** Up to where the folder's own files say that the log was on disk, exclusive. */
-async function syncedEndOf(folder: string, fileSystem: FileSystem): Promise<number> {
-  const checkpoint = decodeLogCheckpoint((await readIfExists(fileSystem, join(folder, LOG_CHECKPOINT_FILE))) ?? NOTHING)
-  const stored = (await readIfExists(fileSystem, join(folder, RECOVERY_POINT_FILE))) ?? NOTHING
-  const point = decodeRecoveryPoints(stored).points.find(({ generation }) => generation === checkpoint?.generation)
-  return Math.max(checkpoint?.flushedEndOffset ?? 0, point?.flushedEndOffset ?? 0)
-}
-
-/** A copy of a folder whose segments are older than its other files ends too early; a broker would not open it. */
-function lostEnd(segments: readonly SegmentVerdict[], syncedEnd: number): SegmentProblem[] {
-  const { path, endOffset, sizeBytes, incompleteBytes } = segments.at(-1)!
-  if (endOffset >= syncedEnd) return []
-  const reason = `the log ends at offset ${endOffset}; it was synced up to offset ${syncedEnd}`
-  return [{ path, position: sizeBytes - incompleteBytes, reason }]
+/** Adds a problem to the last segment if the epochs of the newest batches are not those that were synced. */
+function withEpochDigest(
+  segments: readonly SegmentVerdict[],
+  synced: SyncedState,
+  epochStarts: ReadonlyMap<number, number>,
+): readonly SegmentVerdict[] {
+  if (segments.some(({ problems }) => problems.length > 0)) return segments
+  const last = segments.at(-1)!
+  const found = Array.from(epochStarts, ([startOffset, epoch]) => ({
+    epoch: toLeaderEpoch(epoch),
+    startOffset: toOffset(startOffset),
+  }))
+  const reason = synced.digestFault(found, segments[0]!.baseOffset, last.endOffset)
+  return reason === null
+    ? segments
+    : segments.with(-1, { ...last, problems: [{ path: last.path, position: 0, reason }] })
 }
 
 async function checkEpochFile(
@@ -141,11 +129,24 @@ async function checkEpochFile(
   return problems
 }
 
+interface SegmentCheckOptions {
+  readonly fileSystem: FileSystem
+  readonly folder: string
+  readonly baseOffset: number
+  /** Null for the last segment. */
+  readonly nextBaseOffset: number | null
+  readonly synced: SyncedState
+  /** Epochs by their start offset, of the segments before; the check adds those of its own. */
+  readonly epochStarts: Map<number, number>
+}
+
 class SegmentCheck {
   readonly #fileSystem: FileSystem
   readonly #folder: string
   readonly #baseOffset: number
+  readonly #nextBaseOffset: number | null
   readonly #isLast: boolean
+  readonly #synced: SyncedState
   readonly #epochStarts: Map<number, number>
   readonly #path: string
   readonly #problems: SegmentProblem[] = []
@@ -157,17 +158,13 @@ class SegmentCheck {
   #batchCount = 0
   #recordCount = 0
 
-  constructor(
-    fileSystem: FileSystem,
-    folder: string,
-    baseOffset: number,
-    isLast: boolean,
-    epochStarts: Map<number, number>,
-  ) {
+  constructor({ fileSystem, folder, baseOffset, nextBaseOffset, synced, epochStarts }: SegmentCheckOptions) {
     this.#fileSystem = fileSystem
     this.#folder = folder
     this.#baseOffset = baseOffset
-    this.#isLast = isLast
+    this.#nextBaseOffset = nextBaseOffset
+    this.#isLast = nextBaseOffset === null
+    this.#synced = synced
     this.#epochStarts = epochStarts
     this.#path = segmentFilePath(folder, baseOffset, 'log')
     this.#endOffset = baseOffset
@@ -201,14 +198,31 @@ class SegmentCheck {
   async #checkLog(file: FileHandle, sizeBytes: number): Promise<number> {
     let isWholeBatch = false
     const { position, reason } = await scanBatches(file, 0, sizeBytes, (buffer, at, batchBytes, filePosition) => {
-      const fault = batchFault(buffer, at, batchBytes, this.#endOffset, this.#epoch)
+      const fault =
+        batchFault(buffer, at, batchBytes, this.#endOffset, this.#epoch) ??
+        this.#synced.epochFault(this.#endOffset, leaderEpochOf(buffer, at))
       isWholeBatch = fault !== null
       if (fault === null) this.#take(buffer, at, filePosition)
       return fault
     })
-    // A whole but invalid batch is never a running write; nothing after it can be checked.
+    // A whole but invalid batch is never a write in progress; nothing after it can be checked.
     if (reason !== null && (isWholeBatch || !this.#isLast)) this.#problem(this.#path, position, reason)
+    else if (reason !== null) {
+      const corruption = await findCorruption(segmentBytes(file, sizeBytes), position, this.#endOffset)
+      if (corruption !== null) this.#problem(this.#path, position, `${reason}; ${corruption.evidence}`)
+    }
+    this.#checkEnd(position)
     return position
+  }
+
+  /** The valid batches must reach the next segment, or the offset up to which the log was synced. */
+  #checkEnd(position: number): void {
+    const [end, next, syncedEnd] = [this.#endOffset, this.#nextBaseOffset, this.#synced.endOffset]
+    if (next !== null && next !== end) {
+      this.#problem(this.#path, position, `ends at offset ${end}, the next segment begins at ${next}`)
+    } else if (next === null && end < syncedEnd) {
+      this.#problem(this.#path, position, `the log ends at offset ${end}; it was synced up to offset ${syncedEnd}`)
+    }
   }
 
   #take(buffer: Buffer, at: number, position: number): void {

@@ -92,6 +92,9 @@ function* entryAsText(entry: SegmentDumpEntry): Generator<string, void, undefine
     case 'txnindex-entry':
       yield `  producer ${entry.producerId}: aborted from offset ${entry.firstOffset} to its marker at ${entry.lastOffset}`
       return
+    case 'corrupt':
+      yield `  at byte ${entry.position}: ${entry.sizeBytes} bytes are CORRUPT (${entry.reason})`
+      return
     case 'incomplete':
       yield `  at byte ${entry.position}: ${entry.sizeBytes} bytes that are no whole batch (${entry.reason})`
       return
@@ -111,7 +114,7 @@ function* entryAsJson(entry: SegmentDumpEntry): Generator<string, void, undefine
   for (const record of recordsOf(entry)) yield JSON.stringify({ kind: 'record', ...record })
 }
 
-function batchLine({ position, header, crcMatches }: BatchEntry): string {
+function batchLine({ position, header, crcMatches, headerFault }: BatchEntry): string {
   const { baseOffset, lastOffset, recordCount, sizeBytes, leaderEpoch, codec, control, producerId } = header
   const producer =
     producerId === null ? '' : ` producer ${producerId} epoch ${header.producerEpoch} sequence ${header.baseSequence}`
@@ -119,7 +122,7 @@ function batchLine({ position, header, crcMatches }: BatchEntry): string {
   return (
     `  ${kind} at byte ${position}: offsets ${baseOffset}..${lastOffset}, ${recordCount} records, ${sizeBytes} bytes, ` +
     `epoch ${leaderEpoch}, ${codec}, time ${header.baseTimestamp}..${header.maxTimestamp}${producer}` +
-    `${crcMatches ? '' : ', CRC DOES NOT MATCH'}`
+    `${crcMatches ? '' : ', CRC DOES NOT MATCH'}${headerFault === null ? '' : `, CORRUPT HEADER: ${headerFault}`}`
   )
 }
 

@@ -24,6 +24,16 @@ export {
   writeOffsetIndexEntry,
   writeTimeIndexEntry,
 } from './index-entries.ts'
+export {
+  type Corruption,
+  type FoundBatch,
+  findCorruption,
+  findValidBatch,
+  headerOrNull,
+  isContinued,
+  isLastIn,
+  type SegmentBytes,
+} from './invalid-tail.ts'
 export { decodeEpochCheckpoint, type EpochEntry, encodeEpochCheckpoint } from './leader-epochs.ts'
 export {
   type CleanedSegment,

@@ -8,7 +8,7 @@
 import { type FileHandle, readFile } from 'node:fs/promises'
 import { AbortedBatches, type AbortedTransaction, abortedTransactionIn, type BatchView } from '@stratalog/proto/records'
 import { ABORTED_INDEX_ENTRY_BYTES, type LogCheckpoint, readAbortedIndexEntry } from '@stratalog/proto/segment-files'
-import { isValidBatch, type PlacedHeader, walkHeaders } from './header-walk.ts'
+import { isValidBatch, type PlacedHeader, walkAllHeaders } from './header-walk.ts'
 import { type PartitionState, withFile } from './partition-bounds.ts'
 import { orMissing, type SegmentFile } from './partition-files.ts'
 
@@ -62,7 +62,7 @@ async function abortedInLog(segment: SegmentFile, checkpoint: LogCheckpoint): Pr
   const start = scan.segmentBaseOffset === segment.baseOffset ? scan.position : 0
   const found: AbortedTransaction[] = []
   await withFile(segment, async (file) => {
-    for await (const placed of walkHeaders(file, start)) {
+    for await (const placed of walkAllHeaders(file, start)) {
       const { control, transactional } = placed.header
       if (!control || !transactional || !(await isValidBatch(file, placed))) continue
       const aborted = abortedTransactionIn(await readBatch(file, placed), 0)

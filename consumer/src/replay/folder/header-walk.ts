@@ -5,18 +5,17 @@
  * compared with the header at its position, and if it does not match, the file is read from its start.
  */
 import { type FileHandle, readFile } from 'node:fs/promises'
-import { isStratalogError } from '@stratalog/proto'
+import { type BatchHeader, RECORD_BATCH_OVERHEAD_BYTES, verifyBatchCrc } from '@stratalog/proto/records'
 import {
-  type BatchHeader,
-  RECORD_BATCH_OVERHEAD_BYTES,
-  readBatchHeader,
-  verifyBatchCrc,
-} from '@stratalog/proto/records'
-import {
+  findValidBatch,
+  headerOrNull,
+  isContinued,
+  isLastIn,
   OFFSET_INDEX_ENTRY_BYTES,
   type OffsetIndexEntry,
   readOffsetIndexEntry,
   readTimeIndexEntry,
+  type SegmentBytes,
   TIME_INDEX_ENTRY_BYTES,
   type TimeIndexEntry,
 } from '@stratalog/proto/segment-files'
@@ -50,16 +49,15 @@ async function readEntries<T>(path: string, entryBytes: number, read: (bytes: Bu
 export async function headerAt(file: FileHandle, position: number): Promise<BatchHeader | null> {
   const buffer = Buffer.allocUnsafe(RECORD_BATCH_OVERHEAD_BYTES)
   const { bytesRead } = await file.read(buffer, 0, buffer.length, position)
-  return bytesRead < buffer.length ? null : headerIn(buffer, 0)
+  return bytesRead < buffer.length ? null : headerOrNull(buffer, 0)
 }
 
-/** null when no batch begins at `at`. @param buffer has the whole header. */
-export function headerIn(buffer: Buffer, at: number): BatchHeader | null {
-  try {
-    return readBatchHeader(buffer, at)
-  } catch (error) {
-    if (isStratalogError(error)) return null
-    throw error
+/** The file at its present size, for the functions that search it after corruption. */
+export async function segmentBytes(file: FileHandle): Promise<SegmentBytes> {
+  const { size } = await file.stat()
+  return {
+    sizeBytes: size,
+    read: async (buffer, position) => (await file.read(buffer, 0, buffer.length, position)).bytesRead,
   }
 }
 
@@ -75,12 +73,28 @@ export async function* walkHeaders(file: FileHandle, position: number): AsyncGen
     if (bytesRead < RECORD_BATCH_OVERHEAD_BYTES) return
     const base = at
     while (at - base + RECORD_BATCH_OVERHEAD_BYTES <= bytesRead) {
-      const header = headerIn(buffer, at - base)
+      const header = headerOrNull(buffer, at - base)
       if (header === null || (expectedOffset !== null && header.baseOffset !== expectedOffset)) return
       yield { position: at, header }
       expectedOffset = header.lastOffset + 1
       at += header.sizeBytes
     }
+  }
+}
+
+/** As {@link walkHeaders}, but continues with the next valid batch after a corrupt header. */
+export async function* walkAllHeaders(
+  file: FileHandle,
+  position: number,
+): AsyncGenerator<PlacedHeader, void, undefined> {
+  const bytes = await segmentBytes(file)
+  for (let start: number | undefined = position; start !== undefined; ) {
+    let last: PlacedHeader | null = null
+    for await (last of walkHeaders(file, start)) yield last
+    if (last !== null && last.position + last.header.sizeBytes === bytes.sizeBytes) return
+    // The last header may be the corrupt one, so its length is not trusted.
+    const from: number = (last?.position ?? start) + 1
+    start = (await findValidBatch(bytes, from, async (found) => isLastIn(bytes, found) || (await isContinued(bytes, found))))?.position
   }
 }
 

@@ -11,12 +11,12 @@
  */
 import { type FileHandle, open } from 'node:fs/promises'
 import type { StratalogError } from '@stratalog/proto'
-import type { LogCheckpoint } from '@stratalog/proto/segment-files'
+import { type Corruption, findCorruption, type LogCheckpoint } from '@stratalog/proto/segment-files'
 import { partitionError } from '../errors.ts'
 import type { OffsetRange } from '../gap.ts'
 import type { SourceBounds } from '../source.ts'
 import type { DataFolder, FoundPartition } from './data-folder.ts'
-import { floorPosition, isValidBatch, walkHeaders } from './header-walk.ts'
+import { floorPosition, headerAt, isValidBatch, segmentBytes, walkHeaders } from './header-walk.ts'
 import { missingRanges } from './missing-ranges.ts'
 import {
   isMissing,
@@ -173,23 +173,35 @@ async function cleanEnd(segments: readonly SegmentFile[], endOffset: number): Pr
   return found ?? endOffset
 }
 
-/** The end of the valid batches in the last segment. */
+/** The end of the last segment without a torn write. It lies beyond any corruption, so that reading reports that. */
 async function validEnd(segments: readonly SegmentFile[]): Promise<number> {
   const last = segments.at(-1)
   if (last === undefined) return 0
   const found = await withFile(last, async (file) => {
-    const start = await floorPosition(file, last, Number.MAX_SAFE_INTEGER)
-    let end = last.baseOffset
-    const scan = scanSegment(file, {
-      position: start,
-      expectedOffset: null,
-      endOffset: Number.MAX_SAFE_INTEGER,
-      chunkBytes: SCAN_BYTES,
-      leastEpoch: 0,
-      epochAt: () => null,
-    })
-    for await (const step of scan) if (step.kind === 'batches') end = step.nextOffset
-    return end
+    // Before the scan: a batch that a running broker completes meanwhile must not look like a corrupt one.
+    const bytes = await segmentBytes(file)
+    let position = await floorPosition(file, last, Number.MAX_SAFE_INTEGER)
+    let end = (position === 0 ? null : await headerAt(file, position))?.baseOffset ?? last.baseOffset
+    for (;;) {
+      const scan = scanSegment(file, {
+        position,
+        expectedOffset: null,
+        endOffset: Number.MAX_SAFE_INTEGER,
+        chunkBytes: SCAN_BYTES,
+        leastEpoch: 0,
+        epochAt: () => null,
+      })
+      let invalidAt: number | null = null
+      for await (const step of scan) {
+        if (step.kind === 'batches') end = step.nextOffset
+        else invalidAt = step.position
+      }
+      if (invalidAt === null) return end
+      const corruption: Corruption | null = await findCorruption(bytes, invalidAt, end)
+      if (corruption === null) return end
+      if (corruption.next === null) return Math.max(end, corruption.endOffset)
+      position = corruption.next.position
+    }
   })
   return found ?? last.baseOffset
 }

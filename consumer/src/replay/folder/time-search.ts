@@ -4,10 +4,20 @@
  */
 import type { FileHandle } from 'node:fs/promises'
 import { isStratalogError } from '@stratalog/proto'
-import { decodeBatchSync } from '@stratalog/proto/records'
-import { findBatch, type PlacedHeader, readTimeIndex, walkHeaders } from './header-walk.ts'
+import { type BatchView, decodeBatchSync } from '@stratalog/proto/records'
+import { findBatch, readTimeIndex } from './header-walk.ts'
 import { type PartitionState, withFile } from './partition-bounds.ts'
 import { type SegmentFile, segmentBases } from './partition-files.ts'
+import { resync } from './resync.ts'
+import { scanSegment } from './segment-scan.ts'
+
+const SCAN_BYTES = 256 * 1024
+
+/** The start of a batch. */
+interface Place {
+  readonly position: number
+  readonly offset: number
+}
 
 /**
  * null when no record below the committed end is that late. A missing file may have had such a record unless its largest timestamp is
@@ -35,54 +45,83 @@ async function firstPresent(
     if (endOffset <= logStartOffset || segment.baseOffset >= committedEnd) continue
     const maxTimestamp = newest.get(segment.baseOffset)
     if (maxTimestamp !== undefined && maxTimestamp < timestampMs) continue
-    const found = await withFile(segment, (file) => searchSegment(file, segment, state, timestampMs))
+    const range = { logStartOffset, endOffset: Math.min(endOffset, committedEnd) }
+    const found = await withFile(segment, (file) => searchSegment(file, segment, range, timestampMs))
     if (found !== null) return found
   }
   return null
 }
 
+/**
+ * The times of a corrupt batch are unknown. If the records after it are late enough, it may hold the wanted record, and the result
+ * lies within it: reading then reports the corruption, whether the result is the start or the end of a range.
+ *
+ * @param endOffset of the committed part of the segment (exclusive).
+ */
 async function searchSegment(
   file: FileHandle,
   segment: SegmentFile,
-  { logStartOffset, committedEnd }: PartitionState,
+  { logStartOffset, endOffset }: { readonly logStartOffset: number; readonly endOffset: number },
   timestampMs: number,
 ): Promise<number | null> {
-  const start = await searchStart(file, segment, timestampMs)
-  for await (const placed of walkHeaders(file, start)) {
-    const { header } = placed
-    if (header.baseOffset >= committedEnd) return null
-    if (header.control || header.lastOffset < logStartOffset || header.maxTimestamp < timestampMs) continue
-    const offset = await firstRecordAt(file, placed, timestampMs, logStartOffset)
-    if (offset !== null) return offset
+  let place: Place | null = await searchStart(file, segment, timestampMs)
+  /** An offset in the corruption that no record has followed yet. */
+  let inCorruption: number | null = null
+  while (place !== null) {
+    const scan = scanSegment(file, {
+      position: place.position,
+      expectedOffset: place.offset,
+      endOffset,
+      chunkBytes: SCAN_BYTES,
+      leastEpoch: null,
+      epochAt: () => null,
+    })
+    place = null
+    for await (const step of scan) {
+      if (step.kind === 'damage') {
+        place = await resync(file, step.position, step.offset, endOffset)
+        const corruptEnd = place?.offset ?? endOffset
+        if (corruptEnd <= logStartOffset) continue
+        inCorruption ??= Math.min(Math.max(step.offset, logStartOffset) + 1, corruptEnd - 1)
+        continue
+      }
+      for (const batch of step.batches) {
+        const { header } = batch
+        if (header.control || header.lastOffset < logStartOffset) continue
+        const offset =
+          header.maxTimestamp < timestampMs ? null : firstRecordAt(step.bytes, batch, timestampMs, logStartOffset)
+        if (offset !== null) return offset === header.baseOffset ? (inCorruption ?? offset) : offset
+        inCorruption = null
+      }
+    }
   }
-  return null
+  return inCorruption
 }
 
-/** Position of a batch at or before the first record of that time, as late as the time index allows. */
-async function searchStart(file: FileHandle, segment: SegmentFile, timestampMs: number): Promise<number> {
+/** A batch at or before the first record of that time, as late as the time index allows. */
+async function searchStart(file: FileHandle, segment: SegmentFile, timestampMs: number): Promise<Place> {
+  const start = { position: 0, offset: segment.baseOffset }
   const entry = (await readTimeIndex(segment)).findLast(({ timestamp }) => timestamp <= timestampMs)
-  if (entry === undefined) return 0
+  if (entry === undefined) return start
   const placed = await findBatch(file, segment, entry.lastOffset)
   const agrees = placed?.header.lastOffset === entry.lastOffset && placed.header.maxTimestamp === entry.timestamp
-  return agrees ? placed.position : 0
+  return agrees ? { position: placed.position, offset: placed.header.baseOffset } : start
 }
 
-async function firstRecordAt(
-  file: FileHandle,
-  { position, header }: PlacedHeader,
+function firstRecordAt(
+  bytes: Buffer,
+  { position, header }: BatchView,
   timestampMs: number,
   logStartOffset: number,
-): Promise<number | null> {
-  const batch = Buffer.allocUnsafe(header.sizeBytes)
-  await file.read(batch, 0, batch.length, position)
+): number | null {
   try {
-    for (const { offset, timestamp } of decodeBatchSync(batch)) {
+    for (const { offset, timestamp } of decodeBatchSync(bytes, position)) {
       if (timestamp >= timestampMs && offset >= logStartOffset) return offset
     }
     return null
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    // Reading the batch reports the damage. Here the batch's own largest timestamp is the best answer.
+    // Reading the batch reports the error. Here the batch's own largest timestamp is the best estimate.
     return Math.max(header.baseOffset, logStartOffset)
   }
 }

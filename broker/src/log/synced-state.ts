@@ -1,0 +1,65 @@
+/** The state of a log according to its checkpoint and recovery point, for tools that read a partition's directory without opening it. */
+import { join } from 'node:path'
+import {
+  decodeLogCheckpoint,
+  decodeRecoveryPoints,
+  digestEpochs,
+  type EpochEntry,
+  LOG_CHECKPOINT_FILE,
+  type LogCheckpoint,
+  RECOVERY_POINT_FILE,
+  type RecoveryPoint,
+} from '@stratalog/proto/segment-files'
+import { type FileSystem, readIfExists } from '../storage/file-system.ts'
+
+const NOTHING = Buffer.alloc(0)
+
+export class SyncedState {
+  readonly #checkpoint: LogCheckpoint | null
+  readonly #point: RecoveryPoint | null
+
+  private constructor(checkpoint: LogCheckpoint | null, point: RecoveryPoint | null) {
+    this.#checkpoint = checkpoint
+    this.#point = point
+  }
+
+  /** Call it before reading the segments, to which a running broker may append. Missing or invalid files assert nothing. */
+  static async read(directory: string, fileSystem: FileSystem): Promise<SyncedState> {
+    const read = async (name: string) => (await readIfExists(fileSystem, join(directory, name))) ?? NOTHING
+    const checkpoint = decodeLogCheckpoint(await read(LOG_CHECKPOINT_FILE))
+    const { points } = decodeRecoveryPoints(await read(RECOVERY_POINT_FILE))
+    return new SyncedState(checkpoint, points.find(({ generation }) => generation === checkpoint?.generation) ?? null)
+  }
+
+  /** The log was on disk up to this offset (exclusive). */
+  get endOffset(): number {
+    return Math.max(this.#checkpoint?.flushedEndOffset ?? 0, this.#point?.flushedEndOffset ?? 0)
+  }
+
+  /** Why the batch at an offset cannot have a leader epoch, which is outside its CRC; null if it can. */
+  epochFault(baseOffset: number, epoch: number): string | null {
+    const checkpoint = this.#checkpoint
+    if (checkpoint === null || baseOffset >= checkpoint.scan.offset) return null
+    const [known = epoch] = checkpoint.epochs.findLast(([, startOffset]) => startOffset <= baseOffset) ?? []
+    return known === epoch ? null : `leader epoch is ${epoch}, not ${known}`
+  }
+
+  /**
+   * Compares the epochs of the batches after the checkpoint with the digest in the recovery point.
+   *
+   * @param found where each epoch begins in the valid batches of offsets [startOffset, endOffset), ascending.
+   * @returns why they differ; null if they agree, or if the range does not cover the digest.
+   */
+  digestFault(found: readonly EpochEntry[], startOffset: number, endOffset: number): string | null {
+    const [checkpoint, point] = [this.#checkpoint, this.#point]
+    if (checkpoint === null || point === null) return null
+    const from = checkpoint.scan.offset
+    if (startOffset > from || endOffset < point.flushedEndOffset) return null
+    // Deleting records moves the start of the oldest epoch, which the batches do not show.
+    if (checkpoint.logStartOffset > 0 && checkpoint.logStartOffset >= from) return null
+    const [epochBefore] = checkpoint.epochs.at(-1) ?? []
+    const begun = found.filter(({ epoch }) => epoch !== epochBefore)
+    if (digestEpochs(begun, from, point.flushedEndOffset) === point.epochDigest) return null
+    return `the leader epochs of offsets ${from} to ${point.flushedEndOffset - 1} are not those that were synced`
+  }
+}

@@ -1,0 +1,48 @@
+/** A corrupt batch header is never taken for the end of a segment file. */
+import assert from 'node:assert/strict'
+import { readFile, writeFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { RECORD_BATCH_OVERHEAD_BYTES } from '@stratalog/proto/records'
+import { folderSource, planReplay } from '../../index.ts'
+import { LogFolder } from './log-folder.ts'
+import { readAll } from './replay-reading.ts'
+import { TOPICS } from './simple-folder.ts'
+
+const EPOCH_BYTES = { first: 12, last: 15 }
+
+/** Calls `check` with a bit flipped in each header byte of the second of four batches, which has offsets 10 to 19. */
+async function withEachFlip(
+  committedEnd: number | null,
+  check: (dataDir: string, where: string) => Promise<void>,
+): Promise<void> {
+  await using folder = await LogFolder.create()
+  for (let index = 0; index < 4; index++) folder.appendNumbers(10)
+  await folder.finish(committedEnd)
+  const { path, position } = folder.batches[1]!
+  const original = await readFile(path)
+  for (let byte = 0; byte < RECORD_BATCH_OVERHEAD_BYTES; byte++) {
+    // A wrong epoch costs no records: see folder-damage.test.ts.
+    if (byte >= EPOCH_BYTES.first && byte <= EPOCH_BYTES.last) continue
+    const bytes = Buffer.from(original)
+    bytes[position + byte]! ^= 4
+    await writeFile(path, bytes)
+    await check(folder.dataDir, `byte ${byte}`)
+  }
+}
+
+test('reading to the end of the log reports a corrupt header, or skips only its batch', async () => {
+  await withEachFlip(null, async (dataDir, where) => {
+    const source = folderSource(dataDir, { unsafeToLogEnd: true })
+    const manifest = await planReplay(source, { ...TOPICS, splits: 1 })
+    await assert.rejects(readAll(source, manifest), { code: 'CORRUPT_MESSAGE' }, where)
+    const { records } = await readAll(source, manifest, { skipCorrupt: true })
+    assert.equal(records.length, 30, where)
+  })
+})
+
+test('a search by time passes a corrupt header, and ends within its batch if that may hold the time', async () => {
+  await withEachFlip(40, async (dataDir, where) => {
+    const queries = [5, 15, 25, 50].map((seconds) => ({ topic: 't', partition: 0, timestampMs: seconds * 1000 }))
+    assert.deepEqual(await folderSource(dataDir).offsetsForTime(queries), [5, 11, 25, null], where)
+  })
+})
