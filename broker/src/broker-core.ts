@@ -26,6 +26,7 @@ import { LostFolderWatch, RebuildNotice } from './cluster/lost-folders.ts'
 import { LEADERS } from './cluster/peer-requests.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
 import { ReplicaAssigner } from './cluster/replica-assigner.ts'
+import { ReplicaProblems } from './cluster/replica-problems.ts'
 import { ReplicaReconciler } from './cluster/replica-reconciler.ts'
 import { ReplicaReplacer } from './cluster/replica-replacer.ts'
 import { catchUpAtStart } from './cluster/start-catch-up.ts'
@@ -88,6 +89,7 @@ export class BrokerCore {
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
   readonly #lost: ReplicaReplacer
+  readonly #replicaProblems: ReplicaProblems
   readonly #rebuild: RebuildNotice
   readonly #lostFolders: LostFolderWatch
   readonly #follower: ReplicaAssigner
@@ -123,6 +125,10 @@ export class BrokerCore {
     })
     this.#rebuild = new RebuildNotice({ brokerId, dataDirectory, logger, partitions: () => this.registry.all() })
     this.#lostFolders = new LostFolderWatch(logger)
+    this.#replicaProblems = new ReplicaProblems(this.#context, {
+      metadata: () => this.#member.openPartition,
+      isDirectoryLost: () => this.#rebuild.isActive,
+    })
     this.#founding = new Founding(options)
     this.#foreign = new ForeignBrokers(clock)
     this.status = this.#newClusterView()
@@ -422,6 +428,7 @@ export class BrokerCore {
       peers: network,
       leaders: this.#leaders,
       featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
+      replicaProblems: () => this.#replicaProblems.all(),
       foundingId: () => this.#options.identity().foundingId,
       process: () => {
         const facts = process()
@@ -517,6 +524,7 @@ export class BrokerCore {
       catchUp: new TokenBucket(clock, limits.catchUpBytesPerSecond),
       onReplicaLost: (lost) => {
         this.#options.onReplicaLost?.(lost)
+        this.#replicaProblems.noteLoss(lost)
         this.#lost.report(lost)
       },
       onLeadership: (partition) => this.#onLeadership(partition),

@@ -1,12 +1,14 @@
 /** This broker's report on itself and on the partitions that it leads. */
+import { topicPartitionKey } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
+import type { PartitionProblem, ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
 import { nodeOfReplica, type ReplicaId, replicaOfNode } from '../replication/raft-ids.ts'
 import type {
   BrokerHealth,
   BrokerReport,
+  BrokerStatus,
   DamagedReplica,
   PartitionFilter,
   PartitionProblemKind,
@@ -28,6 +30,7 @@ export interface BrokerTroubles extends Pick<BrokerHealth, 'room' | 'rebuild' | 
 
 export function reportBroker(
   registry: ReplicaRegistry,
+  replicaProblems: readonly PartitionProblem[],
   facts: ProcessInfo,
   troubles: BrokerTroubles,
   lost: BrokerHealth['lost'],
@@ -39,7 +42,7 @@ export function reportBroker(
     if (++problemCount <= PROBLEMS_MAX) problems.push(problem)
   }
   const damaged: DamagedReplica[] = []
-  for (const { topic, partition, error } of registry.problems()) {
+  for (const { topic, partition, error } of replicaProblems) {
     const reason = `${error.code}: ${error.message}`
     add(`partition ${topic}-${partition} is not served: ${reason}`)
     // Without a leader a replica is as good as before: what is wrong is elsewhere.
@@ -59,6 +62,26 @@ export function reportBroker(
   if (problemCount > PROBLEMS_MAX) problems.push(`${problemCount - PROBLEMS_MAX} more problems`)
   const health = { lost, room, damaged: damaged.slice(0, PROBLEMS_MAX), damagedCount: damaged.length, rebuild, others }
   return { ...facts, leaderCount, replicaCount, logBytes, problems, health }
+}
+
+/** Whether a replica in a broker's report has lost data, rather than being unavailable for another reason. */
+export function isCorrupt({ reason }: DamagedReplica): boolean {
+  return reason.startsWith('PARTITION_DAMAGED')
+}
+
+/** Adds the problem `damaged` to partitions of which a broker reports a corrupt replica. A leader cannot know that, and there may be none. */
+export function withCorruption(
+  partitions: readonly PartitionStatus[],
+  brokers: readonly BrokerStatus[],
+): readonly PartitionStatus[] {
+  const corrupt = brokers.flatMap(({ report }) => report?.health?.damaged.filter(isCorrupt) ?? [])
+  if (corrupt.length === 0) return partitions
+  const keys = new Set(corrupt.map(({ topic, partition }) => topicPartitionKey(topic, partition)))
+  return partitions.map((status) =>
+    keys.has(topicPartitionKey(status.topic, status.partition))
+      ? { ...status, problems: [...status.problems, 'damaged'] }
+      : status,
+  )
 }
 
 export function reportLed(registry: ReplicaRegistry, image: MetadataImage, filter: PartitionFilter): PartitionStatus[] {

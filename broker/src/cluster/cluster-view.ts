@@ -10,6 +10,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
 import type { Peers } from '../peer/peer-port.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
+import type { PartitionProblem } from '../replicas/replica-registry.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { RaftGroupTable } from '../replication/raft-group-table.ts'
 import { Listeners } from '../runtime/listeners.ts'
@@ -49,6 +50,7 @@ export interface ClusterViewOptions {
   readonly leaders: LeaderTable
   /** The highest feature level that a broker knows, this one too; null for one that is not up. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
+  readonly replicaProblems: () => readonly PartitionProblem[]
   readonly foundingId: () => string | null
   readonly process: () => ProcessInfo
   /** What is wrong with this broker apart from its partitions. */
@@ -71,7 +73,7 @@ export class ClusterView implements PartitionLeaders {
     this.leaderRequests = new LeaderRequests(context, this)
     const { requests, registry, image } = context
     requests.serve(BROKER_REPORT, () => {
-      return reportBroker(registry, options.process(), options.troubles(), this.#lost.all())
+      return reportBroker(registry, this.replicaProblems(), options.process(), options.troubles(), this.#lost.all())
     })
     requests.serve(LED_PARTITIONS, ({ topics }) => {
       return reportLed(registry, image(), topics === null ? {} : { topics: new Set(topics) })
@@ -151,6 +153,11 @@ export class ClusterView implements PartitionLeaders {
   /** The disk of this broker's data folder; null until it was measured. */
   get disk(): DiskSpace | null {
     return this.#options.process().disk ?? null
+  }
+
+  /** Replicas of this broker that are not served, or not rebuilt yet. */
+  replicaProblems(): readonly PartitionProblem[] {
+    return this.#options.replicaProblems()
   }
 
   liveness(): ReadonlyMap<number, BrokerLiveness> {

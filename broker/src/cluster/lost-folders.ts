@@ -45,6 +45,11 @@ export class RebuildNotice {
     this.#startedCount = null
   }
 
+  /** Whether the lost data directory is not completely rebuilt yet. */
+  get isActive(): boolean {
+    return this.#startedCount !== null
+  }
+
   /** A sentence; null when nothing is being rebuilt. */
   problem(): string | null {
     if (this.#startedCount === null) return null

@@ -1,5 +1,6 @@
 /** Brokers and partitions as operators see and change them. Any broker answers for the whole cluster. */
 import { StratalogError } from '@stratalog/proto'
+import { withCorruption } from '../cluster/broker-report.ts'
 import type {
   BrokerReport,
   BrokerStatus,
@@ -218,8 +219,11 @@ export class ClusterApi {
     const { topics, includeInternal, onlyProblems } = filter
     for (const name of topics) access.assert(context, 'describe', 'topic', name)
     for (const name of topics) await lookup.topic(name)
-    const statuses = await cluster.partitionStatuses(topics.length === 0 ? {} : { topics: new Set(topics) })
-    return statuses
+    const [statuses, brokers] = await Promise.all([
+      cluster.partitionStatuses(topics.length === 0 ? {} : { topics: new Set(topics) }),
+      cluster.brokerStatuses(),
+    ])
+    return withCorruption(statuses, brokers)
       .filter(({ topic }) => topics.length > 0 || includeInternal || !isInternalTopic(topic))
       .filter(({ problems }) => !onlyProblems || problems.length > 0)
       .filter(({ topic }) => access.allows(context, 'describe', 'topic', topic))

@@ -1,5 +1,6 @@
 /** Problems of brokers and of their partitions: lost brokers, damaged replicas, and what brokers say themselves. */
-import type { BrokerStatus } from '../../cluster/cluster-types.ts'
+import { isCorrupt } from '../../cluster/broker-report.ts'
+import type { BrokerStatus, DamagedReplica } from '../../cluster/cluster-types.ts'
 import { brokersNamed, capitalised, counted, joined } from '../wording.ts'
 import { type Damage, isDown, type Outage, type PartitionCauses } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
@@ -73,8 +74,8 @@ function ofBroker({ brokerId, report }: BrokerStatus, damage: Damage | undefined
     const isLost = leaderless > 0
     const title =
       damagedCount === 1 && first !== undefined
-        ? `The replica of ${first.topic}-${first.partition} on broker ${brokerId} is not served`
-        : `${counted(damagedCount, 'replica')} on broker ${brokerId} are not served`
+        ? `The replica of ${first.topic}-${first.partition} on broker ${brokerId} is not served${corruptionText(damaged, 1)}`
+        : `${counted(damagedCount, 'replica')} on broker ${brokerId} are not served${corruptionText(damaged, damagedCount)}`
     const meaning = isLost
       ? `${counted(leaderless, 'partition')} can be neither written nor read because of it.`
       : 'Other brokers serve these partitions.'
@@ -95,6 +96,15 @@ function ofBroker({ brokerId, report }: BrokerStatus, damage: Damage | undefined
     problems.push({ kind: 'broker', severity: 'warning', title, text, sinceAtMs: null, place, command: BROKER_LIST })
   }
   return problems
+}
+
+/** The end of a title, as several views show nothing else. @param count of all failed replicas; `listed` may be the first of them. */
+function corruptionText(listed: readonly DamagedReplica[], count: number): string {
+  const corrupt = listed.filter(isCorrupt)
+  if (corrupt.length === 0) return ''
+  if (count === 1) return ' because of corruption or data loss'
+  const names = corrupt.map(({ topic, partition }) => `${topic}-${partition}`)
+  return `, ${joined(names, 3)} because of corruption or data loss`
 }
 
 /** What brokers say about anything else, each thing once, with those that say it. */

@@ -167,6 +167,19 @@ test('damaged replicas and rebuilt ones explain what their partitions lack', () 
   assert.deepEqual([alone[0]!.kind, alone[0]!.severity], ['damaged-replicas', 'urgent'])
 })
 
+test('corruption is named in the title, and is urgent although a lost broker explains the missing leader too', () => {
+  const damaged = [{ topic: 'orders', partition: 0, reason: 'PARTITION_DAMAGED: the batch at 17 is corrupt' }]
+  const brokers = [brokerOf(1), brokerOf(2, { damaged, damagedCount: 1 }), brokerOf(3, {}, false)]
+  const [outage, corruption] = problemsOf({ brokers, partitions: [partitionOf(0, [1, 2, 3], [1])] })
+  assert.equal(outage!.kind, 'leaderless-partitions')
+  assert.equal(
+    corruption!.title,
+    'The replica of orders-0 on broker 2 is not served because of corruption or data loss',
+  )
+  assert.equal(corruption!.severity, 'urgent')
+  assert.match(corruption!.text, /^1 partition can be neither written nor read/)
+})
+
 test('what several brokers say is told once, and what nothing explains is told as it is', () => {
   const others = ['its certificate expires in 12 days: replace the file']
   const [remark] = problemsOf({ brokers: [brokerOf(1, { others }), brokerOf(2, { others })] })

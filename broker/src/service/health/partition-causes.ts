@@ -6,6 +6,7 @@
  *  a replica is missing, behind or not served ── its broker is down? ── damaged? ── its disk full? ── being rebuilt? ── else unexplained
  * ```
  */
+import { topicPartitionKey } from '@stratalog/proto'
 import type { BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 
 /** What the partitions of one or several brokers suffer from. */
@@ -68,15 +69,19 @@ export function findPartitionCauses(
     ofBrokers.set(brokerId, damage)
     return damage
   }
+  const failedOn = brokersByFailedPartition(brokers)
   const leaderlessElse: PartitionStatus[] = []
   const behindElse = new Map<number, number>()
   for (const partition of faulty) {
     if (partition.problems.includes('leaderless')) {
       const [lost] = brokersOf(partition, down)
       const [broken] = brokersOf(partition, troubled)
+      // A failed replica is a cause in addition to a broker that is down.
+      const failed = failedOn.get(topicPartitionKey(partition.topic, partition.partition)) ?? []
+      for (const id of failed) damageOf(id).leaderless++
       if (lost !== undefined) outages.get(lost)!.leaderless++
-      else if (broken !== undefined) damageOf(broken).leaderless++
-      else leaderlessElse.push(partition)
+      else if (broken === undefined) leaderlessElse.push(partition)
+      else if (failed.length === 0) damageOf(broken).leaderless++
       continue
     }
     if (partition.problems.includes('disk-full')) {
@@ -93,6 +98,18 @@ export function findPartitionCauses(
   }
   const hasControllerElse = controllers.leaderId !== null || lostControllers.length > 0
   return { outages: [...new Set(outages.values())], ofBrokers, leaderlessElse, behindElse, hasControllerElse }
+}
+
+/** The brokers that report a failed replica of a partition, by its key. */
+function brokersByFailedPartition(brokers: readonly BrokerStatus[]): ReadonlyMap<string, readonly number[]> {
+  const found = new Map<string, number[]>()
+  for (const { brokerId, report } of brokers) {
+    for (const { topic, partition } of report?.health?.damaged ?? []) {
+      const key = topicPartitionKey(topic, partition)
+      found.set(key, [...(found.get(key) ?? []), brokerId])
+    }
+  }
+  return found
 }
 
 function noDamage(): Damage {

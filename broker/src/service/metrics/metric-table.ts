@@ -64,7 +64,9 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
   },
   'Partitions and replication': {
     stratalog_replicas: gauge('Replicas of partitions that are open on this broker.'),
-    stratalog_replicas_failed: gauge('Replicas that cannot be served because of damage or a failed disk.'),
+    stratalog_replicas_failed: gauge(
+      'Replicas that cannot be served because of corruption or a failed disk. A corrupt one counts until it is rebuilt.',
+    ),
     stratalog_partitions_led: gauge('Partitions that this broker leads.'),
     stratalog_partitions_under_replicated: gauge(
       'Partitions led by this broker of which a replica is missing, down or behind.',

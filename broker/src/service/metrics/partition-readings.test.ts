@@ -21,8 +21,9 @@ test('many partitions are looked at so rarely that it takes half a percent of th
   let [nowMs, lookCount] = [0, 0]
   const readings = new PartitionReadings({
     settings: { topicsMax: 10 },
-    registry: { all: () => [], problems: () => [] },
+    registry: { all: () => [] },
     cluster: {
+      replicaProblems: () => [],
       leaderOf: (_, partition) => {
         nowMs += LOOK_MS
         lookCount++

@@ -15,8 +15,8 @@ import { TopicCounters } from './topic-counters.ts'
 
 export interface PartitionSources {
   readonly settings: { readonly topicsMax: number }
-  readonly registry: { all(): Iterable<Partition>; problems(): Iterable<unknown> }
-  readonly cluster: Pick<ClusterView, 'leaderOf'>
+  readonly registry: { all(): Iterable<Partition> }
+  readonly cluster: Pick<ClusterView, 'leaderOf' | 'replicaProblems'>
   readonly image: () => MetadataImage
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
@@ -86,7 +86,7 @@ export class PartitionReadings {
     }
     return [
       reading('stratalog_replicas', partitions.length),
-      reading('stratalog_replicas_failed', [...registry.problems()].length),
+      reading('stratalog_replicas_failed', this.#sources.cluster.replicaProblems().length),
       reading('stratalog_partitions_led', ledCount),
       reading('stratalog_partitions_under_replicated', underReplicatedCount),
       ...topicReadings(partitions, logBytes, this.#topics),

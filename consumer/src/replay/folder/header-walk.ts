@@ -94,7 +94,9 @@ export async function* walkAllHeaders(
     if (last !== null && last.position + last.header.sizeBytes === bytes.sizeBytes) return
     // The last header may be the corrupt one, so its length is not trusted.
     const from: number = (last?.position ?? start) + 1
-    start = (await findValidBatch(bytes, from, async (found) => isLastIn(bytes, found) || (await isContinued(bytes, found))))?.position
+    start = (
+      await findValidBatch(bytes, from, async (found) => isLastIn(bytes, found) || (await isContinued(bytes, found)))
+    )?.position
   }
 }
 

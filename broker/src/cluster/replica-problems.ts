@@ -1,0 +1,106 @@
+/**
+ * The replicas of this broker that are not served, including those that were lost and are not rebuilt yet.
+ *
+ * A corrupt replica is replaced within milliseconds by an empty one of the next generation, which looks healthy by itself. The
+ * partition still lacks that replica until a leader has filled it, and without a majority there is no such leader. So the loss is
+ * reported until the new replica is a member of its Raft group again. That follows from the metadata, and so outlasts a restart.
+ */
+import { StratalogError } from '@stratalog/proto'
+import { replicaOfPartition, replicaOn } from '../metadata/metadata-image.ts'
+import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { LostReplica } from '../partition/partition-types.ts'
+import type { PartitionProblem } from '../replicas/replica-registry.ts'
+import { raftGroupKey } from '../replication/raft-group-state-store.ts'
+import { nodeOfReplica } from '../replication/raft-ids.ts'
+import type { BrokerContext } from './broker-context.ts'
+import { wantedReplicas } from './replica-reconciler.ts'
+
+type Context = Pick<BrokerContext, 'brokerId' | 'image' | 'registry'>
+
+export interface ReplicaProblemsOptions {
+  /** This broker's replica of the metadata log; null before it is open. */
+  readonly metadata: () => Partition | null
+  /** Whether the whole data directory is being rebuilt, which is reported by itself. */
+  readonly isDirectoryLost: () => boolean
+}
+
+export class ReplicaProblems {
+  readonly #context: Context
+  readonly #options: ReplicaProblemsOptions
+  /** By Raft group: the last loss that this process has detected. */
+  readonly #losses = new Map<string, LostReplica>()
+
+  constructor(context: Context, options: ReplicaProblemsOptions) {
+    this.#context = context
+    this.#options = options
+  }
+
+  /** Keeps the reason for a loss, if the replica is this broker's. */
+  noteLoss(lost: LostReplica): void {
+    const { brokerId, image } = this.#context
+    if (lost.brokerId !== brokerId) return
+    for (const [key, { topicId }] of this.#losses) {
+      if (topicId !== METADATA_TOPIC_ID && !image().topicsById.has(topicId)) this.#losses.delete(key)
+    }
+    this.#losses.set(raftGroupKey(lost.topicId, lost.partition), lost)
+  }
+
+  /** At most one for each replica. Corruption comes first, so that a truncated list never hides it. */
+  all(): PartitionProblem[] {
+    const problems = new Map<string, PartitionProblem>()
+    for (const problem of [...this.#corrupt(), ...this.#context.registry.problems()]) {
+      const key = `${problem.topic}/${problem.partition}`
+      if (!problems.has(key)) problems.set(key, problem)
+    }
+    return [...problems.values()]
+  }
+
+  *#corrupt(): Generator<PartitionProblem> {
+    const { brokerId, image, registry } = this.#context
+    const isDirectoryLost = this.#options.isDirectoryLost()
+    yield* this.#ofMetadata(isDirectoryLost)
+    for (const problem of registry.problems()) if (problem.error.code === 'PARTITION_DAMAGED') yield problem
+    for (const replica of registry.all()) {
+      const wanted = wantedReplicas(image(), replica)
+      const own = wanted === null ? undefined : replicaOfPartition(wanted, brokerId)
+      if (wanted === null || own === undefined || own.generation === 0) continue
+      const isLeaving = wanted.target !== null && replicaOn(wanted.target, brokerId) === undefined
+      if (isLeaving || replica.members().voters.includes(nodeOfReplica(own))) continue
+      const loss = this.#lossBefore(replica, own.generation)
+      // The target of a move has a new generation too, and has lost nothing.
+      const isArriving = replicaOn(wanted.replicas, brokerId) === undefined
+      if (loss !== null || !(isArriving || isDirectoryLost)) yield rebuilding(replica, loss)
+    }
+  }
+
+  *#ofMetadata(isDirectoryLost: boolean): Generator<PartitionProblem> {
+    const { brokerId, image } = this.#context
+    const replica = this.#options.metadata()
+    if (replica === null) return
+    const error = replica.problem()
+    if (error?.code === 'PARTITION_DAMAGED') {
+      yield { topic: METADATA_TOPIC, partition: METADATA_PARTITION, error }
+      return
+    }
+    const generation = image().brokers.get(brokerId)?.metadataGeneration ?? 0
+    const loss = this.#lossBefore(replica, generation)
+    if (generation === 0 || (isDirectoryLost && loss === null)) return
+    const { voters, learners } = replica.members()
+    const isController = replicaOn(image().controllers, brokerId) !== undefined
+    const members = isController ? voters : [...voters, ...learners]
+    if (!members.includes(nodeOfReplica({ brokerId, generation }))) yield rebuilding(replica, loss)
+  }
+
+  /** The loss that the replica of `generation` makes up for; null if this process has not detected it. */
+  #lossBefore({ topicId, partition }: Partition, generation: number): LostReplica | null {
+    const loss = this.#losses.get(raftGroupKey(topicId.toString('hex'), partition))
+    return loss?.generation === generation - 1 ? loss : null
+  }
+}
+
+function rebuilding({ topic, partition }: Partition, loss: LostReplica | null): PartitionProblem {
+  const cause = loss?.error.message ?? 'its data was corrupt or missing'
+  const text = `the replica is being rebuilt, which needs a majority of the replicas up: ${cause}`
+  return { topic, partition, error: new StratalogError('PARTITION_DAMAGED', text, { topic, partition }) }
+}
