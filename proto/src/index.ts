@@ -56,3 +56,4 @@ export {
   type StratalogErrorOptions,
 } from './stratalog-error.ts'
 export { VERSION } from './version.ts'
+export { type Resolvers, withResolvers } from './with-resolvers.ts'

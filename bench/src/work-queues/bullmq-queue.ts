@@ -1,4 +1,6 @@
 /** BullMQ on Redis. Its jobs are JSON, so a value goes as a string. Jobs are removed when they are done, as everywhere here. */
+
+import { withResolvers } from '@stratalog/proto'
 import { importPeerPackage } from '../peers/peers-folder.ts'
 import type { OpenWorkQueue } from './work-queue.ts'
 
@@ -45,7 +47,7 @@ export const openBullmqQueue: OpenWorkQueue = async ({ address, queue: name }) =
       return Buffer.from(job.data.value, ENCODING)
     },
     work: async (concurrency, handle) => {
-      const over = Promise.withResolvers<void>()
+      const over = withResolvers<void>()
       const process = async ({ data }: BullJob): Promise<void> => {
         if (!handle(Buffer.from(data.value, ENCODING))) over.resolve()
       }

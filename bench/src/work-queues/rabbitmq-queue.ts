@@ -2,6 +2,8 @@
  * RabbitMQ's quorum queues, with confirms. Jobs come under a prefetch in both cases: `basic.get` is slower, and its manual advises against it.
  * RabbitMQ does not answer acknowledgements, so nobody knows when they are stored.
  */
+
+import { withResolvers } from '@stratalog/proto'
 import { importPeerPackage } from '../peers/peers-folder.ts'
 import type { OpenWorkQueue } from './work-queue.ts'
 
@@ -58,7 +60,7 @@ export const openRabbitmqQueue: OpenWorkQueue = async ({ address, queue: topic, 
     work: async (prefetchCount, handle) => {
       const channel = await connection.acquire()
       await channel.basicQos({ prefetchCount })
-      const over = Promise.withResolvers<void>()
+      const over = withResolvers<void>()
       let isOver = false
       await channel.basicConsume({ queue }, ({ deliveryTag, body }) => {
         // What comes after the end goes back when the channel is closed.

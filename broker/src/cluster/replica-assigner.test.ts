@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, withResolvers } from '@stratalog/proto'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { FakeFileSystem } from '../testing/fake-file-system.ts'
@@ -10,7 +10,7 @@ import { MemoryStore } from '../testing/memory-store.ts'
 /** A broker on whose disk no folder of a partition of `topic` comes to be before `release`. */
 async function holding(topic: string) {
   const fileSystem = new FakeFileSystem()
-  const { promise, resolve: release } = Promise.withResolvers<void>()
+  const { promise, resolve: release } = withResolvers<void>()
   const makeDirectory = fileSystem.makeDirectory.bind(fileSystem)
   fileSystem.makeDirectory = async (path) => {
     if (path.includes(`/${topic}-`)) await promise

@@ -2,7 +2,7 @@
  * A starting broker waits for the metadata: it learns which replicas to hold once it has applied the metadata log up to its own
  * registration. Other brokers have to send the log, so this may take as long as they are unreachable.
  */
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, withResolvers } from '@stratalog/proto'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -23,7 +23,7 @@ export async function catchUpAtStart(
   const stopWarning = clock.every(WARNING_INTERVAL_MS, () =>
     logger.warn({ appliedEnd: metadataLog.appliedEnd, registeredAt }, text),
   )
-  const aborted = Promise.withResolvers<never>()
+  const aborted = withResolvers<never>()
   const abort = (): void => aborted.reject(new StratalogError('SHUTTING_DOWN'))
   signal?.addEventListener('abort', abort)
   try {

@@ -10,7 +10,7 @@
  * or another term has begun.
  * Commands that cannot depend on each other's results share a batch.
  */
-import { invariant, StratalogError } from '@stratalog/proto'
+import { invariant, StratalogError, withResolvers } from '@stratalog/proto'
 import { replay } from '../metadata/apply-records.ts'
 import { MetadataError } from '../metadata/metadata-error.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
@@ -107,7 +107,7 @@ export class ActiveController {
     if (this.#pending.size >= PENDING_COUNT_MAX) {
       throw new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} changes of metadata are waiting already`)
     }
-    const { promise, resolve, reject } = Promise.withResolvers<ControllerAnswer>()
+    const { promise, resolve, reject } = withResolvers<ControllerAnswer>()
     const waiting: Waiting = { ...command, resolve, reject }
     const cancelDeadline = clock.schedule(command.timeoutMs, () => {
       this.#queue = this.#queue.filter((other) => other !== waiting)

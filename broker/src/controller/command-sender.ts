@@ -4,7 +4,7 @@
  * The command's id makes sure that it takes effect once. It is answered once this broker has applied the change, and if that does not take too long
  * holds the replicas of the topic that the command was about.
  */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -63,7 +63,7 @@ export class CommandSender {
    */
   async send(command: PendingCommand): Promise<ControllerAnswer> {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
-    const { promise, resolve, reject } = Promise.withResolvers<ControllerAnswer>()
+    const { promise, resolve, reject } = withResolvers<ControllerAnswer>()
     this.#aborts.add(reject)
     this.#sendUntilAnswered(command).then(resolve, reject)
     try {
@@ -127,7 +127,7 @@ export class CommandSender {
   /** Waits until this broker has applied the metadata that far, and for a while until it holds the replicas of `topic`. Errors: REQUEST_TIMED_OUT. */
   async #applied(metadataOffset: number, topic: string | null, remainingMs: number): Promise<void> {
     const { metadataLog, clock } = this.#options
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const { promise, resolve, reject } = withResolvers<void>()
     const cancel = clock.schedule(Math.max(1, remainingMs), () => {
       // Thousands of partitions take their time: the change is made, and whoever asks learns which have leaders.
       if (metadataLog.image.metadataOffset >= metadataOffset) resolve()

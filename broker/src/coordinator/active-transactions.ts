@@ -7,7 +7,7 @@
  * The state in memory is ahead of what is committed, so every answer waits for the records before it, also one that made none. If a
  * batch fails, the owner drops the whole state (`onFailed`).
  */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
 import { type Clock, MonotonicTime } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -133,7 +133,7 @@ export class ActiveTransactions {
   /** Resolves when this broker led after the call for certain. Errors: those of {@link end}. */
   async #confirmLead(): Promise<void> {
     if (this.#ended !== null) throw this.#ended
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const { promise, resolve, reject } = withResolvers<void>()
     this.#confirmations.add(reject)
     this.#options.log.confirmLeadership(resolve)
     try {

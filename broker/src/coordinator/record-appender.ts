@@ -8,7 +8,7 @@
  * After a failed batch nothing more is appended, and all waiting requests get the error. Bound: {@link pendingBytes}, which the owner
  * limits.
  */
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, withResolvers } from '@stratalog/proto'
 import { estimateRecordBytes, RecordBatchBuilder } from '@stratalog/proto/records'
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -168,7 +168,7 @@ export class RecordAppender<Record> {
 }
 
 function openBatch(): OpenBatch {
-  const { promise, resolve, reject } = Promise.withResolvers<void>()
+  const { promise, resolve, reject } = withResolvers<void>()
   // Records that deadlines lead to have no request that waits for them.
   promise.catch(() => undefined)
   return {

@@ -6,7 +6,7 @@
  * are copied once, into memory that is transferred. One round at a time.
  */
 import { Worker } from 'node:worker_threads'
-import { invariant } from '@stratalog/proto'
+import { invariant, type Resolvers, withResolvers } from '@stratalog/proto'
 import {
   ChunkFault,
   type CompactionChunk,
@@ -23,7 +23,7 @@ const IDLE_MS = 30_000
 
 export class CompactionThread implements CompactionEngine {
   #worker: Worker | null = null
-  #pending: PromiseWithResolvers<CompactionReply> | null = null
+  #pending: Resolvers<CompactionReply> | null = null
   #idleTimer: NodeJS.Timeout | undefined
 
   async begin(start: RoundStart): Promise<void> {
@@ -69,7 +69,7 @@ export class CompactionThread implements CompactionEngine {
     const worker = this.#worker
     worker.ref()
     try {
-      this.#pending = Promise.withResolvers()
+      this.#pending = withResolvers()
       worker.postMessage(request, transfer)
       const reply = await this.#pending.promise
       if (reply.kind === 'fault') throw new ChunkFault(reply.offset, reply.at, reply.reason)

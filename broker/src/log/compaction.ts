@@ -20,7 +20,7 @@
  * writer loop. After a crash some segments are compacted and the cleaned end is unchanged: the next round does the
  * rest. Memory: one or two chunks, and the map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
  */
-import { invariant, type Offset, toOffset } from '@stratalog/proto'
+import { invariant, type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf } from '@stratalog/proto/records'
 import { type FileHandle, fileErrorCode, shortageOf } from '../storage/file-system.ts'
 import { type BatchChunk, scanChunks } from './batch-scan.ts'
@@ -85,7 +85,7 @@ export class Compaction {
   readonly #resetCount: number
   /** Remaining tombstones by base offset of their segment. */
   readonly #tombstoneCounts = new Map<Offset, number>()
-  readonly #abortion = Promise.withResolvers<void>()
+  readonly #abortion = withResolvers<void>()
   #isAborted = false
   readonly #totals = { replacedCount: 0, bytesBefore: 0, bytesAfter: 0, removedCount: 0 }
 

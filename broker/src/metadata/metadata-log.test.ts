@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
+import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { KeyRange, KeyValueStore, StoreOperation } from '../storage/key-value-store.ts'
 import { settled } from '../testing/manual-clock.ts'
@@ -217,7 +217,7 @@ test('changes do not wait for a subscriber that starts', async () => {
   log.commit()
   const { metadataLog } = await follow(log, new MemoryStore(), false)
   await metadataLog.reached(log.committedEnd)
-  const [starting, started] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const [starting, started] = [withResolvers<void>(), withResolvers<void>()]
   const start = (): Promise<void> => {
     starting.resolve()
     return started.promise
@@ -238,7 +238,7 @@ test('changes do not wait for a subscriber that starts', async () => {
 test('a change that cannot be applied ends it; one that takes long holds up nothing', async () => {
   const log = new MemoryLogCluster()
   const { metadataLog, failures } = await follow(log, new MemoryStore(), false)
-  const { promise, reject } = Promise.withResolvers<void>()
+  const { promise, reject } = withResolvers<void>()
   await metadataLog.subscribe({ ...following(() => undefined), apply: () => promise })
   fill(log)
   await metadataLog.reached(log.committedEnd)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { withResolvers } from '@stratalog/proto'
 import { settled } from '../testing/manual-clock.ts'
 import { KeyedQueue } from './keyed-queue.ts'
 
@@ -10,7 +11,7 @@ function noted() {
   const ends = new Map<string, () => void>()
   const step = (name: string) => async (): Promise<string> => {
     begun.push(name)
-    const { promise, resolve } = Promise.withResolvers<void>()
+    const { promise, resolve } = withResolvers<void>()
     ends.set(name, resolve)
     await promise
     return name

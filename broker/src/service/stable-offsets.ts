@@ -2,7 +2,7 @@
  * Reads offsets of a group for clients that continue there. While a transaction may still change some of them the answer waits for its
  * end, as records that the transaction has processed would be processed again.
  */
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, withResolvers } from '@stratalog/proto'
 import type { ShardCommand } from '../coordinator/active-coordinator.ts'
 import type { CommittedOffset } from '../coordinator/consumer-groups/group-types.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -40,7 +40,7 @@ export class StableOffsets {
     const askedMs = deadlineMs === null ? WAIT_MS_MAX : (deadlineMs - this.#clock.nowMs()) * WAIT_SHARE
     const endMs = this.#clock.monotonicMs() + Math.min(WAIT_MS_MAX, askedMs)
     for (;;) {
-      const end = Promise.withResolvers<void>()
+      const end = withResolvers<void>()
       let stopListening = (): void => undefined
       const offsets = await run((shard, nowMs) => {
         const fetched = fetch(shard, nowMs)

@@ -3,7 +3,7 @@
  *
  * A topic that is not there is created at its first use if the client wishes so and the broker's settings allow it.
  */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../cluster/cluster-types.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { waitForCluster } from '../cluster/cluster-wait.ts'
@@ -195,7 +195,7 @@ export class TopicLocator {
     })
     if (missing.length === 0) return failures
     const { access, clock } = this.#options
-    const { promise: isTimeUp, resolve } = Promise.withResolvers<void>()
+    const { promise: isTimeUp, resolve } = withResolvers<void>()
     const cancel = clock.schedule(CREATION_WAIT_MS, resolve)
     const creations = missing.map(async (name) => {
       try {

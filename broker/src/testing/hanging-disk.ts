@@ -5,6 +5,8 @@
  * into zeros. As on Linux, the next sync of each such file reports the error, and so does the next shared sync; later ones
  * succeed. From the first hang on, syncs go through the broker's real `SyncQueue`.
  */
+
+import { type Resolvers, withResolvers } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import type { FileHandle } from '../storage/file-system.ts'
 import { type Sync, SyncQueue, type SyncQueueOptions } from '../storage/sync-queue.ts'
@@ -16,7 +18,7 @@ export class HangingDisk {
   readonly #queue: SyncQueue
   readonly #files = new Set<HangingFile>()
   /** Null while the disk responds. */
-  #hang: PromiseWithResolvers<void> | null = null
+  #hang: Resolvers<void> | null = null
   #hasHung = false
   #hasUnreportedError = false
 
@@ -25,7 +27,7 @@ export class HangingDisk {
   }
 
   hang(): void {
-    this.#hang ??= Promise.withResolvers()
+    this.#hang ??= withResolvers()
     this.#hasHung = true
   }
 

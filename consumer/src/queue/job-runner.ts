@@ -4,7 +4,7 @@
  * The next job begins while the end of the last one is being stored: many ends then share a commit.
  */
 import type { Logger } from '@stratalog/client'
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { isStratalogError, type StratalogError, withResolvers } from '@stratalog/proto'
 import type { Job } from './job.ts'
 import { type JobOutputs, type JobSeries, openJobSeries } from './job-series.ts'
 import { JobsAhead } from './jobs-ahead.ts'
@@ -34,7 +34,7 @@ export class JobRunner<T> {
   readonly #port: RunnerPort<T>
   readonly #line: WorkLine
   readonly #ahead: JobsAhead
-  readonly #over = Promise.withResolvers<void>()
+  readonly #over = withResolvers<void>()
   /** Handlers at work. */
   #runningCount = 0
   /** Jobs whose end is being stored. */

@@ -4,7 +4,7 @@
  * Each job is a lane of its own: none waits for another one, and one whose lock is lost takes only its own outputs along.
  */
 import type { Outputs, SeriesInput, TransactionOffsets, TransactionSeries } from '@stratalog/producer'
-import type { StratalogError } from '@stratalog/proto'
+import { type StratalogError, withResolvers } from '@stratalog/proto'
 import type { TransactionSource } from '../group/run/run-options.ts'
 import type { Job } from './job.ts'
 
@@ -61,7 +61,7 @@ export class JobOutputs {
   readonly part: TransactionOffsets
   /** For the handler. */
   readonly tx: Outputs<unknown, unknown>
-  readonly #ended = Promise.withResolvers<boolean>()
+  readonly #ended = withResolvers<boolean>()
 
   constructor(series: Series, job: Job<unknown>) {
     this.#job = job

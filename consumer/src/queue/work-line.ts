@@ -18,7 +18,14 @@ import {
   GroupCaller,
   leaderBackoffDelayMs,
 } from '@stratalog/client'
-import { fromErrorDetail, isStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
+import {
+  fromErrorDetail,
+  isStratalogError,
+  QueuesService,
+  StratalogError,
+  type stratalog,
+  withResolvers,
+} from '@stratalog/proto'
 
 export type JobMessage = stratalog.v1.Job.$Properties
 export type JobDelivery = stratalog.v1.JobDelivery.$Properties
@@ -141,7 +148,7 @@ export class WorkLine {
   async stop(): Promise<void> {
     for (const counts of [this.#wanted, this.#newWanted]) Object.assign(counts, NONE)
     if (this.#stream === null) return
-    const idle = Promise.withResolvers<void>()
+    const idle = withResolvers<void>()
     this.#onIdle = idle.resolve
     const timer = setTimeout(idle.resolve, IDLE_WAIT_MS)
     this.#write({ stop: true }, [], [])
@@ -181,7 +188,7 @@ export class WorkLine {
     if (signal?.aborted) throw new StratalogError('CANCELLED')
     this.#lastTakeId = (this.#lastTakeId + 1) % 2 ** 32
     const id = this.#lastTakeId
-    const { promise, resolve, reject } = Promise.withResolvers<readonly JobMessage[]>()
+    const { promise, resolve, reject } = withResolvers<readonly JobMessage[]>()
     const endMs = Math.min(untilMs, performance.now() + TAKE_WAIT_MS_MAX)
     const take: Take = { id, count, untilMs: endMs, isCancelled: false, resolve, reject }
     const onAbort = (): void => {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
+import { missingTool } from '@stratalog/test-support'
 import { ROOT } from '../tidy/source-tree.ts'
 
 /** Packages that are also installed by themselves. */
@@ -13,6 +14,8 @@ const LIBRARIES = ['proto', 'proto/client', 'proto/kafka', 'producer', 'consumer
 /** What npm says when it cannot ask its registry for the packages of others. */
 const UNREACHABLE =
   /\b(ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|ERR_SOCKET_TIMEOUT|ENOTCACHED)\b/
+const INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund']
+const PROGRAM_TIMEOUT_MS = 300_000
 
 let folder: string
 let app: string
@@ -24,6 +27,17 @@ async function run(command: string, args: readonly string[], cwd: string): Promi
   return stdout
 }
 
+/** Installs a release of Node from the npm registry, and returns the path of its executable. */
+async function installNode(version: string): Promise<string> {
+  const isWindows = process.platform === 'win32'
+  const platform = `${isWindows ? 'win' : process.platform}-${process.arch}`
+  const name = platform === 'darwin-arm64' ? `node-bin-${platform}` : `node-${platform}`
+  const prefix = join(folder, 'node')
+  await mkdir(prefix)
+  await run('npm', [...INSTALL, '--prefix', prefix, `${name}@${version}`], prefix)
+  return join(prefix, 'node_modules', name, 'bin', isWindows ? 'node.exe' : 'node')
+}
+
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'stratalog-installation-'))
   app = join(folder, 'app')
@@ -33,11 +47,11 @@ before(async () => {
   await run('npm', ['pack', '--silent', '--pack-destination', folder, ...folders], ROOT)
   const packed = (await readdir(folder)).filter((name) => name.endsWith('.tgz')).map((name) => join(folder, name))
   try {
-    await run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', ...packed], app)
+    await run('npm', [...INSTALL, ...packed], app)
   } catch (error) {
     const code = UNREACHABLE.exec(String(error))?.[0]
     if (code === undefined) throw error
-    skip = `npm cannot reach its registry for the packages of others: ${code}`
+    skip = missingTool(`the npm registry (${code})`)
   }
 })
 
@@ -47,13 +61,34 @@ test('a service elsewhere compiles and runs with the installed package', async (
   if (skip) return t.skip(skip)
   await cp(join(import.meta.dirname, 'testdata', 'service.ts'), join(app, 'service.ts'))
   const compilerOptions = {
-    ...{ strict: true, exactOptionalPropertyTypes: true, skipLibCheck: false, noEmit: true },
-    ...{ target: 'es2023', lib: ['es2023', 'esnext.disposable'], module: 'nodenext' },
-    ...{ types: ['node'], typeRoots: [join(ROOT, 'node_modules', '@types')] },
+    strict: true,
+    exactOptionalPropertyTypes: true,
+    skipLibCheck: false,
+    noEmit: true,
+    target: 'es2023',
+    lib: ['es2023', 'esnext.disposable'],
+    module: 'nodenext',
+    types: ['node'],
+    typeRoots: [join(ROOT, 'node_modules', '@types')],
   }
   await writeFile(join(app, 'tsconfig.json'), JSON.stringify({ files: ['service.ts'], compilerOptions }))
   await run(process.execPath, [join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc'), '-p', app], app)
   assert.match(await run(process.execPath, ['service.ts'], app), /the service ran/)
+})
+
+test('the libraries work on the oldest supported Node', async (t) => {
+  if (skip) return t.skip(skip)
+  const { engines } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8')) as { engines: { node: string } }
+  const version = `${engines.node.replace('>=', '')}.0`
+  const node = await installNode(version)
+  await cp(join(import.meta.dirname, 'testdata', 'oldest-node.mjs'), join(app, 'oldest-node.mjs'))
+  const env = { ...process.env, NODE_OPTIONS: '' }
+  const { stdout } = await promisify(execFile)(node, ['oldest-node.mjs'], {
+    cwd: app,
+    env,
+    timeout: PROGRAM_TIMEOUT_MS,
+  })
+  assert.ok(stdout.includes(`the libraries ran on v${version}`), stdout)
 })
 
 test('the libraries load as packages of their own', async (t) => {

@@ -10,7 +10,7 @@
  * jobs that may be due is done one after the other, so that none is put that was taken back before.
  */
 import { randomUUID } from 'node:crypto'
-import { type ErrorName, isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
+import { type ErrorName, isStratalogError, partitionForKey, StratalogError, withResolvers } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
@@ -150,7 +150,7 @@ export class DelayedQueue {
 
   /** Resolves when a job is put, dropped or replaced, or after a while: it is stored, and put as soon as the queue takes it. */
   async #whenGone(job: DueJob): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>()
+    const { promise, resolve } = withResolvers<void>()
     const name = nameOf(job)
     const cancel = this.#options.clock.schedule(PUT_WAIT_MS, resolve)
     this.#gone.set(name, resolve)
@@ -161,7 +161,7 @@ export class DelayedQueue {
 
   /** All that come while others are being stored go into the next step together. */
   async #addNamed(jobs: readonly NamedJob[]): Promise<void> {
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const { promise, resolve, reject } = withResolvers<void>()
     this.#additions.push({ jobs, resolve, reject })
     if (this.#additions.length === 1) {
       let additions: Addition[] = []

@@ -10,7 +10,7 @@
  * nowhere: if that broker fails, so does the call, and the job is done all the same. A job that goes to the dead letters answers with the reason.
  */
 import { randomBytes } from 'node:crypto'
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
@@ -84,7 +84,7 @@ export class JobAnswers {
       throw new StratalogError('OVERLOADED', `${CALLER_COUNT_MAX} callers wait for answers of workers at this broker`)
     }
     const { brokerId, clock } = this.#options
-    const { promise, resolve, reject } = Promise.withResolvers<Buffer | null>()
+    const { promise, resolve, reject } = withResolvers<Buffer | null>()
     const id = randomBytes(16).toString('hex')
     const limitMs = timeoutMs || TIMEOUT_MS.default
     const stopTimer = clock.schedule(limitMs, () => {

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Resolvers, withResolvers } from '@stratalog/proto'
 import { settled } from '../../testing/manual-clock.ts'
 import { QueueSaves } from './queue-saves.ts'
 
 /** Saves whose writes end when the test says so. */
 function heldSaves() {
-  const writes: PromiseWithResolvers<void>[] = []
+  const writes: Resolvers<void>[] = []
   const log: string[] = []
   const write = (): Promise<void> => {
-    writes.push(Promise.withResolvers<void>())
+    writes.push(withResolvers<void>())
     return writes.at(-1)!.promise
   }
   const saves = new QueueSaves(write, () => log.push('saved'))

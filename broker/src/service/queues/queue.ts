@@ -10,7 +10,7 @@
  * What workers say while one save is under way goes into the next one together. When a save fails, or the coordinator changes, the queue
  * ends: its workers go to the next coordinator, and what they had comes again.
  */
-import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
+import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
@@ -194,7 +194,7 @@ export class Queue {
     signal: AbortSignal,
     partitions: ReadonlySet<number> | null = null,
   ): Promise<readonly Delivery[]> {
-    const { promise, resolve } = Promise.withResolvers<readonly Delivery[]>()
+    const { promise, resolve } = withResolvers<readonly Delivery[]>()
     const end = this.request(worker, { count, waitMs, partitions }, resolve)
     signal.addEventListener('abort', end, { once: true })
     try {

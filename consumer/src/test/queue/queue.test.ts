@@ -4,6 +4,7 @@ import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
+import { withResolvers } from '@stratalog/proto'
 import { completes, NEVER_MS, testRandom } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 
@@ -173,8 +174,8 @@ test('takes that were given up get no jobs', async () => {
 test('a worker that stops keeps nothing but the job under way from others', async () => {
   await using jobs = createQueue<string>(client, 'stopping')
   const stop = new AbortController()
-  const slow = Promise.withResolvers<void>()
-  const begun = Promise.withResolvers<void>()
+  const slow = withResolvers<void>()
+  const begun = withResolvers<void>()
   const handler = (): Promise<void> => {
     begun.resolve()
     return slow.promise

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { createConsumer, folderSource, planReplay, readSplit } from '@stratalog/consumer'
 import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
+import { withResolvers } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
 import { TestCluster } from './test-cluster.ts'
 
@@ -57,8 +58,8 @@ async function valuesInFiles(brokerId: number): Promise<Set<string>> {
 
 it('an operator finds the transaction that holds up readers, and aborts it; replays of a folder leave it out', async () => {
   await producer.send({ topic: TOPIC, value: 'before' })
-  const written = Promise.withResolvers<void>()
-  const ended = Promise.withResolvers<void>()
+  const written = withResolvers<void>()
+  const ended = withResolvers<void>()
   const hanging = producer.transaction(
     async (tx) => {
       await writeMuch(tx, 'hanging')

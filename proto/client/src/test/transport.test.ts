@@ -12,6 +12,7 @@ import {
   STATUS_DETAILS_KEY,
   StratalogError,
   type stratalog,
+  withResolvers,
 } from '@stratalog/proto'
 import { completes, NEVER_MS } from '@stratalog/test-support'
 import { createClient } from '../client.ts'
@@ -111,7 +112,7 @@ test('a stream carries gathered messages larger than any window, bounded in byte
   const server = await startWireServer([{ method: produceStream, handler: acknowledge }])
   await using client = createClient({ bootstrap: server.bootstrap })
   const received: number[] = []
-  const done = deferred<StratalogError | null>()
+  const done = withResolvers<StratalogError | null>()
   const stream = client.openStream(produceStream, client.options.bootstrap[0]!, 'produce', {
     onMessage: (message) => received.push(...message.acks.map((ack) => ack.correlationId ?? -1)),
     onEnd: done.resolve,
@@ -150,8 +151,8 @@ test('frames are told once each and can be freed when the broker has answered', 
     onEnd: () => {},
   })
   for (const bytes of [100_000, 300_000, 10]) {
-    const written = deferred<void>()
-    const answer = deferred<void>()
+    const written = withResolvers<void>()
+    const answer = withResolvers<void>()
     answered = answer.resolve
     const recordBatch = Buffer.alloc(bytes)
     const listeners = { onWritten: written.resolve, onFramed: (frame: Uint8Array) => void frames.push(frame) }
@@ -173,8 +174,8 @@ test('a broken stream says so once, and the same client reaches the broker when 
   await using client = createClient({ bootstrap: server.bootstrap })
   assert.equal((await client.call(describeCluster, {})).clusterId, 'one')
   const ends: (StratalogError | null)[] = []
-  const opened = deferred<void>()
-  const ended = deferred<void>()
+  const opened = withResolvers<void>()
+  const ended = withResolvers<void>()
   client.openStream(produceStream, client.options.bootstrap[0]!, 'produce', {
     onMessage: () => {},
     onOpen: opened.resolve,
@@ -219,14 +220,6 @@ test('close ends streams with CLIENT_CLOSED and the process exits by itself', as
   assert.equal(output.join('').trim(), 'CLIENT_CLOSED')
   assert.equal(exitCode, 0)
 })
-
-function deferred<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
-  let resolve: (value: T) => void = () => {}
-  const promise = new Promise<T>((settle) => {
-    resolve = settle
-  })
-  return { promise, resolve }
-}
 
 function listen(server: TcpServer): Promise<number> {
   return new Promise((resolve) => {

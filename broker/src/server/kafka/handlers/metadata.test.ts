@@ -8,6 +8,7 @@ import {
   Metadata,
   NO_UUID,
 } from '@stratalog/kafka'
+import { withResolvers } from '@stratalog/proto'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { FakeFileSystem } from '../../../testing/fake-file-system.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/kafka-calls.ts'
@@ -81,7 +82,7 @@ test('a topic is created at its first use when client and broker allow it, and t
 test('an answer waits two seconds for a new topic, which goes on being made; a stop meanwhile harms nothing', async () => {
   const clock = new ManualClock()
   const fileSystem = new FakeFileSystem()
-  const { promise, resolve: release } = Promise.withResolvers<void>()
+  const { promise, resolve: release } = withResolvers<void>()
   const makeDirectory = fileSystem.makeDirectory.bind(fileSystem)
   fileSystem.makeDirectory = async (path) => {
     if (path.includes('/slow-')) await promise
