@@ -1,0 +1,61 @@
+/** Commands, settings, exports, routes, metrics and programs of earlier releases still work, and the gRPC schema is wire-compatible. */
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { TestCluster } from '../cluster/test-cluster.ts'
+import { ROOT } from '../docs/examples.ts'
+import { Cli, linesOf } from './cli.ts'
+import { commandNames, exportNames, httpNames, settingNames } from './surface.ts'
+
+const API = join(import.meta.dirname, 'testdata', 'api')
+const PROGRAMS = join(import.meta.dirname, 'testdata', 'programs')
+const BUF = '@bufbuild/buf@1.76.0'
+const PROGRAM_TIMEOUT_MS = 300_000
+
+let cluster: TestCluster
+let address: string
+before(async () => {
+  cluster = await TestCluster.start()
+  await cluster.healthy()
+  address = cluster.brokers.broker(1).address
+})
+after(() => cluster[Symbol.asyncDispose]())
+
+/** Rejects with the output unless the exit status is 0. */
+function run(command: string, args: readonly string[], cwd: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    execFile(command, args, { cwd, timeout: PROGRAM_TIMEOUT_MS }, (error, stdout) =>
+      error === null ? resolve() : reject(new Error(`${error.message}\n${stdout}`)),
+    )
+  })
+}
+
+const SURFACES: readonly (readonly [what: string, file: string, read: () => Promise<string[]>])[] = [
+  ['subcommand and flag', 'command.txt', async () => commandNames()],
+  ['setting', 'settings.txt', () => settingNames(new Cli(address))],
+  ['export', 'library.txt', exportNames],
+  ['HTTP route and metric', 'http.txt', () => httpNames(address)],
+]
+
+for (const [what, file, read] of SURFACES) {
+  test(`every released ${what} still exists`, async () => {
+    const current = new Set(await read())
+    const removed = linesOf(readFileSync(join(API, file), 'utf8')).filter((name) => !current.has(name))
+    assert.deepEqual(removed, [])
+  })
+}
+
+for (const schema of readdirSync(API).filter((name) => name.startsWith('schema-'))) {
+  test(`the gRPC schema is wire-compatible with ${schema}`, async () => {
+    const config = JSON.stringify({ version: 'v2', breaking: { use: ['WIRE'] } })
+    const args = ['breaking', '--against', join(API, schema), '--config', config]
+    await run('npx', ['--yes', BUF, ...args], join(ROOT, 'proto', 'schema'))
+  })
+}
+
+for (const program of readdirSync(PROGRAMS)) {
+  test(`the program ${program} runs unchanged`, () =>
+    run(process.execPath, [join(PROGRAMS, program), address], join(ROOT, 'deploy')))
+}

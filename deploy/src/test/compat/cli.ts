@@ -1,0 +1,45 @@
+/** The CLI of this checkout, for the compatibility checks. */
+import assert from 'node:assert/strict'
+import { setTimeout as delay } from 'node:timers/promises'
+import { runCommand } from '../run-command.ts'
+
+const DEADLINE_MS = 120_000
+const POLL_MS = 200
+
+export class Cli {
+  readonly #bootstrap: string
+
+  constructor(bootstrap: string) {
+    this.#bootstrap = bootstrap
+  }
+
+  /** Returns the standard output. Fails the test unless the exit status is 0. */
+  async run(args: readonly string[], input = ''): Promise<string> {
+    const { status, stdout, stderr } = await runCommand(args, { bootstrap: this.#bootstrap, input })
+    assert.equal(status, 0, `stratalog ${args.join(' ')}\n${stderr}`)
+    return String(stdout)
+  }
+
+  async json<Result>(...args: string[]): Promise<Result> {
+    return JSON.parse(await this.run([...args, '--output', 'json'])) as Result
+  }
+
+  /** The committed records of a topic, one line each. @param format as for `consume --format`, without the newline. */
+  async consume(topic: string, format: string): Promise<string[]> {
+    return linesOf(await this.run(['consume', topic, '--format', `${format}\\n`, '--quiet']))
+  }
+
+  async awaitHealthy(): Promise<void> {
+    const deadlineMs = performance.now() + DEADLINE_MS
+    for (;;) {
+      const { status, stdout, stderr } = await runCommand(['cluster', 'health'], { bootstrap: this.#bootstrap })
+      if (status === 0) return
+      assert.ok(performance.now() < deadlineMs, `the cluster is not healthy:\n${stdout}${stderr}`)
+      await delay(POLL_MS)
+    }
+  }
+}
+
+export function linesOf(text: string): string[] {
+  return text.split('\n').filter((line) => line !== '')
+}

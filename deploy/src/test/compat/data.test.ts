@@ -1,0 +1,66 @@
+/**
+ * Data of earlier releases opens, and clients see what they saw before.
+ *
+ * Each archive in `testdata/data` has the directories of three brokers that were stopped or killed (`data`), the results of
+ * observations.ts on that release (`expected`), a finished replay (`replay`), and since 0.2.0 a backup (`backup`).
+ */
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { extract } from 'tar'
+import { DevCluster } from '../../cluster/dev-cluster.ts'
+import { TemporaryFolder } from '../temporary-folder.ts'
+import { Cli, linesOf } from './cli.ts'
+import { OBSERVATIONS } from './observations.ts'
+
+const ARCHIVES = join(import.meta.dirname, 'testdata', 'data')
+const CENTURY_MS = 100 * 365 * 86_400_000
+/** The archives grow older, so nothing in them may expire. */
+const SETTINGS = { 'offsets.retention.ms': String(CENTURY_MS), 'topic.defaults.retention.ms': '-1' }
+
+async function withCluster(dataDir: string, use: (cli: Cli) => Promise<void>): Promise<void> {
+  await using cluster = await DevCluster.start({ brokerCount: 3, dataDir, basePort: 0, settings: SETTINGS })
+  const cli = new Cli(cluster.bootstrap)
+  await cli.awaitHealthy()
+  await use(cli)
+}
+
+async function compare(cli: Cli, expectedDir: string): Promise<void> {
+  for (const name of readdirSync(expectedDir)) {
+    const observe = OBSERVATIONS.get(name)
+    assert.ok(observe !== undefined, `observations.ts has no query for ${name}`)
+    const text = readFileSync(join(expectedDir, name), 'utf8')
+    const observed = await observe(cli)
+    if (name.endsWith('.json')) assert.deepEqual({ [name]: observed }, { [name]: JSON.parse(text) })
+    else assert.deepEqual({ [name]: (observed as string[]).toSorted() }, { [name]: linesOf(text).sort() })
+  }
+}
+
+for (const archive of readdirSync(ARCHIVES)) {
+  test(archive, async (t) => {
+    using directory = new TemporaryFolder()
+    await extract({ file: join(ARCHIVES, archive), cwd: directory.path, strict: true })
+
+    await t.test('the data opens unchanged, and its replay can be resumed', () =>
+      withCluster(directory.join('data'), async (cli) => {
+        await compare(cli, directory.join('expected'))
+        const out = ['--out', directory.join('replay'), '--format', 'ndjson']
+        await cli.run(['replay', 'orders-zstd', '--splits', '4', ...out, '--resume'])
+      }),
+    )
+
+    if (!existsSync(directory.join('backup'))) return
+    await t.test('the backup restores into an empty cluster', () =>
+      withCluster(directory.join('restored'), async (cli) => {
+        await cli.run(['restore', directory.join('backup')])
+        // The `native` records were produced after the backup.
+        const ledger = linesOf(readFileSync(directory.join('expected', 'ledger.txt'), 'utf8'))
+        assert.deepEqual(
+          await cli.consume('ledger', '%o %v'),
+          ledger.filter((line) => !line.includes('native')),
+        )
+      }),
+    )
+  })
+}

@@ -1,0 +1,131 @@
+/**
+ * A rolling upgrade from the previous release, a rollback and a second upgrade, under load. The previous release is built from the git
+ * history, which needs the npm registry.
+ */
+import assert from 'node:assert/strict'
+import { execFile, spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
+import { createProducer } from '@stratalog/producer'
+import { missingTool } from '@stratalog/test-support'
+import { BrokerProcess, type BrokerProcessOptions } from '../../cluster/broker-process.ts'
+import { freePorts, planDevCluster } from '../../cluster/dev-topology.ts'
+import { ROOT } from '../docs/examples.ts'
+import { TemporaryFolder } from '../temporary-folder.ts'
+import { Cli, linesOf } from './cli.ts'
+
+const PREVIOUS = { version: '0.2.0', commit: 'ed07c119' }
+const HOST = '127.0.0.1'
+const RECORDS_PER_STEP = 5
+const BATCH_RECORDS = 20
+const PACE_MS = 50
+
+/** The `BrokerProcess` of a release starts that release's broker. */
+type Release = Pick<typeof BrokerProcess, 'start'>
+
+async function buildPreviousRelease(directory: string): Promise<Release> {
+  const run = promisify(execFile)
+  await run('git', ['clone', '--quiet', '--shared', '--no-checkout', ROOT, directory])
+  await run('git', ['checkout', '--quiet', PREVIOUS.commit], { cwd: directory })
+  await run(process.execPath, [join('deploy', 'bootstrap.mjs'), 'build'], { cwd: directory })
+  const module = await import(pathToFileURL(join(directory, 'deploy', 'dist', 'cluster', 'broker-process.js')).href)
+  return module.BrokerProcess as Release
+}
+
+/** Three brokers, each of any release, on fixed ports and directories. */
+class MixedCluster implements AsyncDisposable {
+  readonly #options: readonly BrokerProcessOptions[]
+  readonly #running = new Map<number, BrokerProcess>()
+
+  private constructor(options: readonly BrokerProcessOptions[]) {
+    this.#options = options
+  }
+
+  static async plan(directory: string): Promise<MixedCluster> {
+    const brokers = await planDevCluster({ brokerCount: 3, basePort: 0, host: HOST })
+    const ports = await freePorts(brokers.length)
+    return new MixedCluster(
+      brokers.map(({ brokerId, settings }, index) => ({
+        brokerId,
+        dataDir: join(directory, `broker-${brokerId}`),
+        logPath: join(directory, `broker-${brokerId}.log`),
+        host: HOST,
+        port: ports[index]!,
+        settings,
+      })),
+    )
+  }
+
+  get bootstrap(): string {
+    return this.#options.map(({ port }) => `${HOST}:${port}`).join(',')
+  }
+
+  /** Stops the broker if it runs, and starts `release` on its data. */
+  async deploy(brokerId: number, release: Release): Promise<void> {
+    await this.#running.get(brokerId)?.stop()
+    this.#running.set(brokerId, await release.start(this.#options[brokerId - 1]!))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([...this.#running.values()].map((broker) => broker.stop()))
+  }
+}
+
+/** Produces numbered records to the topic `log` until `step` is done. Appends their values to `acknowledged`. */
+async function produceDuring(bootstrap: string, acknowledged: string[], step: () => Promise<void>): Promise<void> {
+  await using producer = createProducer({ bootstrap })
+  let isDone = false
+  const produce = async (): Promise<void> => {
+    while (!isDone) {
+      const values = Array.from({ length: BATCH_RECORDS }, (_, index) => String(acknowledged.length + index))
+      await producer.sendBatch(values.map((value) => ({ topic: 'log', key: value, value })))
+      acknowledged.push(...values)
+      await delay(PACE_MS)
+    }
+  }
+  await Promise.all([
+    produce(),
+    step().finally(() => {
+      isDone = true
+    }),
+  ])
+}
+
+const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS.commit], { cwd: ROOT }).status === 0
+const skip = !hasHistory && missingTool(`git with the commit ${PREVIOUS.commit}`)
+
+test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without losing a record`, { skip }, async () => {
+  using directory = new TemporaryFolder()
+  const previous = await buildPreviousRelease(directory.join('previous'))
+  await using cluster = await MixedCluster.plan(directory.path)
+  await Promise.all([1, 2, 3].map((brokerId) => cluster.deploy(brokerId, previous)))
+  const cli = new Cli(cluster.bootstrap)
+  await cli.awaitHealthy()
+  await cli.run(['topic', 'create', 'log', '--partitions', '3', '--replication-factor', '3'])
+  await cli.run(['topic', 'create', 'work', '--partitions', '1', '--replication-factor', '3'])
+  const work = Array.from({ length: 100 }, (_, index) => String(index))
+  await cli.run(['produce', 'work', '--quiet'], `${work.join('\n')}\n`)
+
+  const acknowledged: string[] = []
+  const verify = async (what: string, step: () => Promise<unknown>): Promise<void> => {
+    await produceDuring(cluster.bootstrap, acknowledged, async () => {
+      await step()
+      await cli.awaitHealthy()
+    })
+    assert.deepEqual((await cli.consume('log', '%v')).sort(), acknowledged.toSorted(), `records after ${what}`)
+    const count = ['--count', String(RECORDS_PER_STEP)]
+    const read = await cli.run(['consume', 'work', '--group', 'workers', ...count, '--format', '%v\\n', '--quiet'])
+    assert.deepEqual(linesOf(read), work.splice(0, RECORDS_PER_STEP), `the group's position after ${what}`)
+  }
+  const roll = async (what: string, release: Release): Promise<void> => {
+    for (const brokerId of [1, 2, 3])
+      await verify(`${what} of broker ${brokerId}`, () => cluster.deploy(brokerId, release))
+  }
+  await roll('the upgrade', BrokerProcess)
+  await roll('the rollback', previous)
+  await roll('the second upgrade', BrokerProcess)
+  await verify('raising the feature level', () => cli.run(['cluster', 'upgrade']))
+})
