@@ -1,6 +1,12 @@
-/** Runs many unit tests in this process, as loading modules takes most of a small test's time, and sends the result to the parent. */
-import { collect } from './test-file.ts'
+/**
+ * Runs test files and sends the result to the parent. Several files share this process, because loading modules takes most of a unit
+ * test's time. A single file gets a process of its own, as with `node --test`.
+ */
+import { collect, runTestFile } from './test-file.ts'
 
-const [timeoutMs, ...paths] = process.argv.slice(2)
-const result = await collect({ files: paths, isolation: 'none', timeout: Number(timeoutMs) })
+const [timeout, ...paths] = process.argv.slice(2)
+const timeoutMs = Number(timeout)
+const result = await (paths.length === 1
+  ? runTestFile(paths[0]!, timeoutMs)
+  : collect({ files: paths, isolation: 'none', timeout: timeoutMs }))
 process.send?.(result, () => process.exit())

@@ -5,9 +5,10 @@ import { run } from 'node:test'
 import type { TestEvent } from 'node:test/reporters'
 import { fileURLToPath } from 'node:url'
 import { inspect } from 'node:util'
+import { isMissingTool, readStrict } from '@stratalog/test-support'
 import { ROOT } from './tidy/source-tree.ts'
 
-/** Cancelled tests count as failed, those marked as to do as skipped. */
+/** Cancelled tests count as failed, and so do skips that are not allowed. */
 export interface Outcome {
   readonly passed: number
   readonly failed: number
@@ -18,10 +19,11 @@ export interface TestFileResult extends Outcome {
   readonly durationMs: number
   /** One text per failure, then the output; empty if all passed. */
   readonly failures: readonly string[]
-  /** One text per test that was skipped with a reason. */
+  /** One text per test that was skipped, with the reason. */
   readonly skips: readonly string[]
 }
 
+const IS_STRICT = readStrict(process.env)
 const OUTPUT_CHARACTERS_MAX = 20_000
 const EXEC_ARGV = [
   '--conditions=typescript-source',
@@ -35,11 +37,17 @@ export function runTestFile(path: string, timeoutMs: number): Promise<TestFileRe
   return collect({ files: [path], timeout: timeoutMs, signal, execArgv: EXEC_ARGV })
 }
 
-export async function runTestBatch(paths: readonly string[], timeoutMs: number): Promise<TestFileResult> {
+/** Runs the files in one process. @param env variables to set in it, or with `undefined` to unset. */
+export async function runTestBatch(
+  paths: readonly string[],
+  timeoutMs: number,
+  env: NodeJS.ProcessEnv = {},
+): Promise<TestFileResult> {
   const startedAtMs = performance.now()
   const batch = fileURLToPath(new URL('./test-batch.ts', import.meta.url))
   const child = fork(batch, [String(timeoutMs), ...paths], {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    env: { ...process.env, ...env },
     execArgv: EXEC_ARGV,
     timeout: timeoutMs,
     killSignal: 'SIGKILL',
@@ -69,25 +77,32 @@ export async function collect(options: Parameters<typeof run>[0]): Promise<TestF
   const skips: string[] = []
   let output = ''
   let passed = 0
-  let skipped = 0
   for await (const event of run(options) as AsyncIterable<TestEvent>) {
-    if (event.type === 'test:fail' && event.data.details.type !== 'suite' && event.data.todo === undefined) {
+    if (event.type === 'test:fail' && event.data.details.type !== 'suite') {
       failures.push(describeFailure(event))
     } else if (event.type === 'test:diagnostic') {
       const [, error] = CAUGHT_NOWHERE.exec(event.data.message) ?? []
       if (error !== undefined) failures.push(`FAILED by an error that was caught nowhere: ${error}`)
-    } else if (event.type === 'test:pass' && typeof event.data.skip === 'string') {
-      skips.push(`skipped ${event.data.name}: ${event.data.skip}`)
+    } else if (event.type === 'test:pass' && (event.data.skip || event.data.todo)) {
+      const reason = event.data.skip || event.data.todo
+      const objection = objectionTo(reason)
+      if (objection === null) skips.push(`skipped ${event.data.name}: ${reason}`)
+      else failures.push(`FAILED ${event.data.name}: ${objection}`)
     } else if (event.type === 'test:stdout' || event.type === 'test:stderr') {
       if (output.length < OUTPUT_CHARACTERS_MAX) output += event.data.message
     } else if (event.type === 'test:summary' && event.data.file === undefined) {
       passed = event.data.counts.passed
-      skipped = event.data.counts.skipped + event.data.counts.todo
     }
   }
   const failed = failures.length
   if (failed > 0 && output !== '') failures.push(`its output:\n${indent(output.trimEnd())}`)
-  return { passed, failed, skipped, durationMs: performance.now() - startedAtMs, failures, skips }
+  return { passed, failed, skipped: skips.length, durationMs: performance.now() - startedAtMs, failures, skips }
+}
+
+/** Why a skip counts as a failure; null if it is allowed. */
+function objectionTo(reason: string | boolean | undefined): string | null {
+  if (typeof reason !== 'string') return 'skipped without a reason'
+  return IS_STRICT && isMissingTool(reason) ? `${reason} (TEST_STRICT=1)` : null
 }
 
 function describeFailure({ data }: Extract<TestEvent, { type: 'test:fail' }>): string {

@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
+import { scaled, TEST_SEED } from '@stratalog/test-support'
 import { parseArguments } from './arguments.ts'
 import { FuzzThread } from './fuzz-thread.ts'
 import { inputOf, runInputs } from './run-inputs.ts'
 import { FUZZ_TARGETS } from './targets.ts'
 
 const SEED = 1
-const INPUT_COUNT = 700
+const INPUT_COUNT = scaled(700)
 
 /** Of calls only the request is sound: the topic that it names may not be there. */
 async function accept(target: FuzzTarget, sample: Buffer): Promise<void> {
@@ -24,7 +25,11 @@ for (const target of FUZZ_TARGETS) {
     for (const sample of await target.samples()) await accept(target, sample)
     const count = Math.ceil(INPUT_COUNT / (target.weight ?? 1))
     try {
-      const { findings } = await runInputs(target, { seed: SEED, target: target.name, fromIndex: 0, count }, () => {})
+      const { findings } = await runInputs(
+        target,
+        { seed: TEST_SEED, target: target.name, fromIndex: 0, count },
+        () => {},
+      )
       assert.deepEqual(findings, [])
     } finally {
       await target.close?.()

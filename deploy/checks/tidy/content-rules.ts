@@ -47,6 +47,27 @@ export function quickSecretComparisons(files: readonly SourceFile[]): string[] {
     )
 }
 
+const UNSEEDED: readonly (readonly [RegExp, string])[] = [
+  [/^import .* from 'fast-check'/, "import * as fc from '@stratalog/test-support/fast-check'"],
+  [/^(?!\s*(\/\/|\/?\*)).*(?<!delete )\bMath\.random\b/, 'testRandom'],
+  [/^import .*\brandom(Int|Bytes|Fill\w*)\b.* from 'node:crypto'/, 'testRandom'],
+]
+
+/** Random draws in tests that `TEST_SEED` does not control. */
+export function unseededDraws(files: readonly SourceFile[]): string[] {
+  return files
+    .filter(({ path }) => isTestFile(path))
+    .flatMap(({ path, text }) =>
+      text
+        .split('\n')
+        .flatMap((line, index) =>
+          UNSEEDED.filter(([pattern]) => pattern.test(line)).map(
+            ([, replacement]) => `${path}:${index + 1} does not depend on TEST_SEED: use ${replacement}`,
+          ),
+        ),
+    )
+}
+
 const NOT_FOR_THE_REPOSITORY: readonly (readonly [RegExp, string])[] = [
   [/(?<![\w.~-])\/(?:home|root|Users|work|farm)\/[a-zA-Z.]/, 'an absolute path of one machine'],
   [/registry\.npmjs|registry\.yarnpkg|repo1?\.maven\.org|deb\.debian\.org/i, 'the name of a registry host'],

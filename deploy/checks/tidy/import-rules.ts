@@ -50,7 +50,7 @@ export function packageViolations(
         if (!isTestFile(path)) problems.push(`${path} imports its own package by name`)
         continue
       }
-      if (target.folder === TEST_SUPPORT && (isTestFile(path) || path.includes('/testing/'))) continue
+      if (target.folder === TEST_SUPPORT && (isTestFile(path) || /\/testing\/|^deploy\/checks\//.test(path))) continue
       const row = layers.packages[own.folder]
       const allowed = isTestFile(path) ? [...(row?.imports ?? []), ...(row?.testOnly ?? [])] : (row?.imports ?? [])
       if (!allowed.includes(target.folder)) problems.push(`${path} imports ${module}: ${own.folder} may not`)

@@ -5,8 +5,16 @@ import { fileURLToPath } from 'node:url'
 
 export const ROOT: string = dirname(dirname(dirname(dirname(fileURLToPath(import.meta.url)))))
 
-/** Folders that hold what was installed, built, generated or produced by a run. */
-const SKIPPED = new Set(['node_modules', 'dist', '.git', 'testdata', 'data', 'out', 'generated'])
+/** Directory names that never hold sources, wherever they are. */
+const SKIPPED_NAMES = new Set(['node_modules', 'dist', '.git', 'testdata'])
+/** Generated code and the output of runs. Source directories may have the same names, so these are full paths. */
+const SKIPPED_PATHS = new Set([
+  'data',
+  'bench/out',
+  'proto/generated',
+  'proto/src/generated',
+  'proto/kafka/src/generated',
+])
 
 export interface SourceFile {
   readonly path: string
@@ -17,19 +25,23 @@ export function isTestFile(path: string): boolean {
   return /\.test\.m?ts$/.test(path) || /(^|\/)test\//.test(path)
 }
 
-/** Files with one of these endings, sorted by path. */
-export function readTree(endings: readonly string[]): SourceFile[] {
+/** Files with one of these endings, sorted by path. Reads the disk instead of asking git, so it also finds untracked files. */
+export function readTree(endings: readonly string[], root: string = ROOT): SourceFile[] {
   const files: SourceFile[] = []
   const walk = (folder: string): void => {
-    for (const entry of readdirSync(join(ROOT, folder), { withFileTypes: true })) {
+    for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
       const path = folder === '' ? entry.name : `${folder}/${entry.name}`
       if (entry.isDirectory()) {
-        if (!SKIPPED.has(entry.name)) walk(path)
+        if (!SKIPPED_NAMES.has(entry.name) && !SKIPPED_PATHS.has(path)) walk(path)
       } else if (endings.some((ending) => entry.name.endsWith(ending))) {
-        files.push({ path, text: readFileSync(join(ROOT, path), 'utf8') })
+        files.push({ path, text: readFileSync(join(root, path), 'utf8') })
       }
     }
   }
   walk('')
   return files.sort((a, b) => (a.path < b.path ? -1 : 1))
+}
+
+export function readTestFiles(): SourceFile[] {
+  return readTree(['.test.ts', '.test.mjs'])
 }

@@ -1,5 +1,6 @@
 /** Checks the rules of layers.json and CONTRIBUTING.md. */
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import {
   brokenLinks,
@@ -10,6 +11,7 @@ import {
   longFunctions,
   missingCores,
   quickSecretComparisons,
+  unseededDraws,
 } from './content-rules.ts'
 import {
   columnViolations,
@@ -20,7 +22,7 @@ import {
   readImports,
 } from './import-rules.ts'
 import { readLayers, readPackages } from './layers.ts'
-import { readTree } from './source-tree.ts'
+import { ROOT, readTree } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
 
 const layers = readLayers()
@@ -93,16 +95,27 @@ test('secrets are compared in constant time', () => {
   )
 })
 
+test('tests draw random values only from TEST_SEED', () => {
+  none(unseededDraws(sources.filter(({ path }) => !path.endsWith('tidy/tidy.test.ts'))))
+  const lines = [
+    "import fc from 'fast-check'",
+    '// Math.random',
+    'f(Math.random)',
+    "import { randomInt } from 'node:crypto'",
+  ]
+  assert.deepEqual(
+    unseededDraws([{ path: 'x.test.ts', text: lines.join('\n') }]).map((problem) => problem.split(' ')[0]),
+    ['x.test.ts:1', 'x.test.ts:3', 'x.test.ts:4'],
+  )
+})
+
 test('every source file begins with what it is', () => {
   none(headerless(sources))
 })
 
 test('nothing of one machine and no unfinished note is in the repository', () => {
-  none(
-    foreignContent(
-      readTree(['.ts', '.tsx', '.css', '.html', '.mjs', '.md', '.json', '.proto', '.yaml', '.toml', '.txt', 'run']),
-    ),
-  )
+  const endings = ['.ts', '.tsx', '.css', '.html', '.mjs', '.md', '.json', '.proto', '.yaml', '.toml', '.txt']
+  none(foreignContent([...readTree(endings), ...readTree([''], join(ROOT, '.ci'))]))
 })
 
 test('links between documents lead somewhere', () => {

@@ -18,8 +18,8 @@ export async function compareRules(
   report: Report,
   isChosen: (name: string) => boolean,
 ): Promise<void> {
-  const seed = Number(process.env['SEED'] ?? randomInt(2 ** 31))
-  const name = `rights: what ${ROUND_COUNT} sets of random ACLs allow, SEED=${seed}`
+  const seed = Number(process.env['TEST_SEED'] ?? randomInt(2 ** 31))
+  const name = `rights: what ${ROUND_COUNT} sets of random ACLs allow, TEST_SEED=${seed}`
   if (!isChosen(name)) return
   const random = seededRandom(seed)
   using kafka = await RightsBroker.connect(addresses[0])

@@ -1,13 +1,13 @@
 /** The tests of a catalogue of mutants: every edit still fits the sources, and a simulation catches a sample, or all if `TEST_DEPTH` is above 1. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { IS_DEEP } from '@stratalog/test-support'
+import { IS_DEEP, scaled } from '@stratalog/test-support'
 import { type BugHunt, checkBug, huntBug } from './bug-hunt.ts'
 
 export interface BugTests<Focus> extends BugHunt<Focus> {
   /** Names of the sample: bugs that are found within moments. */
   readonly sample: readonly string[]
-  /** For each of them. */
+  /** For each mutant, multiplied by `TEST_DEPTH`. */
   readonly budgetMs: number
 }
 
@@ -25,7 +25,7 @@ export function testPlantedBugs<Focus>({ sample, budgetMs, ...hunt }: BugTests<F
     await Promise.all(
       hunt.bugs.filter(isHunted).map((bug) =>
         t.test(bug.name, async () => {
-          const { invariant, seed } = await huntBug(hunt, bug, budgetMs)
+          const { invariant, seed } = await huntBug(hunt, bug, scaled(budgetMs))
           assert.notEqual(invariant, null, `not found with ${seed} seeds`)
         }),
       ),

@@ -1,0 +1,84 @@
+/** The parts of `npm run test:long`. Jobs start in this order, so the longest parts come first. */
+import type { SourceFile } from './tidy/source-tree.ts'
+
+/** Test files that run with `TEST_DEPTH` set to `depth`. */
+export interface TestPart {
+  readonly name: string
+  readonly depth: number
+  /** Parts of paths, as for `npm test -- PATH`. Each must match a test file. */
+  readonly files: readonly string[]
+}
+
+/** A simulator that runs `seedCount` seeds from `TEST_SEED`, divided among the cores. */
+export interface SimulatorPart {
+  readonly name: string
+  readonly seedCount: number
+  /** A program that takes `--seeds FIRST..LAST`. */
+  readonly program: string
+}
+
+export type LongPart = TestPart | SimulatorPart
+
+/** For mutants the depth multiplies the time allowed for catching each one. */
+const PARTS: readonly LongPart[] = [
+  { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/sim/main.ts' },
+  { name: 'broker-mutants', depth: 30, files: ['bench/src/sim/mutants/'] },
+  { name: 'raft-mutants', depth: 30, files: ['raft-ts/src/test/mutants/'] },
+  { name: 'group-mutants', depth: 30, files: ['consumer-groups/test/mutants/'] },
+  { name: 'queue-mutants', depth: 30, files: ['queues/test/mutants/'] },
+  { name: 'transaction-mutants', depth: 30, files: ['transactions/test/mutants/'] },
+  { name: 'replication-crashes', depth: 23, files: ['crash/replication-crash'] },
+  { name: 'log-crashes', depth: 2, files: ['crash/log-crash', 'crash/compaction-crash'] },
+  { name: 'bit-flips', depth: 17, files: ['crash/bit-flip'] },
+  { name: 'raft-simulation', depth: 16, files: ['raft-ts/src/test/sim/'] },
+  { name: 'group-simulation', depth: 22, files: ['consumer-groups/test/simulation'] },
+  { name: 'queue-simulation', depth: 10, files: ['queues/test/simulation'] },
+  {
+    name: 'transaction-simulation',
+    depth: 10,
+    files: ['transactions/test/simulation', 'transactions/test/exhaustive'],
+  },
+  { name: 'producer-simulation', depth: 4, files: ['sender-simulation', 'producer/src/test/transaction'] },
+  { name: 'security-migration', depth: 2, files: ['change-over/'] },
+  { name: 'languages', depth: 2, files: ['docs/other-languages'] },
+  { name: 'compat-api', depth: 1, files: ['compat/api'] },
+  { name: 'compat-mixed', depth: 1, files: ['compat/mixed-cluster'] },
+]
+
+/** Test files that `npm test` runs only if they are named. */
+export const LONG_ONLY = /\.long\.test\.ts$/
+/** What a test file contains if `TEST_DEPTH` makes it test more. */
+const USES_DEPTH =
+  /test-support\/fast-check|\b(scaled|fixedSeeds|testSeedRange|testSeeds|testPlantedBugs)\(|\b(IS_DEEP|TEST_DEPTH)\b/
+const REMAINDER_DEPTH = 4
+
+/**
+ * All parts, with the full paths of their files. The last one, `properties`, has every file that depends on the depth and is in no other
+ * part, so no seeded test is left out. Throws if an entry of a part matches no file.
+ */
+export function resolveParts(testFiles: readonly SourceFile[], parts: readonly LongPart[] = PARTS): LongPart[] {
+  const pathsOf = (name: string, pattern: string): string[] => {
+    const paths = testFiles.map(({ path }) => path).filter((path) => path.includes(pattern))
+    if (paths.length === 0) throw new Error(`part ${name} of test:long: no test file matches "${pattern}"`)
+    return paths
+  }
+  const resolved = parts.map((part) =>
+    'files' in part ? { ...part, files: part.files.flatMap((pattern) => pathsOf(part.name, pattern)) } : part,
+  )
+  const covered = new Set(resolved.flatMap((part) => ('files' in part ? part.files : [])))
+  const files = testFiles
+    .filter(({ path }) => !covered.has(path) && !/^deploy\/(checks|test-support)\//.test(path))
+    .filter(({ path, text }) => LONG_ONLY.test(path) || USES_DEPTH.test(text))
+    .map(({ path }) => path)
+  return [...resolved, { name: 'properties', depth: REMAINDER_DEPTH, files }]
+}
+
+/** Divides `count` seeds from `first` into at most `rangeCount` ranges, written `FIRST..LAST`. */
+export function seedRanges(first: number, count: number, rangeCount: number): string[] {
+  const size = Math.ceil(count / rangeCount)
+  const ranges: string[] = []
+  for (let start = first; start < first + count; start += size) {
+    ranges.push(`${start}..${Math.min(start + size, first + count) - 1}`)
+  }
+  return ranges
+}

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { test } from 'node:test'
+import { readTree } from './source-tree.ts'
+
+test('output directories are skipped by their full path, so sources in a directory of the same name are found', (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'stratalog-tree-'))
+  t.after(() => rmSync(root, { recursive: true }))
+  const found = ['broker/src/generated/a.ts', 'broker/src/out/a.ts', 'broker/src/server/data/a.test.ts']
+  const skipped = [
+    'data/a.ts',
+    'bench/out/a.ts',
+    'proto/generated/a.ts',
+    'broker/dist/a.ts',
+    'broker/node_modules/a.ts',
+  ]
+  for (const path of [...found, ...skipped]) {
+    mkdirSync(dirname(join(root, path)), { recursive: true })
+    writeFileSync(join(root, path), '')
+  }
+  assert.deepEqual(
+    readTree(['.ts'], root).map(({ path }) => path),
+    found,
+  )
+})
