@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { after, before, type TestContext, test } from 'node:test'
 import { IncrementalAlterConfigs, ListOffsets, Produce } from '@stratalog/kafka'
-import { AdminService } from '@stratalog/proto'
+import { AdminService, type Resolvers, withResolvers } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import type { FileHandle, OpenOptions } from '../storage/file-system.ts'
@@ -26,10 +26,10 @@ const LARGE = { topic: 'large-record', valueBytes: 12 * MIB }
 /** Can suspend reads of records, and counts the buffers that they hold. */
 class SuspendingFileSystem extends NodeFileSystem {
   suspendedBytes: number[] = []
-  #gate: PromiseWithResolvers<void> | null = null
+  #gate: Resolvers<void> | null = null
 
   suspend(): void {
-    this.#gate = Promise.withResolvers()
+    this.#gate = withResolvers()
   }
 
   resume(): void {
