@@ -7397,6 +7397,4053 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of an ExportGroupsRequest.
+         * @deprecated Use stratalog.v1.ExportGroupsRequest.$Properties instead.
+         */
+        interface IExportGroupsRequest extends stratalog.v1.ExportGroupsRequest.$Properties {
+        }
+
+        /** Represents an ExportGroupsRequest. */
+        class ExportGroupsRequest {
+
+            /**
+             * Constructs a new ExportGroupsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ExportGroupsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportGroupsRequest cursor. */
+            cursor?: (stratalog.v1.GroupCursor.$Properties|null);
+
+            /** ExportGroupsRequest transactionWaitMs. */
+            transactionWaitMs: number;
+
+            /**
+             * Creates a new ExportGroupsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportGroupsRequest instance
+             */
+            static create(properties: stratalog.v1.ExportGroupsRequest.$Shape): stratalog.v1.ExportGroupsRequest & stratalog.v1.ExportGroupsRequest.$Shape;
+            static create(properties?: stratalog.v1.ExportGroupsRequest.$Properties): stratalog.v1.ExportGroupsRequest;
+
+            /**
+             * Encodes the specified ExportGroupsRequest message. Does not implicitly {@link stratalog.v1.ExportGroupsRequest.verify|verify} messages.
+             * @param message ExportGroupsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ExportGroupsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportGroupsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ExportGroupsRequest & stratalog.v1.ExportGroupsRequest.$Shape} ExportGroupsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ExportGroupsRequest & stratalog.v1.ExportGroupsRequest.$Shape;
+        }
+
+        namespace ExportGroupsRequest {
+
+            /** Properties of an ExportGroupsRequest. */
+            interface $Properties {
+
+                /** ExportGroupsRequest cursor */
+                cursor?: (stratalog.v1.GroupCursor.$Properties|null);
+
+                /** ExportGroupsRequest transactionWaitMs */
+                transactionWaitMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportGroupsRequest. */
+            type $Shape = stratalog.v1.ExportGroupsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a GroupCursor.
+         * @deprecated Use stratalog.v1.GroupCursor.$Properties instead.
+         */
+        interface IGroupCursor extends stratalog.v1.GroupCursor.$Properties {
+        }
+
+        /** Represents a GroupCursor. */
+        class GroupCursor {
+
+            /**
+             * Constructs a new GroupCursor.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.GroupCursor.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GroupCursor partition. */
+            partition: number;
+
+            /** GroupCursor after. */
+            after: string;
+
+            /**
+             * Creates a new GroupCursor instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GroupCursor instance
+             */
+            static create(properties: stratalog.v1.GroupCursor.$Shape): stratalog.v1.GroupCursor & stratalog.v1.GroupCursor.$Shape;
+            static create(properties?: stratalog.v1.GroupCursor.$Properties): stratalog.v1.GroupCursor;
+
+            /**
+             * Encodes the specified GroupCursor message. Does not implicitly {@link stratalog.v1.GroupCursor.verify|verify} messages.
+             * @param message GroupCursor message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.GroupCursor.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GroupCursor message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.GroupCursor & stratalog.v1.GroupCursor.$Shape} GroupCursor
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.GroupCursor & stratalog.v1.GroupCursor.$Shape;
+        }
+
+        namespace GroupCursor {
+
+            /** Properties of a GroupCursor. */
+            interface $Properties {
+
+                /** GroupCursor partition */
+                partition?: (number|null);
+
+                /** GroupCursor after */
+                after?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GroupCursor. */
+            type $Shape = stratalog.v1.GroupCursor.$Properties;
+        }
+
+        /**
+         * Properties of an ExportGroupsResponse.
+         * @deprecated Use stratalog.v1.ExportGroupsResponse.$Properties instead.
+         */
+        interface IExportGroupsResponse extends stratalog.v1.ExportGroupsResponse.$Properties {
+        }
+
+        /** Represents an ExportGroupsResponse. */
+        class ExportGroupsResponse {
+
+            /**
+             * Constructs a new ExportGroupsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ExportGroupsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportGroupsResponse entries. */
+            entries: stratalog.v1.GroupStateEntry.$Properties[];
+
+            /** ExportGroupsResponse next. */
+            next?: (stratalog.v1.GroupCursor.$Properties|null);
+
+            /** ExportGroupsResponse deniedGroups. */
+            deniedGroups: string[];
+
+            /**
+             * Creates a new ExportGroupsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportGroupsResponse instance
+             */
+            static create(properties: stratalog.v1.ExportGroupsResponse.$Shape): stratalog.v1.ExportGroupsResponse & stratalog.v1.ExportGroupsResponse.$Shape;
+            static create(properties?: stratalog.v1.ExportGroupsResponse.$Properties): stratalog.v1.ExportGroupsResponse;
+
+            /**
+             * Encodes the specified ExportGroupsResponse message. Does not implicitly {@link stratalog.v1.ExportGroupsResponse.verify|verify} messages.
+             * @param message ExportGroupsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ExportGroupsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportGroupsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ExportGroupsResponse & stratalog.v1.ExportGroupsResponse.$Shape} ExportGroupsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ExportGroupsResponse & stratalog.v1.ExportGroupsResponse.$Shape;
+        }
+
+        namespace ExportGroupsResponse {
+
+            /** Properties of an ExportGroupsResponse. */
+            interface $Properties {
+
+                /** ExportGroupsResponse entries */
+                entries?: (stratalog.v1.GroupStateEntry.$Properties[]|null);
+
+                /** ExportGroupsResponse next */
+                next?: (stratalog.v1.GroupCursor.$Properties|null);
+
+                /** ExportGroupsResponse deniedGroups */
+                deniedGroups?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportGroupsResponse. */
+            type $Shape = {
+              entries?: stratalog.v1.GroupStateEntry.$Shape[]|null;
+              next?: stratalog.v1.GroupCursor.$Shape|null;
+              deniedGroups?: string[]|null;
+              $unknowns?: Uint8Array[];
+            };
+        }
+
+        /**
+         * Properties of a GroupStateEntry.
+         * @deprecated Use stratalog.v1.GroupStateEntry.$Properties instead.
+         */
+        interface IGroupStateEntry extends stratalog.v1.GroupStateEntry.$Properties {
+        }
+
+        /** Represents a GroupStateEntry. */
+        class GroupStateEntry {
+
+            /**
+             * Constructs a new GroupStateEntry.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.GroupStateEntry.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GroupStateEntry groupId. */
+            groupId: string;
+
+            /** GroupStateEntry protocol. */
+            protocol?: (stratalog.v1.GroupProtocol.$Properties|null);
+
+            /** GroupStateEntry settings. */
+            settings?: (stratalog.v1.GroupSettings.$Properties|null);
+
+            /** GroupStateEntry offset. */
+            offset?: (stratalog.v1.GroupOffset.$Properties|null);
+
+            /** GroupStateEntry queue. */
+            queue?: (stratalog.v1.QueueProgress.$Properties|null);
+
+            /** GroupStateEntry state. */
+            state?: ("protocol"|"settings"|"offset"|"queue");
+
+            /**
+             * Creates a new GroupStateEntry instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GroupStateEntry instance
+             */
+            static create(properties: stratalog.v1.GroupStateEntry.$Shape): stratalog.v1.GroupStateEntry & stratalog.v1.GroupStateEntry.$Shape;
+            static create(properties?: stratalog.v1.GroupStateEntry.$Properties): stratalog.v1.GroupStateEntry;
+
+            /**
+             * Encodes the specified GroupStateEntry message. Does not implicitly {@link stratalog.v1.GroupStateEntry.verify|verify} messages.
+             * @param message GroupStateEntry message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.GroupStateEntry.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GroupStateEntry message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.GroupStateEntry & stratalog.v1.GroupStateEntry.$Shape} GroupStateEntry
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.GroupStateEntry & stratalog.v1.GroupStateEntry.$Shape;
+        }
+
+        namespace GroupStateEntry {
+
+            /** Properties of a GroupStateEntry. */
+            interface $Properties {
+
+                /** GroupStateEntry groupId */
+                groupId?: (string|null);
+
+                /** GroupStateEntry protocol */
+                protocol?: (stratalog.v1.GroupProtocol.$Properties|null);
+
+                /** GroupStateEntry settings */
+                settings?: (stratalog.v1.GroupSettings.$Properties|null);
+
+                /** GroupStateEntry offset */
+                offset?: (stratalog.v1.GroupOffset.$Properties|null);
+
+                /** GroupStateEntry queue */
+                queue?: (stratalog.v1.QueueProgress.$Properties|null);
+
+                /** GroupStateEntry state */
+                state?: ("protocol"|"settings"|"offset"|"queue");
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Narrowed shape of a GroupStateEntry. */
+            type $Shape = {
+              groupId?: string|null;
+              protocol?: stratalog.v1.GroupProtocol.$Shape|null;
+              settings?: stratalog.v1.GroupSettings.$Shape|null;
+              offset?: stratalog.v1.GroupOffset.$Shape|null;
+              queue?: stratalog.v1.QueueProgress.$Shape|null;
+              $unknowns?: Uint8Array[];
+            } & (
+              ({ state?: undefined; protocol?: null; settings?: null; offset?: null; queue?: null }|{ state?: "protocol"; protocol: stratalog.v1.GroupProtocol.$Shape; settings?: null; offset?: null; queue?: null }|{ state?: "settings"; protocol?: null; settings: stratalog.v1.GroupSettings.$Shape; offset?: null; queue?: null }|{ state?: "offset"; protocol?: null; settings?: null; offset: stratalog.v1.GroupOffset.$Shape; queue?: null }|{ state?: "queue"; protocol?: null; settings?: null; offset?: null; queue: stratalog.v1.QueueProgress.$Shape })
+            );
+        }
+
+        /**
+         * Properties of a GroupProtocol.
+         * @deprecated Use stratalog.v1.GroupProtocol.$Properties instead.
+         */
+        interface IGroupProtocol extends stratalog.v1.GroupProtocol.$Properties {
+        }
+
+        /** Represents a GroupProtocol. */
+        class GroupProtocol {
+
+            /**
+             * Constructs a new GroupProtocol.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.GroupProtocol.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GroupProtocol isClassic. */
+            isClassic: boolean;
+
+            /** GroupProtocol protocolType. */
+            protocolType: string;
+
+            /**
+             * Creates a new GroupProtocol instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GroupProtocol instance
+             */
+            static create(properties: stratalog.v1.GroupProtocol.$Shape): stratalog.v1.GroupProtocol & stratalog.v1.GroupProtocol.$Shape;
+            static create(properties?: stratalog.v1.GroupProtocol.$Properties): stratalog.v1.GroupProtocol;
+
+            /**
+             * Encodes the specified GroupProtocol message. Does not implicitly {@link stratalog.v1.GroupProtocol.verify|verify} messages.
+             * @param message GroupProtocol message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.GroupProtocol.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GroupProtocol message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.GroupProtocol & stratalog.v1.GroupProtocol.$Shape} GroupProtocol
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.GroupProtocol & stratalog.v1.GroupProtocol.$Shape;
+        }
+
+        namespace GroupProtocol {
+
+            /** Properties of a GroupProtocol. */
+            interface $Properties {
+
+                /** GroupProtocol isClassic */
+                isClassic?: (boolean|null);
+
+                /** GroupProtocol protocolType */
+                protocolType?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GroupProtocol. */
+            type $Shape = stratalog.v1.GroupProtocol.$Properties;
+        }
+
+        /**
+         * Properties of a GroupSettings.
+         * @deprecated Use stratalog.v1.GroupSettings.$Properties instead.
+         */
+        interface IGroupSettings extends stratalog.v1.GroupSettings.$Properties {
+        }
+
+        /** Represents a GroupSettings. */
+        class GroupSettings {
+
+            /**
+             * Constructs a new GroupSettings.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.GroupSettings.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GroupSettings settings. */
+            settings: { [k: string]: string };
+
+            /**
+             * Creates a new GroupSettings instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GroupSettings instance
+             */
+            static create(properties: stratalog.v1.GroupSettings.$Shape): stratalog.v1.GroupSettings & stratalog.v1.GroupSettings.$Shape;
+            static create(properties?: stratalog.v1.GroupSettings.$Properties): stratalog.v1.GroupSettings;
+
+            /**
+             * Encodes the specified GroupSettings message. Does not implicitly {@link stratalog.v1.GroupSettings.verify|verify} messages.
+             * @param message GroupSettings message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.GroupSettings.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GroupSettings message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.GroupSettings & stratalog.v1.GroupSettings.$Shape} GroupSettings
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.GroupSettings & stratalog.v1.GroupSettings.$Shape;
+        }
+
+        namespace GroupSettings {
+
+            /** Properties of a GroupSettings. */
+            interface $Properties {
+
+                /** GroupSettings settings */
+                settings?: ({ [k: string]: string }|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GroupSettings. */
+            type $Shape = stratalog.v1.GroupSettings.$Properties;
+        }
+
+        /**
+         * Properties of a GroupOffset.
+         * @deprecated Use stratalog.v1.GroupOffset.$Properties instead.
+         */
+        interface IGroupOffset extends stratalog.v1.GroupOffset.$Properties {
+        }
+
+        /** Represents a GroupOffset. */
+        class GroupOffset {
+
+            /**
+             * Constructs a new GroupOffset.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.GroupOffset.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GroupOffset topicId. */
+            topicId: Uint8Array;
+
+            /** GroupOffset partition. */
+            partition: number;
+
+            /** GroupOffset offset. */
+            offset: number;
+
+            /** GroupOffset leaderEpoch. */
+            leaderEpoch: number;
+
+            /** GroupOffset metadata. */
+            metadata: string;
+
+            /**
+             * Creates a new GroupOffset instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GroupOffset instance
+             */
+            static create(properties: stratalog.v1.GroupOffset.$Shape): stratalog.v1.GroupOffset & stratalog.v1.GroupOffset.$Shape;
+            static create(properties?: stratalog.v1.GroupOffset.$Properties): stratalog.v1.GroupOffset;
+
+            /**
+             * Encodes the specified GroupOffset message. Does not implicitly {@link stratalog.v1.GroupOffset.verify|verify} messages.
+             * @param message GroupOffset message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.GroupOffset.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GroupOffset message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.GroupOffset & stratalog.v1.GroupOffset.$Shape} GroupOffset
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.GroupOffset & stratalog.v1.GroupOffset.$Shape;
+        }
+
+        namespace GroupOffset {
+
+            /** Properties of a GroupOffset. */
+            interface $Properties {
+
+                /** GroupOffset topicId */
+                topicId?: (Uint8Array|null);
+
+                /** GroupOffset partition */
+                partition?: (number|null);
+
+                /** GroupOffset offset */
+                offset?: (number|null);
+
+                /** GroupOffset leaderEpoch */
+                leaderEpoch?: (number|null);
+
+                /** GroupOffset metadata */
+                metadata?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GroupOffset. */
+            type $Shape = stratalog.v1.GroupOffset.$Properties;
+        }
+
+        /**
+         * Properties of a QueueProgress.
+         * @deprecated Use stratalog.v1.QueueProgress.$Properties instead.
+         */
+        interface IQueueProgress extends stratalog.v1.QueueProgress.$Properties {
+        }
+
+        /** Represents a QueueProgress. */
+        class QueueProgress {
+
+            /**
+             * Constructs a new QueueProgress.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.QueueProgress.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** QueueProgress topicId. */
+            topicId: Uint8Array;
+
+            /** QueueProgress partition. */
+            partition: number;
+
+            /** QueueProgress endOffset. */
+            endOffset: number;
+
+            /** QueueProgress openOffsets. */
+            openOffsets: number[];
+
+            /** QueueProgress attempts. */
+            attempts: number[];
+
+            /** QueueProgress notBeforeMs. */
+            notBeforeMs: number[];
+
+            /**
+             * Creates a new QueueProgress instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns QueueProgress instance
+             */
+            static create(properties: stratalog.v1.QueueProgress.$Shape): stratalog.v1.QueueProgress & stratalog.v1.QueueProgress.$Shape;
+            static create(properties?: stratalog.v1.QueueProgress.$Properties): stratalog.v1.QueueProgress;
+
+            /**
+             * Encodes the specified QueueProgress message. Does not implicitly {@link stratalog.v1.QueueProgress.verify|verify} messages.
+             * @param message QueueProgress message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.QueueProgress.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a QueueProgress message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.QueueProgress & stratalog.v1.QueueProgress.$Shape} QueueProgress
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.QueueProgress & stratalog.v1.QueueProgress.$Shape;
+        }
+
+        namespace QueueProgress {
+
+            /** Properties of a QueueProgress. */
+            interface $Properties {
+
+                /** QueueProgress topicId */
+                topicId?: (Uint8Array|null);
+
+                /** QueueProgress partition */
+                partition?: (number|null);
+
+                /** QueueProgress endOffset */
+                endOffset?: (number|null);
+
+                /** QueueProgress openOffsets */
+                openOffsets?: (number[]|null);
+
+                /** QueueProgress attempts */
+                attempts?: (number[]|null);
+
+                /** QueueProgress notBeforeMs */
+                notBeforeMs?: (number[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a QueueProgress. */
+            type $Shape = stratalog.v1.QueueProgress.$Properties;
+        }
+
+        /**
+         * Properties of an ImportGroupStateRequest.
+         * @deprecated Use stratalog.v1.ImportGroupStateRequest.$Properties instead.
+         */
+        interface IImportGroupStateRequest extends stratalog.v1.ImportGroupStateRequest.$Properties {
+        }
+
+        /** Represents an ImportGroupStateRequest. */
+        class ImportGroupStateRequest {
+
+            /**
+             * Constructs a new ImportGroupStateRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ImportGroupStateRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ImportGroupStateRequest groupId. */
+            groupId: string;
+
+            /** ImportGroupStateRequest protocol. */
+            protocol?: (stratalog.v1.GroupProtocol.$Properties|null);
+
+            /** ImportGroupStateRequest settings. */
+            settings?: (stratalog.v1.GroupSettings.$Properties|null);
+
+            /** ImportGroupStateRequest queue. */
+            queue?: (stratalog.v1.QueueProgress.$Properties|null);
+
+            /** ImportGroupStateRequest state. */
+            state?: ("protocol"|"settings"|"queue");
+
+            /**
+             * Creates a new ImportGroupStateRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ImportGroupStateRequest instance
+             */
+            static create(properties: stratalog.v1.ImportGroupStateRequest.$Shape): stratalog.v1.ImportGroupStateRequest & stratalog.v1.ImportGroupStateRequest.$Shape;
+            static create(properties?: stratalog.v1.ImportGroupStateRequest.$Properties): stratalog.v1.ImportGroupStateRequest;
+
+            /**
+             * Encodes the specified ImportGroupStateRequest message. Does not implicitly {@link stratalog.v1.ImportGroupStateRequest.verify|verify} messages.
+             * @param message ImportGroupStateRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ImportGroupStateRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportGroupStateRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ImportGroupStateRequest & stratalog.v1.ImportGroupStateRequest.$Shape} ImportGroupStateRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ImportGroupStateRequest & stratalog.v1.ImportGroupStateRequest.$Shape;
+        }
+
+        namespace ImportGroupStateRequest {
+
+            /** Properties of an ImportGroupStateRequest. */
+            interface $Properties {
+
+                /** ImportGroupStateRequest groupId */
+                groupId?: (string|null);
+
+                /** ImportGroupStateRequest protocol */
+                protocol?: (stratalog.v1.GroupProtocol.$Properties|null);
+
+                /** ImportGroupStateRequest settings */
+                settings?: (stratalog.v1.GroupSettings.$Properties|null);
+
+                /** ImportGroupStateRequest queue */
+                queue?: (stratalog.v1.QueueProgress.$Properties|null);
+
+                /** ImportGroupStateRequest state */
+                state?: ("protocol"|"settings"|"queue");
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Narrowed shape of an ImportGroupStateRequest. */
+            type $Shape = {
+              groupId?: string|null;
+              protocol?: stratalog.v1.GroupProtocol.$Shape|null;
+              settings?: stratalog.v1.GroupSettings.$Shape|null;
+              queue?: stratalog.v1.QueueProgress.$Shape|null;
+              $unknowns?: Uint8Array[];
+            } & (
+              ({ state?: undefined; protocol?: null; settings?: null; queue?: null }|{ state?: "protocol"; protocol: stratalog.v1.GroupProtocol.$Shape; settings?: null; queue?: null }|{ state?: "settings"; protocol?: null; settings: stratalog.v1.GroupSettings.$Shape; queue?: null }|{ state?: "queue"; protocol?: null; settings?: null; queue: stratalog.v1.QueueProgress.$Shape })
+            );
+        }
+
+        /**
+         * Properties of an ImportGroupStateResponse.
+         * @deprecated Use stratalog.v1.ImportGroupStateResponse.$Properties instead.
+         */
+        interface IImportGroupStateResponse extends stratalog.v1.ImportGroupStateResponse.$Properties {
+        }
+
+        /** Represents an ImportGroupStateResponse. */
+        class ImportGroupStateResponse {
+
+            /**
+             * Constructs a new ImportGroupStateResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ImportGroupStateResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new ImportGroupStateResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ImportGroupStateResponse instance
+             */
+            static create(properties: stratalog.v1.ImportGroupStateResponse.$Shape): stratalog.v1.ImportGroupStateResponse & stratalog.v1.ImportGroupStateResponse.$Shape;
+            static create(properties?: stratalog.v1.ImportGroupStateResponse.$Properties): stratalog.v1.ImportGroupStateResponse;
+
+            /**
+             * Encodes the specified ImportGroupStateResponse message. Does not implicitly {@link stratalog.v1.ImportGroupStateResponse.verify|verify} messages.
+             * @param message ImportGroupStateResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ImportGroupStateResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportGroupStateResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ImportGroupStateResponse & stratalog.v1.ImportGroupStateResponse.$Shape} ImportGroupStateResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ImportGroupStateResponse & stratalog.v1.ImportGroupStateResponse.$Shape;
+        }
+
+        namespace ImportGroupStateResponse {
+
+            /** Properties of an ImportGroupStateResponse. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ImportGroupStateResponse. */
+            type $Shape = stratalog.v1.ImportGroupStateResponse.$Properties;
+        }
+
+        /**
+         * Properties of a StoredDelayedJob.
+         * @deprecated Use stratalog.v1.StoredDelayedJob.$Properties instead.
+         */
+        interface IStoredDelayedJob extends stratalog.v1.StoredDelayedJob.$Properties {
+        }
+
+        /** Represents a StoredDelayedJob. */
+        class StoredDelayedJob {
+
+            /**
+             * Constructs a new StoredDelayedJob.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.StoredDelayedJob.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** StoredDelayedJob id. */
+            id: string;
+
+            /** StoredDelayedJob dueMs. */
+            dueMs: number;
+
+            /** StoredDelayedJob everyMs. */
+            everyMs: number;
+
+            /** StoredDelayedJob cron. */
+            cron: string;
+
+            /** StoredDelayedJob timeZone. */
+            timeZone: string;
+
+            /** StoredDelayedJob priority. */
+            priority: number;
+
+            /** StoredDelayedJob key. */
+            key?: (Uint8Array|null);
+
+            /** StoredDelayedJob value. */
+            value?: (Uint8Array|null);
+
+            /** StoredDelayedJob headers. */
+            headers: stratalog.v1.JobHeader.$Properties[];
+
+            /** StoredDelayedJob keepsId. */
+            keepsId: boolean;
+
+            /** StoredDelayedJob isPut. */
+            isPut: boolean;
+
+            /**
+             * Creates a new StoredDelayedJob instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns StoredDelayedJob instance
+             */
+            static create(properties: stratalog.v1.StoredDelayedJob.$Shape): stratalog.v1.StoredDelayedJob & stratalog.v1.StoredDelayedJob.$Shape;
+            static create(properties?: stratalog.v1.StoredDelayedJob.$Properties): stratalog.v1.StoredDelayedJob;
+
+            /**
+             * Encodes the specified StoredDelayedJob message. Does not implicitly {@link stratalog.v1.StoredDelayedJob.verify|verify} messages.
+             * @param message StoredDelayedJob message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.StoredDelayedJob.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a StoredDelayedJob message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.StoredDelayedJob & stratalog.v1.StoredDelayedJob.$Shape} StoredDelayedJob
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.StoredDelayedJob & stratalog.v1.StoredDelayedJob.$Shape;
+        }
+
+        namespace StoredDelayedJob {
+
+            /** Properties of a StoredDelayedJob. */
+            interface $Properties {
+
+                /** StoredDelayedJob id */
+                id?: (string|null);
+
+                /** StoredDelayedJob dueMs */
+                dueMs?: (number|null);
+
+                /** StoredDelayedJob everyMs */
+                everyMs?: (number|null);
+
+                /** StoredDelayedJob cron */
+                cron?: (string|null);
+
+                /** StoredDelayedJob timeZone */
+                timeZone?: (string|null);
+
+                /** StoredDelayedJob priority */
+                priority?: (number|null);
+
+                /** StoredDelayedJob key */
+                key?: (Uint8Array|null);
+
+                /** StoredDelayedJob value */
+                value?: (Uint8Array|null);
+
+                /** StoredDelayedJob headers */
+                headers?: (stratalog.v1.JobHeader.$Properties[]|null);
+
+                /** StoredDelayedJob keepsId */
+                keepsId?: (boolean|null);
+
+                /** StoredDelayedJob isPut */
+                isPut?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a StoredDelayedJob. */
+            type $Shape = stratalog.v1.StoredDelayedJob.$Properties;
+        }
+
+        /**
+         * Properties of an ExportDelayedJobsRequest.
+         * @deprecated Use stratalog.v1.ExportDelayedJobsRequest.$Properties instead.
+         */
+        interface IExportDelayedJobsRequest extends stratalog.v1.ExportDelayedJobsRequest.$Properties {
+        }
+
+        /** Represents an ExportDelayedJobsRequest. */
+        class ExportDelayedJobsRequest {
+
+            /**
+             * Constructs a new ExportDelayedJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ExportDelayedJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportDelayedJobsRequest queue. */
+            queue: string;
+
+            /** ExportDelayedJobsRequest afterId. */
+            afterId: string;
+
+            /**
+             * Creates a new ExportDelayedJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportDelayedJobsRequest instance
+             */
+            static create(properties: stratalog.v1.ExportDelayedJobsRequest.$Shape): stratalog.v1.ExportDelayedJobsRequest & stratalog.v1.ExportDelayedJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.ExportDelayedJobsRequest.$Properties): stratalog.v1.ExportDelayedJobsRequest;
+
+            /**
+             * Encodes the specified ExportDelayedJobsRequest message. Does not implicitly {@link stratalog.v1.ExportDelayedJobsRequest.verify|verify} messages.
+             * @param message ExportDelayedJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ExportDelayedJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportDelayedJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ExportDelayedJobsRequest & stratalog.v1.ExportDelayedJobsRequest.$Shape} ExportDelayedJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ExportDelayedJobsRequest & stratalog.v1.ExportDelayedJobsRequest.$Shape;
+        }
+
+        namespace ExportDelayedJobsRequest {
+
+            /** Properties of an ExportDelayedJobsRequest. */
+            interface $Properties {
+
+                /** ExportDelayedJobsRequest queue */
+                queue?: (string|null);
+
+                /** ExportDelayedJobsRequest afterId */
+                afterId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportDelayedJobsRequest. */
+            type $Shape = stratalog.v1.ExportDelayedJobsRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ExportDelayedJobsResponse.
+         * @deprecated Use stratalog.v1.ExportDelayedJobsResponse.$Properties instead.
+         */
+        interface IExportDelayedJobsResponse extends stratalog.v1.ExportDelayedJobsResponse.$Properties {
+        }
+
+        /** Represents an ExportDelayedJobsResponse. */
+        class ExportDelayedJobsResponse {
+
+            /**
+             * Constructs a new ExportDelayedJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ExportDelayedJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportDelayedJobsResponse jobs. */
+            jobs: stratalog.v1.StoredDelayedJob.$Properties[];
+
+            /** ExportDelayedJobsResponse nextAfterId. */
+            nextAfterId: string;
+
+            /**
+             * Creates a new ExportDelayedJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportDelayedJobsResponse instance
+             */
+            static create(properties: stratalog.v1.ExportDelayedJobsResponse.$Shape): stratalog.v1.ExportDelayedJobsResponse & stratalog.v1.ExportDelayedJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.ExportDelayedJobsResponse.$Properties): stratalog.v1.ExportDelayedJobsResponse;
+
+            /**
+             * Encodes the specified ExportDelayedJobsResponse message. Does not implicitly {@link stratalog.v1.ExportDelayedJobsResponse.verify|verify} messages.
+             * @param message ExportDelayedJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ExportDelayedJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportDelayedJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ExportDelayedJobsResponse & stratalog.v1.ExportDelayedJobsResponse.$Shape} ExportDelayedJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ExportDelayedJobsResponse & stratalog.v1.ExportDelayedJobsResponse.$Shape;
+        }
+
+        namespace ExportDelayedJobsResponse {
+
+            /** Properties of an ExportDelayedJobsResponse. */
+            interface $Properties {
+
+                /** ExportDelayedJobsResponse jobs */
+                jobs?: (stratalog.v1.StoredDelayedJob.$Properties[]|null);
+
+                /** ExportDelayedJobsResponse nextAfterId */
+                nextAfterId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportDelayedJobsResponse. */
+            type $Shape = stratalog.v1.ExportDelayedJobsResponse.$Properties;
+        }
+
+        /**
+         * Properties of an ImportDelayedJobsRequest.
+         * @deprecated Use stratalog.v1.ImportDelayedJobsRequest.$Properties instead.
+         */
+        interface IImportDelayedJobsRequest extends stratalog.v1.ImportDelayedJobsRequest.$Properties {
+        }
+
+        /** Represents an ImportDelayedJobsRequest. */
+        class ImportDelayedJobsRequest {
+
+            /**
+             * Constructs a new ImportDelayedJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ImportDelayedJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ImportDelayedJobsRequest queue. */
+            queue: string;
+
+            /** ImportDelayedJobsRequest importId. */
+            importId: string;
+
+            /** ImportDelayedJobsRequest firstIndex. */
+            firstIndex: number;
+
+            /** ImportDelayedJobsRequest jobs. */
+            jobs: stratalog.v1.StoredDelayedJob.$Properties[];
+
+            /**
+             * Creates a new ImportDelayedJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ImportDelayedJobsRequest instance
+             */
+            static create(properties: stratalog.v1.ImportDelayedJobsRequest.$Shape): stratalog.v1.ImportDelayedJobsRequest & stratalog.v1.ImportDelayedJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.ImportDelayedJobsRequest.$Properties): stratalog.v1.ImportDelayedJobsRequest;
+
+            /**
+             * Encodes the specified ImportDelayedJobsRequest message. Does not implicitly {@link stratalog.v1.ImportDelayedJobsRequest.verify|verify} messages.
+             * @param message ImportDelayedJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ImportDelayedJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportDelayedJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ImportDelayedJobsRequest & stratalog.v1.ImportDelayedJobsRequest.$Shape} ImportDelayedJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ImportDelayedJobsRequest & stratalog.v1.ImportDelayedJobsRequest.$Shape;
+        }
+
+        namespace ImportDelayedJobsRequest {
+
+            /** Properties of an ImportDelayedJobsRequest. */
+            interface $Properties {
+
+                /** ImportDelayedJobsRequest queue */
+                queue?: (string|null);
+
+                /** ImportDelayedJobsRequest importId */
+                importId?: (string|null);
+
+                /** ImportDelayedJobsRequest firstIndex */
+                firstIndex?: (number|null);
+
+                /** ImportDelayedJobsRequest jobs */
+                jobs?: (stratalog.v1.StoredDelayedJob.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ImportDelayedJobsRequest. */
+            type $Shape = stratalog.v1.ImportDelayedJobsRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ImportDelayedJobsResponse.
+         * @deprecated Use stratalog.v1.ImportDelayedJobsResponse.$Properties instead.
+         */
+        interface IImportDelayedJobsResponse extends stratalog.v1.ImportDelayedJobsResponse.$Properties {
+        }
+
+        /** Represents an ImportDelayedJobsResponse. */
+        class ImportDelayedJobsResponse {
+
+            /**
+             * Constructs a new ImportDelayedJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ImportDelayedJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ImportDelayedJobsResponse hasBegun. */
+            hasBegun: boolean;
+
+            /** ImportDelayedJobsResponse importedCount. */
+            importedCount: number;
+
+            /**
+             * Creates a new ImportDelayedJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ImportDelayedJobsResponse instance
+             */
+            static create(properties: stratalog.v1.ImportDelayedJobsResponse.$Shape): stratalog.v1.ImportDelayedJobsResponse & stratalog.v1.ImportDelayedJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.ImportDelayedJobsResponse.$Properties): stratalog.v1.ImportDelayedJobsResponse;
+
+            /**
+             * Encodes the specified ImportDelayedJobsResponse message. Does not implicitly {@link stratalog.v1.ImportDelayedJobsResponse.verify|verify} messages.
+             * @param message ImportDelayedJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ImportDelayedJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportDelayedJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ImportDelayedJobsResponse & stratalog.v1.ImportDelayedJobsResponse.$Shape} ImportDelayedJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ImportDelayedJobsResponse & stratalog.v1.ImportDelayedJobsResponse.$Shape;
+        }
+
+        namespace ImportDelayedJobsResponse {
+
+            /** Properties of an ImportDelayedJobsResponse. */
+            interface $Properties {
+
+                /** ImportDelayedJobsResponse hasBegun */
+                hasBegun?: (boolean|null);
+
+                /** ImportDelayedJobsResponse importedCount */
+                importedCount?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ImportDelayedJobsResponse. */
+            type $Shape = stratalog.v1.ImportDelayedJobsResponse.$Properties;
+        }
+
+        /**
+         * Properties of an ExportSettingsRequest.
+         * @deprecated Use stratalog.v1.ExportSettingsRequest.$Properties instead.
+         */
+        interface IExportSettingsRequest extends stratalog.v1.ExportSettingsRequest.$Properties {
+        }
+
+        /** Represents an ExportSettingsRequest. */
+        class ExportSettingsRequest {
+
+            /**
+             * Constructs a new ExportSettingsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ExportSettingsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new ExportSettingsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportSettingsRequest instance
+             */
+            static create(properties: stratalog.v1.ExportSettingsRequest.$Shape): stratalog.v1.ExportSettingsRequest & stratalog.v1.ExportSettingsRequest.$Shape;
+            static create(properties?: stratalog.v1.ExportSettingsRequest.$Properties): stratalog.v1.ExportSettingsRequest;
+
+            /**
+             * Encodes the specified ExportSettingsRequest message. Does not implicitly {@link stratalog.v1.ExportSettingsRequest.verify|verify} messages.
+             * @param message ExportSettingsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ExportSettingsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportSettingsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ExportSettingsRequest & stratalog.v1.ExportSettingsRequest.$Shape} ExportSettingsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ExportSettingsRequest & stratalog.v1.ExportSettingsRequest.$Shape;
+        }
+
+        namespace ExportSettingsRequest {
+
+            /** Properties of an ExportSettingsRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportSettingsRequest. */
+            type $Shape = stratalog.v1.ExportSettingsRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ExportSettingsResponse.
+         * @deprecated Use stratalog.v1.ExportSettingsResponse.$Properties instead.
+         */
+        interface IExportSettingsResponse extends stratalog.v1.ExportSettingsResponse.$Properties {
+        }
+
+        /** Represents an ExportSettingsResponse. */
+        class ExportSettingsResponse {
+
+            /**
+             * Constructs a new ExportSettingsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ExportSettingsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportSettingsResponse scopes. */
+            scopes: stratalog.v1.DynamicSettings.$Properties[];
+
+            /**
+             * Creates a new ExportSettingsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportSettingsResponse instance
+             */
+            static create(properties: stratalog.v1.ExportSettingsResponse.$Shape): stratalog.v1.ExportSettingsResponse & stratalog.v1.ExportSettingsResponse.$Shape;
+            static create(properties?: stratalog.v1.ExportSettingsResponse.$Properties): stratalog.v1.ExportSettingsResponse;
+
+            /**
+             * Encodes the specified ExportSettingsResponse message. Does not implicitly {@link stratalog.v1.ExportSettingsResponse.verify|verify} messages.
+             * @param message ExportSettingsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ExportSettingsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportSettingsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ExportSettingsResponse & stratalog.v1.ExportSettingsResponse.$Shape} ExportSettingsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ExportSettingsResponse & stratalog.v1.ExportSettingsResponse.$Shape;
+        }
+
+        namespace ExportSettingsResponse {
+
+            /** Properties of an ExportSettingsResponse. */
+            interface $Properties {
+
+                /** ExportSettingsResponse scopes */
+                scopes?: (stratalog.v1.DynamicSettings.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportSettingsResponse. */
+            type $Shape = stratalog.v1.ExportSettingsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DynamicSettings.
+         * @deprecated Use stratalog.v1.DynamicSettings.$Properties instead.
+         */
+        interface IDynamicSettings extends stratalog.v1.DynamicSettings.$Properties {
+        }
+
+        /** Represents a DynamicSettings. */
+        class DynamicSettings {
+
+            /**
+             * Constructs a new DynamicSettings.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DynamicSettings.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DynamicSettings brokerId. */
+            brokerId?: (number|null);
+
+            /** DynamicSettings settings. */
+            settings: { [k: string]: string };
+
+            /**
+             * Creates a new DynamicSettings instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DynamicSettings instance
+             */
+            static create(properties: stratalog.v1.DynamicSettings.$Shape): stratalog.v1.DynamicSettings & stratalog.v1.DynamicSettings.$Shape;
+            static create(properties?: stratalog.v1.DynamicSettings.$Properties): stratalog.v1.DynamicSettings;
+
+            /**
+             * Encodes the specified DynamicSettings message. Does not implicitly {@link stratalog.v1.DynamicSettings.verify|verify} messages.
+             * @param message DynamicSettings message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DynamicSettings.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DynamicSettings message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DynamicSettings & stratalog.v1.DynamicSettings.$Shape} DynamicSettings
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DynamicSettings & stratalog.v1.DynamicSettings.$Shape;
+        }
+
+        namespace DynamicSettings {
+
+            /** Properties of a DynamicSettings. */
+            interface $Properties {
+
+                /** DynamicSettings brokerId */
+                brokerId?: (number|null);
+
+                /** DynamicSettings settings */
+                settings?: ({ [k: string]: string }|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DynamicSettings. */
+            type $Shape = stratalog.v1.DynamicSettings.$Properties;
+        }
+
+        /**
+         * Properties of a CreateQueueRequest.
+         * @deprecated Use stratalog.v1.CreateQueueRequest.$Properties instead.
+         */
+        interface ICreateQueueRequest extends stratalog.v1.CreateQueueRequest.$Properties {
+        }
+
+        /** Represents a CreateQueueRequest. */
+        class CreateQueueRequest {
+
+            /**
+             * Constructs a new CreateQueueRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.CreateQueueRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CreateQueueRequest queue. */
+            queue: string;
+
+            /** CreateQueueRequest partitionCount. */
+            partitionCount: number;
+
+            /** CreateQueueRequest replicationFactor. */
+            replicationFactor: number;
+
+            /** CreateQueueRequest byKey. */
+            byKey: boolean;
+
+            /** CreateQueueRequest priorities. */
+            priorities: boolean;
+
+            /**
+             * Creates a new CreateQueueRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CreateQueueRequest instance
+             */
+            static create(properties: stratalog.v1.CreateQueueRequest.$Shape): stratalog.v1.CreateQueueRequest & stratalog.v1.CreateQueueRequest.$Shape;
+            static create(properties?: stratalog.v1.CreateQueueRequest.$Properties): stratalog.v1.CreateQueueRequest;
+
+            /**
+             * Encodes the specified CreateQueueRequest message. Does not implicitly {@link stratalog.v1.CreateQueueRequest.verify|verify} messages.
+             * @param message CreateQueueRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.CreateQueueRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CreateQueueRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.CreateQueueRequest & stratalog.v1.CreateQueueRequest.$Shape} CreateQueueRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CreateQueueRequest & stratalog.v1.CreateQueueRequest.$Shape;
+        }
+
+        namespace CreateQueueRequest {
+
+            /** Properties of a CreateQueueRequest. */
+            interface $Properties {
+
+                /** CreateQueueRequest queue */
+                queue?: (string|null);
+
+                /** CreateQueueRequest partitionCount */
+                partitionCount?: (number|null);
+
+                /** CreateQueueRequest replicationFactor */
+                replicationFactor?: (number|null);
+
+                /** CreateQueueRequest byKey */
+                byKey?: (boolean|null);
+
+                /** CreateQueueRequest priorities */
+                priorities?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CreateQueueRequest. */
+            type $Shape = stratalog.v1.CreateQueueRequest.$Properties;
+        }
+
+        /**
+         * Properties of a CreateQueueResponse.
+         * @deprecated Use stratalog.v1.CreateQueueResponse.$Properties instead.
+         */
+        interface ICreateQueueResponse extends stratalog.v1.CreateQueueResponse.$Properties {
+        }
+
+        /** Represents a CreateQueueResponse. */
+        class CreateQueueResponse {
+
+            /**
+             * Constructs a new CreateQueueResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.CreateQueueResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CreateQueueResponse created. */
+            created: boolean;
+
+            /** CreateQueueResponse priorities. */
+            priorities: boolean;
+
+            /**
+             * Creates a new CreateQueueResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CreateQueueResponse instance
+             */
+            static create(properties: stratalog.v1.CreateQueueResponse.$Shape): stratalog.v1.CreateQueueResponse & stratalog.v1.CreateQueueResponse.$Shape;
+            static create(properties?: stratalog.v1.CreateQueueResponse.$Properties): stratalog.v1.CreateQueueResponse;
+
+            /**
+             * Encodes the specified CreateQueueResponse message. Does not implicitly {@link stratalog.v1.CreateQueueResponse.verify|verify} messages.
+             * @param message CreateQueueResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.CreateQueueResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CreateQueueResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.CreateQueueResponse & stratalog.v1.CreateQueueResponse.$Shape} CreateQueueResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CreateQueueResponse & stratalog.v1.CreateQueueResponse.$Shape;
+        }
+
+        namespace CreateQueueResponse {
+
+            /** Properties of a CreateQueueResponse. */
+            interface $Properties {
+
+                /** CreateQueueResponse created */
+                created?: (boolean|null);
+
+                /** CreateQueueResponse priorities */
+                priorities?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CreateQueueResponse. */
+            type $Shape = stratalog.v1.CreateQueueResponse.$Properties;
+        }
+
+        /**
+         * Properties of a WorkRequest.
+         * @deprecated Use stratalog.v1.WorkRequest.$Properties instead.
+         */
+        interface IWorkRequest extends stratalog.v1.WorkRequest.$Properties {
+        }
+
+        /** Represents a WorkRequest. */
+        class WorkRequest {
+
+            /**
+             * Constructs a new WorkRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.WorkRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** WorkRequest start. */
+            start?: (stratalog.v1.WorkStart.$Properties|null);
+
+            /** WorkRequest want. */
+            want: number;
+
+            /** WorkRequest stop. */
+            stop: boolean;
+
+            /** WorkRequest results. */
+            results: stratalog.v1.JobResult.$Properties[];
+
+            /** WorkRequest takes. */
+            takes: stratalog.v1.JobTake.$Properties[];
+
+            /** WorkRequest cancelledTakes. */
+            cancelledTakes: number[];
+
+            /** WorkRequest extend. */
+            extend: boolean;
+
+            /** WorkRequest wantAhead. */
+            wantAhead: number;
+
+            /**
+             * Creates a new WorkRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns WorkRequest instance
+             */
+            static create(properties: stratalog.v1.WorkRequest.$Shape): stratalog.v1.WorkRequest & stratalog.v1.WorkRequest.$Shape;
+            static create(properties?: stratalog.v1.WorkRequest.$Properties): stratalog.v1.WorkRequest;
+
+            /**
+             * Encodes the specified WorkRequest message. Does not implicitly {@link stratalog.v1.WorkRequest.verify|verify} messages.
+             * @param message WorkRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.WorkRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a WorkRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.WorkRequest & stratalog.v1.WorkRequest.$Shape} WorkRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.WorkRequest & stratalog.v1.WorkRequest.$Shape;
+        }
+
+        namespace WorkRequest {
+
+            /** Properties of a WorkRequest. */
+            interface $Properties {
+
+                /** WorkRequest start */
+                start?: (stratalog.v1.WorkStart.$Properties|null);
+
+                /** WorkRequest want */
+                want?: (number|null);
+
+                /** WorkRequest stop */
+                stop?: (boolean|null);
+
+                /** WorkRequest results */
+                results?: (stratalog.v1.JobResult.$Properties[]|null);
+
+                /** WorkRequest takes */
+                takes?: (stratalog.v1.JobTake.$Properties[]|null);
+
+                /** WorkRequest cancelledTakes */
+                cancelledTakes?: (number[]|null);
+
+                /** WorkRequest extend */
+                extend?: (boolean|null);
+
+                /** WorkRequest wantAhead */
+                wantAhead?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a WorkRequest. */
+            type $Shape = {
+              start?: stratalog.v1.WorkStart.$Shape|null;
+              want?: number|null;
+              stop?: boolean|null;
+              results?: stratalog.v1.JobResult.$Shape[]|null;
+              takes?: stratalog.v1.JobTake.$Shape[]|null;
+              cancelledTakes?: number[]|null;
+              extend?: boolean|null;
+              wantAhead?: number|null;
+              $unknowns?: Uint8Array[];
+            };
+        }
+
+        /**
+         * Properties of a JobTake.
+         * @deprecated Use stratalog.v1.JobTake.$Properties instead.
+         */
+        interface IJobTake extends stratalog.v1.JobTake.$Properties {
+        }
+
+        /** Represents a JobTake. */
+        class JobTake {
+
+            /**
+             * Constructs a new JobTake.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobTake.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobTake id. */
+            id: number;
+
+            /** JobTake count. */
+            count: number;
+
+            /** JobTake waitMs. */
+            waitMs: number;
+
+            /**
+             * Creates a new JobTake instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobTake instance
+             */
+            static create(properties: stratalog.v1.JobTake.$Shape): stratalog.v1.JobTake & stratalog.v1.JobTake.$Shape;
+            static create(properties?: stratalog.v1.JobTake.$Properties): stratalog.v1.JobTake;
+
+            /**
+             * Encodes the specified JobTake message. Does not implicitly {@link stratalog.v1.JobTake.verify|verify} messages.
+             * @param message JobTake message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobTake.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobTake message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobTake & stratalog.v1.JobTake.$Shape} JobTake
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobTake & stratalog.v1.JobTake.$Shape;
+        }
+
+        namespace JobTake {
+
+            /** Properties of a JobTake. */
+            interface $Properties {
+
+                /** JobTake id */
+                id?: (number|null);
+
+                /** JobTake count */
+                count?: (number|null);
+
+                /** JobTake waitMs */
+                waitMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobTake. */
+            type $Shape = stratalog.v1.JobTake.$Properties;
+        }
+
+        /**
+         * Properties of a WorkStart.
+         * @deprecated Use stratalog.v1.WorkStart.$Properties instead.
+         */
+        interface IWorkStart extends stratalog.v1.WorkStart.$Properties {
+        }
+
+        /** Represents a WorkStart. */
+        class WorkStart {
+
+            /**
+             * Constructs a new WorkStart.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.WorkStart.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** WorkStart queue. */
+            queue: string;
+
+            /** WorkStart group. */
+            group: string;
+
+            /** WorkStart lockMs. */
+            lockMs: number;
+
+            /** WorkStart exclusive. */
+            exclusive: boolean;
+
+            /**
+             * Creates a new WorkStart instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns WorkStart instance
+             */
+            static create(properties: stratalog.v1.WorkStart.$Shape): stratalog.v1.WorkStart & stratalog.v1.WorkStart.$Shape;
+            static create(properties?: stratalog.v1.WorkStart.$Properties): stratalog.v1.WorkStart;
+
+            /**
+             * Encodes the specified WorkStart message. Does not implicitly {@link stratalog.v1.WorkStart.verify|verify} messages.
+             * @param message WorkStart message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.WorkStart.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a WorkStart message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.WorkStart & stratalog.v1.WorkStart.$Shape} WorkStart
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.WorkStart & stratalog.v1.WorkStart.$Shape;
+        }
+
+        namespace WorkStart {
+
+            /** Properties of a WorkStart. */
+            interface $Properties {
+
+                /** WorkStart queue */
+                queue?: (string|null);
+
+                /** WorkStart group */
+                group?: (string|null);
+
+                /** WorkStart lockMs */
+                lockMs?: (number|null);
+
+                /** WorkStart exclusive */
+                exclusive?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a WorkStart. */
+            type $Shape = stratalog.v1.WorkStart.$Properties;
+        }
+
+        /**
+         * Properties of a WorkResponse.
+         * @deprecated Use stratalog.v1.WorkResponse.$Properties instead.
+         */
+        interface IWorkResponse extends stratalog.v1.WorkResponse.$Properties {
+        }
+
+        /** Represents a WorkResponse. */
+        class WorkResponse {
+
+            /**
+             * Constructs a new WorkResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.WorkResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** WorkResponse jobs. */
+            jobs: stratalog.v1.Job.$Properties[];
+
+            /** WorkResponse settledCount. */
+            settledCount: number;
+
+            /** WorkResponse refusals. */
+            refusals: stratalog.v1.JobRefusal.$Properties[];
+
+            /** WorkResponse lost. */
+            lost: stratalog.v1.JobDelivery.$Properties[];
+
+            /** WorkResponse idle. */
+            idle: boolean;
+
+            /** WorkResponse taken. */
+            taken: stratalog.v1.JobsTaken.$Properties[];
+
+            /** WorkResponse aheadCount. */
+            aheadCount: number;
+
+            /**
+             * Creates a new WorkResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns WorkResponse instance
+             */
+            static create(properties: stratalog.v1.WorkResponse.$Shape): stratalog.v1.WorkResponse & stratalog.v1.WorkResponse.$Shape;
+            static create(properties?: stratalog.v1.WorkResponse.$Properties): stratalog.v1.WorkResponse;
+
+            /**
+             * Encodes the specified WorkResponse message. Does not implicitly {@link stratalog.v1.WorkResponse.verify|verify} messages.
+             * @param message WorkResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.WorkResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a WorkResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.WorkResponse & stratalog.v1.WorkResponse.$Shape} WorkResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.WorkResponse & stratalog.v1.WorkResponse.$Shape;
+        }
+
+        namespace WorkResponse {
+
+            /** Properties of a WorkResponse. */
+            interface $Properties {
+
+                /** WorkResponse jobs */
+                jobs?: (stratalog.v1.Job.$Properties[]|null);
+
+                /** WorkResponse settledCount */
+                settledCount?: (number|null);
+
+                /** WorkResponse refusals */
+                refusals?: (stratalog.v1.JobRefusal.$Properties[]|null);
+
+                /** WorkResponse lost */
+                lost?: (stratalog.v1.JobDelivery.$Properties[]|null);
+
+                /** WorkResponse idle */
+                idle?: (boolean|null);
+
+                /** WorkResponse taken */
+                taken?: (stratalog.v1.JobsTaken.$Properties[]|null);
+
+                /** WorkResponse aheadCount */
+                aheadCount?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a WorkResponse. */
+            type $Shape = stratalog.v1.WorkResponse.$Properties;
+        }
+
+        /**
+         * Properties of a JobsTaken.
+         * @deprecated Use stratalog.v1.JobsTaken.$Properties instead.
+         */
+        interface IJobsTaken extends stratalog.v1.JobsTaken.$Properties {
+        }
+
+        /** Represents a JobsTaken. */
+        class JobsTaken {
+
+            /**
+             * Constructs a new JobsTaken.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobsTaken.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobsTaken id. */
+            id: number;
+
+            /** JobsTaken jobs. */
+            jobs: stratalog.v1.Job.$Properties[];
+
+            /**
+             * Creates a new JobsTaken instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobsTaken instance
+             */
+            static create(properties: stratalog.v1.JobsTaken.$Shape): stratalog.v1.JobsTaken & stratalog.v1.JobsTaken.$Shape;
+            static create(properties?: stratalog.v1.JobsTaken.$Properties): stratalog.v1.JobsTaken;
+
+            /**
+             * Encodes the specified JobsTaken message. Does not implicitly {@link stratalog.v1.JobsTaken.verify|verify} messages.
+             * @param message JobsTaken message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobsTaken.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobsTaken message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobsTaken & stratalog.v1.JobsTaken.$Shape} JobsTaken
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobsTaken & stratalog.v1.JobsTaken.$Shape;
+        }
+
+        namespace JobsTaken {
+
+            /** Properties of a JobsTaken. */
+            interface $Properties {
+
+                /** JobsTaken id */
+                id?: (number|null);
+
+                /** JobsTaken jobs */
+                jobs?: (stratalog.v1.Job.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobsTaken. */
+            type $Shape = stratalog.v1.JobsTaken.$Properties;
+        }
+
+        /**
+         * Properties of a JobDelivery.
+         * @deprecated Use stratalog.v1.JobDelivery.$Properties instead.
+         */
+        interface IJobDelivery extends stratalog.v1.JobDelivery.$Properties {
+        }
+
+        /** Represents a JobDelivery. */
+        class JobDelivery {
+
+            /**
+             * Constructs a new JobDelivery.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobDelivery.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobDelivery partition. */
+            partition: number;
+
+            /** JobDelivery offset. */
+            offset: number;
+
+            /** JobDelivery attempt. */
+            attempt: number;
+
+            /** JobDelivery epoch. */
+            epoch: number;
+
+            /**
+             * Creates a new JobDelivery instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobDelivery instance
+             */
+            static create(properties: stratalog.v1.JobDelivery.$Shape): stratalog.v1.JobDelivery & stratalog.v1.JobDelivery.$Shape;
+            static create(properties?: stratalog.v1.JobDelivery.$Properties): stratalog.v1.JobDelivery;
+
+            /**
+             * Encodes the specified JobDelivery message. Does not implicitly {@link stratalog.v1.JobDelivery.verify|verify} messages.
+             * @param message JobDelivery message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobDelivery.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobDelivery message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobDelivery & stratalog.v1.JobDelivery.$Shape} JobDelivery
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobDelivery & stratalog.v1.JobDelivery.$Shape;
+        }
+
+        namespace JobDelivery {
+
+            /** Properties of a JobDelivery. */
+            interface $Properties {
+
+                /** JobDelivery partition */
+                partition?: (number|null);
+
+                /** JobDelivery offset */
+                offset?: (number|null);
+
+                /** JobDelivery attempt */
+                attempt?: (number|null);
+
+                /** JobDelivery epoch */
+                epoch?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobDelivery. */
+            type $Shape = stratalog.v1.JobDelivery.$Properties;
+        }
+
+        /**
+         * Properties of a Job.
+         * @deprecated Use stratalog.v1.Job.$Properties instead.
+         */
+        interface IJob extends stratalog.v1.Job.$Properties {
+        }
+
+        /** Represents a Job. */
+        class Job {
+
+            /**
+             * Constructs a new Job.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.Job.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Job delivery. */
+            delivery?: (stratalog.v1.JobDelivery.$Properties|null);
+
+            /** Job putAtMs. */
+            putAtMs: number;
+
+            /** Job key. */
+            key?: (Uint8Array|null);
+
+            /** Job value. */
+            value?: (Uint8Array|null);
+
+            /** Job headers. */
+            headers: stratalog.v1.JobHeader.$Properties[];
+
+            /** Job lockedUntilMs. */
+            lockedUntilMs: number;
+
+            /**
+             * Creates a new Job instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Job instance
+             */
+            static create(properties: stratalog.v1.Job.$Shape): stratalog.v1.Job & stratalog.v1.Job.$Shape;
+            static create(properties?: stratalog.v1.Job.$Properties): stratalog.v1.Job;
+
+            /**
+             * Encodes the specified Job message. Does not implicitly {@link stratalog.v1.Job.verify|verify} messages.
+             * @param message Job message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.Job.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Job message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.Job & stratalog.v1.Job.$Shape} Job
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.Job & stratalog.v1.Job.$Shape;
+        }
+
+        namespace Job {
+
+            /** Properties of a Job. */
+            interface $Properties {
+
+                /** Job delivery */
+                delivery?: (stratalog.v1.JobDelivery.$Properties|null);
+
+                /** Job putAtMs */
+                putAtMs?: (number|null);
+
+                /** Job key */
+                key?: (Uint8Array|null);
+
+                /** Job value */
+                value?: (Uint8Array|null);
+
+                /** Job headers */
+                headers?: (stratalog.v1.JobHeader.$Properties[]|null);
+
+                /** Job lockedUntilMs */
+                lockedUntilMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Job. */
+            type $Shape = stratalog.v1.Job.$Properties;
+        }
+
+        /**
+         * Properties of a JobHeader.
+         * @deprecated Use stratalog.v1.JobHeader.$Properties instead.
+         */
+        interface IJobHeader extends stratalog.v1.JobHeader.$Properties {
+        }
+
+        /** Represents a JobHeader. */
+        class JobHeader {
+
+            /**
+             * Constructs a new JobHeader.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobHeader.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobHeader key. */
+            key: string;
+
+            /** JobHeader value. */
+            value?: (Uint8Array|null);
+
+            /**
+             * Creates a new JobHeader instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobHeader instance
+             */
+            static create(properties: stratalog.v1.JobHeader.$Shape): stratalog.v1.JobHeader & stratalog.v1.JobHeader.$Shape;
+            static create(properties?: stratalog.v1.JobHeader.$Properties): stratalog.v1.JobHeader;
+
+            /**
+             * Encodes the specified JobHeader message. Does not implicitly {@link stratalog.v1.JobHeader.verify|verify} messages.
+             * @param message JobHeader message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobHeader.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobHeader message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobHeader & stratalog.v1.JobHeader.$Shape} JobHeader
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobHeader & stratalog.v1.JobHeader.$Shape;
+        }
+
+        namespace JobHeader {
+
+            /** Properties of a JobHeader. */
+            interface $Properties {
+
+                /** JobHeader key */
+                key?: (string|null);
+
+                /** JobHeader value */
+                value?: (Uint8Array|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobHeader. */
+            type $Shape = stratalog.v1.JobHeader.$Properties;
+        }
+
+        /**
+         * Properties of a JobResult.
+         * @deprecated Use stratalog.v1.JobResult.$Properties instead.
+         */
+        interface IJobResult extends stratalog.v1.JobResult.$Properties {
+        }
+
+        /** Represents a JobResult. */
+        class JobResult {
+
+            /**
+             * Constructs a new JobResult.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobResult.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobResult delivery. */
+            delivery?: (stratalog.v1.JobDelivery.$Properties|null);
+
+            /** JobResult done. */
+            done?: (boolean|null);
+
+            /** JobResult retry. */
+            retry?: (stratalog.v1.JobRetry.$Properties|null);
+
+            /** JobResult fail. */
+            fail?: (string|null);
+
+            /** JobResult extend. */
+            extend?: (boolean|null);
+
+            /** JobResult giveBack. */
+            giveBack?: (boolean|null);
+
+            /** JobResult doneWith. */
+            doneWith?: (stratalog.v1.TransactionId.$Properties|null);
+
+            /** JobResult outcome. */
+            outcome?: ("done"|"retry"|"fail"|"extend"|"giveBack"|"doneWith");
+
+            /**
+             * Creates a new JobResult instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobResult instance
+             */
+            static create(properties: stratalog.v1.JobResult.$Shape): stratalog.v1.JobResult & stratalog.v1.JobResult.$Shape;
+            static create(properties?: stratalog.v1.JobResult.$Properties): stratalog.v1.JobResult;
+
+            /**
+             * Encodes the specified JobResult message. Does not implicitly {@link stratalog.v1.JobResult.verify|verify} messages.
+             * @param message JobResult message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobResult.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobResult message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobResult & stratalog.v1.JobResult.$Shape} JobResult
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobResult & stratalog.v1.JobResult.$Shape;
+        }
+
+        namespace JobResult {
+
+            /** Properties of a JobResult. */
+            interface $Properties {
+
+                /** JobResult delivery */
+                delivery?: (stratalog.v1.JobDelivery.$Properties|null);
+
+                /** JobResult done */
+                done?: (boolean|null);
+
+                /** JobResult retry */
+                retry?: (stratalog.v1.JobRetry.$Properties|null);
+
+                /** JobResult fail */
+                fail?: (string|null);
+
+                /** JobResult extend */
+                extend?: (boolean|null);
+
+                /** JobResult giveBack */
+                giveBack?: (boolean|null);
+
+                /** JobResult doneWith */
+                doneWith?: (stratalog.v1.TransactionId.$Properties|null);
+
+                /** JobResult outcome */
+                outcome?: ("done"|"retry"|"fail"|"extend"|"giveBack"|"doneWith");
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Narrowed shape of a JobResult. */
+            type $Shape = {
+              delivery?: stratalog.v1.JobDelivery.$Shape|null;
+              done?: boolean|null;
+              retry?: stratalog.v1.JobRetry.$Shape|null;
+              fail?: string|null;
+              extend?: boolean|null;
+              giveBack?: boolean|null;
+              doneWith?: stratalog.v1.TransactionId.$Shape|null;
+              $unknowns?: Uint8Array[];
+            } & (
+              ({ outcome?: undefined; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "done"; done: boolean; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "retry"; done?: null; retry: stratalog.v1.JobRetry.$Shape; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "fail"; done?: null; retry?: null; fail: string; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "extend"; done?: null; retry?: null; fail?: null; extend: boolean; giveBack?: null; doneWith?: null }|{ outcome?: "giveBack"; done?: null; retry?: null; fail?: null; extend?: null; giveBack: boolean; doneWith?: null }|{ outcome?: "doneWith"; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith: stratalog.v1.TransactionId.$Shape })
+            );
+        }
+
+        /**
+         * Properties of a JobRetry.
+         * @deprecated Use stratalog.v1.JobRetry.$Properties instead.
+         */
+        interface IJobRetry extends stratalog.v1.JobRetry.$Properties {
+        }
+
+        /** Represents a JobRetry. */
+        class JobRetry {
+
+            /**
+             * Constructs a new JobRetry.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobRetry.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobRetry delayMs. */
+            delayMs?: (number|null);
+
+            /**
+             * Creates a new JobRetry instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobRetry instance
+             */
+            static create(properties: stratalog.v1.JobRetry.$Shape): stratalog.v1.JobRetry & stratalog.v1.JobRetry.$Shape;
+            static create(properties?: stratalog.v1.JobRetry.$Properties): stratalog.v1.JobRetry;
+
+            /**
+             * Encodes the specified JobRetry message. Does not implicitly {@link stratalog.v1.JobRetry.verify|verify} messages.
+             * @param message JobRetry message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobRetry.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobRetry message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobRetry & stratalog.v1.JobRetry.$Shape} JobRetry
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobRetry & stratalog.v1.JobRetry.$Shape;
+        }
+
+        namespace JobRetry {
+
+            /** Properties of a JobRetry. */
+            interface $Properties {
+
+                /** JobRetry delayMs */
+                delayMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobRetry. */
+            type $Shape = stratalog.v1.JobRetry.$Properties;
+        }
+
+        /**
+         * Properties of a JobRefusal.
+         * @deprecated Use stratalog.v1.JobRefusal.$Properties instead.
+         */
+        interface IJobRefusal extends stratalog.v1.JobRefusal.$Properties {
+        }
+
+        /** Represents a JobRefusal. */
+        class JobRefusal {
+
+            /**
+             * Constructs a new JobRefusal.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobRefusal.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobRefusal index. */
+            index: number;
+
+            /** JobRefusal error. */
+            error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+            /**
+             * Creates a new JobRefusal instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobRefusal instance
+             */
+            static create(properties: stratalog.v1.JobRefusal.$Shape): stratalog.v1.JobRefusal & stratalog.v1.JobRefusal.$Shape;
+            static create(properties?: stratalog.v1.JobRefusal.$Properties): stratalog.v1.JobRefusal;
+
+            /**
+             * Encodes the specified JobRefusal message. Does not implicitly {@link stratalog.v1.JobRefusal.verify|verify} messages.
+             * @param message JobRefusal message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobRefusal.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobRefusal message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobRefusal & stratalog.v1.JobRefusal.$Shape} JobRefusal
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobRefusal & stratalog.v1.JobRefusal.$Shape;
+        }
+
+        namespace JobRefusal {
+
+            /** Properties of a JobRefusal. */
+            interface $Properties {
+
+                /** JobRefusal index */
+                index?: (number|null);
+
+                /** JobRefusal error */
+                error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobRefusal. */
+            type $Shape = stratalog.v1.JobRefusal.$Properties;
+        }
+
+        /**
+         * Properties of a TakeJobsRequest.
+         * @deprecated Use stratalog.v1.TakeJobsRequest.$Properties instead.
+         */
+        interface ITakeJobsRequest extends stratalog.v1.TakeJobsRequest.$Properties {
+        }
+
+        /** Represents a TakeJobsRequest. */
+        class TakeJobsRequest {
+
+            /**
+             * Constructs a new TakeJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TakeJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TakeJobsRequest start. */
+            start?: (stratalog.v1.WorkStart.$Properties|null);
+
+            /** TakeJobsRequest count. */
+            count: number;
+
+            /** TakeJobsRequest waitMs. */
+            waitMs: number;
+
+            /**
+             * Creates a new TakeJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TakeJobsRequest instance
+             */
+            static create(properties: stratalog.v1.TakeJobsRequest.$Shape): stratalog.v1.TakeJobsRequest & stratalog.v1.TakeJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.TakeJobsRequest.$Properties): stratalog.v1.TakeJobsRequest;
+
+            /**
+             * Encodes the specified TakeJobsRequest message. Does not implicitly {@link stratalog.v1.TakeJobsRequest.verify|verify} messages.
+             * @param message TakeJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TakeJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TakeJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TakeJobsRequest & stratalog.v1.TakeJobsRequest.$Shape} TakeJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TakeJobsRequest & stratalog.v1.TakeJobsRequest.$Shape;
+        }
+
+        namespace TakeJobsRequest {
+
+            /** Properties of a TakeJobsRequest. */
+            interface $Properties {
+
+                /** TakeJobsRequest start */
+                start?: (stratalog.v1.WorkStart.$Properties|null);
+
+                /** TakeJobsRequest count */
+                count?: (number|null);
+
+                /** TakeJobsRequest waitMs */
+                waitMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TakeJobsRequest. */
+            type $Shape = stratalog.v1.TakeJobsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a TakeJobsResponse.
+         * @deprecated Use stratalog.v1.TakeJobsResponse.$Properties instead.
+         */
+        interface ITakeJobsResponse extends stratalog.v1.TakeJobsResponse.$Properties {
+        }
+
+        /** Represents a TakeJobsResponse. */
+        class TakeJobsResponse {
+
+            /**
+             * Constructs a new TakeJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TakeJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TakeJobsResponse jobs. */
+            jobs: stratalog.v1.Job.$Properties[];
+
+            /**
+             * Creates a new TakeJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TakeJobsResponse instance
+             */
+            static create(properties: stratalog.v1.TakeJobsResponse.$Shape): stratalog.v1.TakeJobsResponse & stratalog.v1.TakeJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.TakeJobsResponse.$Properties): stratalog.v1.TakeJobsResponse;
+
+            /**
+             * Encodes the specified TakeJobsResponse message. Does not implicitly {@link stratalog.v1.TakeJobsResponse.verify|verify} messages.
+             * @param message TakeJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TakeJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TakeJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TakeJobsResponse & stratalog.v1.TakeJobsResponse.$Shape} TakeJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TakeJobsResponse & stratalog.v1.TakeJobsResponse.$Shape;
+        }
+
+        namespace TakeJobsResponse {
+
+            /** Properties of a TakeJobsResponse. */
+            interface $Properties {
+
+                /** TakeJobsResponse jobs */
+                jobs?: (stratalog.v1.Job.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TakeJobsResponse. */
+            type $Shape = stratalog.v1.TakeJobsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a SettleJobsRequest.
+         * @deprecated Use stratalog.v1.SettleJobsRequest.$Properties instead.
+         */
+        interface ISettleJobsRequest extends stratalog.v1.SettleJobsRequest.$Properties {
+        }
+
+        /** Represents a SettleJobsRequest. */
+        class SettleJobsRequest {
+
+            /**
+             * Constructs a new SettleJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.SettleJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SettleJobsRequest queue. */
+            queue: string;
+
+            /** SettleJobsRequest group. */
+            group: string;
+
+            /** SettleJobsRequest results. */
+            results: stratalog.v1.JobResult.$Properties[];
+
+            /**
+             * Creates a new SettleJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns SettleJobsRequest instance
+             */
+            static create(properties: stratalog.v1.SettleJobsRequest.$Shape): stratalog.v1.SettleJobsRequest & stratalog.v1.SettleJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.SettleJobsRequest.$Properties): stratalog.v1.SettleJobsRequest;
+
+            /**
+             * Encodes the specified SettleJobsRequest message. Does not implicitly {@link stratalog.v1.SettleJobsRequest.verify|verify} messages.
+             * @param message SettleJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.SettleJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SettleJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.SettleJobsRequest & stratalog.v1.SettleJobsRequest.$Shape} SettleJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SettleJobsRequest & stratalog.v1.SettleJobsRequest.$Shape;
+        }
+
+        namespace SettleJobsRequest {
+
+            /** Properties of a SettleJobsRequest. */
+            interface $Properties {
+
+                /** SettleJobsRequest queue */
+                queue?: (string|null);
+
+                /** SettleJobsRequest group */
+                group?: (string|null);
+
+                /** SettleJobsRequest results */
+                results?: (stratalog.v1.JobResult.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SettleJobsRequest. */
+            type $Shape = {
+              queue?: string|null;
+              group?: string|null;
+              results?: stratalog.v1.JobResult.$Shape[]|null;
+              $unknowns?: Uint8Array[];
+            };
+        }
+
+        /**
+         * Properties of a SettleJobsResponse.
+         * @deprecated Use stratalog.v1.SettleJobsResponse.$Properties instead.
+         */
+        interface ISettleJobsResponse extends stratalog.v1.SettleJobsResponse.$Properties {
+        }
+
+        /** Represents a SettleJobsResponse. */
+        class SettleJobsResponse {
+
+            /**
+             * Constructs a new SettleJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.SettleJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SettleJobsResponse refusals. */
+            refusals: stratalog.v1.JobRefusal.$Properties[];
+
+            /**
+             * Creates a new SettleJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns SettleJobsResponse instance
+             */
+            static create(properties: stratalog.v1.SettleJobsResponse.$Shape): stratalog.v1.SettleJobsResponse & stratalog.v1.SettleJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.SettleJobsResponse.$Properties): stratalog.v1.SettleJobsResponse;
+
+            /**
+             * Encodes the specified SettleJobsResponse message. Does not implicitly {@link stratalog.v1.SettleJobsResponse.verify|verify} messages.
+             * @param message SettleJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.SettleJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SettleJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.SettleJobsResponse & stratalog.v1.SettleJobsResponse.$Shape} SettleJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SettleJobsResponse & stratalog.v1.SettleJobsResponse.$Shape;
+        }
+
+        namespace SettleJobsResponse {
+
+            /** Properties of a SettleJobsResponse. */
+            interface $Properties {
+
+                /** SettleJobsResponse refusals */
+                refusals?: (stratalog.v1.JobRefusal.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SettleJobsResponse. */
+            type $Shape = stratalog.v1.SettleJobsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DelayJobsRequest.
+         * @deprecated Use stratalog.v1.DelayJobsRequest.$Properties instead.
+         */
+        interface IDelayJobsRequest extends stratalog.v1.DelayJobsRequest.$Properties {
+        }
+
+        /** Represents a DelayJobsRequest. */
+        class DelayJobsRequest {
+
+            /**
+             * Constructs a new DelayJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DelayJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DelayJobsRequest queue. */
+            queue: string;
+
+            /** DelayJobsRequest jobs. */
+            jobs: stratalog.v1.DelayedJob.$Properties[];
+
+            /**
+             * Creates a new DelayJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DelayJobsRequest instance
+             */
+            static create(properties: stratalog.v1.DelayJobsRequest.$Shape): stratalog.v1.DelayJobsRequest & stratalog.v1.DelayJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.DelayJobsRequest.$Properties): stratalog.v1.DelayJobsRequest;
+
+            /**
+             * Encodes the specified DelayJobsRequest message. Does not implicitly {@link stratalog.v1.DelayJobsRequest.verify|verify} messages.
+             * @param message DelayJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DelayJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DelayJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DelayJobsRequest & stratalog.v1.DelayJobsRequest.$Shape} DelayJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DelayJobsRequest & stratalog.v1.DelayJobsRequest.$Shape;
+        }
+
+        namespace DelayJobsRequest {
+
+            /** Properties of a DelayJobsRequest. */
+            interface $Properties {
+
+                /** DelayJobsRequest queue */
+                queue?: (string|null);
+
+                /** DelayJobsRequest jobs */
+                jobs?: (stratalog.v1.DelayedJob.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DelayJobsRequest. */
+            type $Shape = stratalog.v1.DelayJobsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a DelayedJob.
+         * @deprecated Use stratalog.v1.DelayedJob.$Properties instead.
+         */
+        interface IDelayedJob extends stratalog.v1.DelayedJob.$Properties {
+        }
+
+        /** Represents a DelayedJob. */
+        class DelayedJob {
+
+            /**
+             * Constructs a new DelayedJob.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DelayedJob.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DelayedJob id. */
+            id: string;
+
+            /** DelayedJob delayMs. */
+            delayMs: number;
+
+            /** DelayedJob everyMs. */
+            everyMs: number;
+
+            /** DelayedJob key. */
+            key?: (Uint8Array|null);
+
+            /** DelayedJob value. */
+            value?: (Uint8Array|null);
+
+            /** DelayedJob headers. */
+            headers: stratalog.v1.JobHeader.$Properties[];
+
+            /** DelayedJob cron. */
+            cron: string;
+
+            /** DelayedJob timeZone. */
+            timeZone: string;
+
+            /** DelayedJob priority. */
+            priority: number;
+
+            /** DelayedJob unlessPut. */
+            unlessPut: boolean;
+
+            /** DelayedJob atMs. */
+            atMs: number;
+
+            /**
+             * Creates a new DelayedJob instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DelayedJob instance
+             */
+            static create(properties: stratalog.v1.DelayedJob.$Shape): stratalog.v1.DelayedJob & stratalog.v1.DelayedJob.$Shape;
+            static create(properties?: stratalog.v1.DelayedJob.$Properties): stratalog.v1.DelayedJob;
+
+            /**
+             * Encodes the specified DelayedJob message. Does not implicitly {@link stratalog.v1.DelayedJob.verify|verify} messages.
+             * @param message DelayedJob message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DelayedJob.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DelayedJob message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DelayedJob & stratalog.v1.DelayedJob.$Shape} DelayedJob
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DelayedJob & stratalog.v1.DelayedJob.$Shape;
+        }
+
+        namespace DelayedJob {
+
+            /** Properties of a DelayedJob. */
+            interface $Properties {
+
+                /** DelayedJob id */
+                id?: (string|null);
+
+                /** DelayedJob delayMs */
+                delayMs?: (number|null);
+
+                /** DelayedJob everyMs */
+                everyMs?: (number|null);
+
+                /** DelayedJob key */
+                key?: (Uint8Array|null);
+
+                /** DelayedJob value */
+                value?: (Uint8Array|null);
+
+                /** DelayedJob headers */
+                headers?: (stratalog.v1.JobHeader.$Properties[]|null);
+
+                /** DelayedJob cron */
+                cron?: (string|null);
+
+                /** DelayedJob timeZone */
+                timeZone?: (string|null);
+
+                /** DelayedJob priority */
+                priority?: (number|null);
+
+                /** DelayedJob unlessPut */
+                unlessPut?: (boolean|null);
+
+                /** DelayedJob atMs */
+                atMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DelayedJob. */
+            type $Shape = stratalog.v1.DelayedJob.$Properties;
+        }
+
+        /**
+         * Properties of a DelayJobsResponse.
+         * @deprecated Use stratalog.v1.DelayJobsResponse.$Properties instead.
+         */
+        interface IDelayJobsResponse extends stratalog.v1.DelayJobsResponse.$Properties {
+        }
+
+        /** Represents a DelayJobsResponse. */
+        class DelayJobsResponse {
+
+            /**
+             * Constructs a new DelayJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DelayJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DelayJobsResponse ids. */
+            ids: string[];
+
+            /**
+             * Creates a new DelayJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DelayJobsResponse instance
+             */
+            static create(properties: stratalog.v1.DelayJobsResponse.$Shape): stratalog.v1.DelayJobsResponse & stratalog.v1.DelayJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.DelayJobsResponse.$Properties): stratalog.v1.DelayJobsResponse;
+
+            /**
+             * Encodes the specified DelayJobsResponse message. Does not implicitly {@link stratalog.v1.DelayJobsResponse.verify|verify} messages.
+             * @param message DelayJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DelayJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DelayJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DelayJobsResponse & stratalog.v1.DelayJobsResponse.$Shape} DelayJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DelayJobsResponse & stratalog.v1.DelayJobsResponse.$Shape;
+        }
+
+        namespace DelayJobsResponse {
+
+            /** Properties of a DelayJobsResponse. */
+            interface $Properties {
+
+                /** DelayJobsResponse ids */
+                ids?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DelayJobsResponse. */
+            type $Shape = stratalog.v1.DelayJobsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a CancelJobRequest.
+         * @deprecated Use stratalog.v1.CancelJobRequest.$Properties instead.
+         */
+        interface ICancelJobRequest extends stratalog.v1.CancelJobRequest.$Properties {
+        }
+
+        /** Represents a CancelJobRequest. */
+        class CancelJobRequest {
+
+            /**
+             * Constructs a new CancelJobRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.CancelJobRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CancelJobRequest queue. */
+            queue: string;
+
+            /** CancelJobRequest id. */
+            id: string;
+
+            /**
+             * Creates a new CancelJobRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CancelJobRequest instance
+             */
+            static create(properties: stratalog.v1.CancelJobRequest.$Shape): stratalog.v1.CancelJobRequest & stratalog.v1.CancelJobRequest.$Shape;
+            static create(properties?: stratalog.v1.CancelJobRequest.$Properties): stratalog.v1.CancelJobRequest;
+
+            /**
+             * Encodes the specified CancelJobRequest message. Does not implicitly {@link stratalog.v1.CancelJobRequest.verify|verify} messages.
+             * @param message CancelJobRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.CancelJobRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CancelJobRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.CancelJobRequest & stratalog.v1.CancelJobRequest.$Shape} CancelJobRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CancelJobRequest & stratalog.v1.CancelJobRequest.$Shape;
+        }
+
+        namespace CancelJobRequest {
+
+            /** Properties of a CancelJobRequest. */
+            interface $Properties {
+
+                /** CancelJobRequest queue */
+                queue?: (string|null);
+
+                /** CancelJobRequest id */
+                id?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CancelJobRequest. */
+            type $Shape = stratalog.v1.CancelJobRequest.$Properties;
+        }
+
+        /**
+         * Properties of a CancelJobResponse.
+         * @deprecated Use stratalog.v1.CancelJobResponse.$Properties instead.
+         */
+        interface ICancelJobResponse extends stratalog.v1.CancelJobResponse.$Properties {
+        }
+
+        /** Represents a CancelJobResponse. */
+        class CancelJobResponse {
+
+            /**
+             * Constructs a new CancelJobResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.CancelJobResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CancelJobResponse cancelled. */
+            cancelled: boolean;
+
+            /**
+             * Creates a new CancelJobResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CancelJobResponse instance
+             */
+            static create(properties: stratalog.v1.CancelJobResponse.$Shape): stratalog.v1.CancelJobResponse & stratalog.v1.CancelJobResponse.$Shape;
+            static create(properties?: stratalog.v1.CancelJobResponse.$Properties): stratalog.v1.CancelJobResponse;
+
+            /**
+             * Encodes the specified CancelJobResponse message. Does not implicitly {@link stratalog.v1.CancelJobResponse.verify|verify} messages.
+             * @param message CancelJobResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.CancelJobResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CancelJobResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.CancelJobResponse & stratalog.v1.CancelJobResponse.$Shape} CancelJobResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CancelJobResponse & stratalog.v1.CancelJobResponse.$Shape;
+        }
+
+        namespace CancelJobResponse {
+
+            /** Properties of a CancelJobResponse. */
+            interface $Properties {
+
+                /** CancelJobResponse cancelled */
+                cancelled?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CancelJobResponse. */
+            type $Shape = stratalog.v1.CancelJobResponse.$Properties;
+        }
+
+        /**
+         * Properties of a RequestJobRequest.
+         * @deprecated Use stratalog.v1.RequestJobRequest.$Properties instead.
+         */
+        interface IRequestJobRequest extends stratalog.v1.RequestJobRequest.$Properties {
+        }
+
+        /** Represents a RequestJobRequest. */
+        class RequestJobRequest {
+
+            /**
+             * Constructs a new RequestJobRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RequestJobRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RequestJobRequest queue. */
+            queue: string;
+
+            /** RequestJobRequest key. */
+            key?: (Uint8Array|null);
+
+            /** RequestJobRequest value. */
+            value?: (Uint8Array|null);
+
+            /** RequestJobRequest headers. */
+            headers: stratalog.v1.JobHeader.$Properties[];
+
+            /** RequestJobRequest timeoutMs. */
+            timeoutMs: number;
+
+            /**
+             * Creates a new RequestJobRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RequestJobRequest instance
+             */
+            static create(properties: stratalog.v1.RequestJobRequest.$Shape): stratalog.v1.RequestJobRequest & stratalog.v1.RequestJobRequest.$Shape;
+            static create(properties?: stratalog.v1.RequestJobRequest.$Properties): stratalog.v1.RequestJobRequest;
+
+            /**
+             * Encodes the specified RequestJobRequest message. Does not implicitly {@link stratalog.v1.RequestJobRequest.verify|verify} messages.
+             * @param message RequestJobRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RequestJobRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RequestJobRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RequestJobRequest & stratalog.v1.RequestJobRequest.$Shape} RequestJobRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RequestJobRequest & stratalog.v1.RequestJobRequest.$Shape;
+        }
+
+        namespace RequestJobRequest {
+
+            /** Properties of a RequestJobRequest. */
+            interface $Properties {
+
+                /** RequestJobRequest queue */
+                queue?: (string|null);
+
+                /** RequestJobRequest key */
+                key?: (Uint8Array|null);
+
+                /** RequestJobRequest value */
+                value?: (Uint8Array|null);
+
+                /** RequestJobRequest headers */
+                headers?: (stratalog.v1.JobHeader.$Properties[]|null);
+
+                /** RequestJobRequest timeoutMs */
+                timeoutMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RequestJobRequest. */
+            type $Shape = stratalog.v1.RequestJobRequest.$Properties;
+        }
+
+        /**
+         * Properties of a RequestJobResponse.
+         * @deprecated Use stratalog.v1.RequestJobResponse.$Properties instead.
+         */
+        interface IRequestJobResponse extends stratalog.v1.RequestJobResponse.$Properties {
+        }
+
+        /** Represents a RequestJobResponse. */
+        class RequestJobResponse {
+
+            /**
+             * Constructs a new RequestJobResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RequestJobResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RequestJobResponse value. */
+            value?: (Uint8Array|null);
+
+            /**
+             * Creates a new RequestJobResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RequestJobResponse instance
+             */
+            static create(properties: stratalog.v1.RequestJobResponse.$Shape): stratalog.v1.RequestJobResponse & stratalog.v1.RequestJobResponse.$Shape;
+            static create(properties?: stratalog.v1.RequestJobResponse.$Properties): stratalog.v1.RequestJobResponse;
+
+            /**
+             * Encodes the specified RequestJobResponse message. Does not implicitly {@link stratalog.v1.RequestJobResponse.verify|verify} messages.
+             * @param message RequestJobResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RequestJobResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RequestJobResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RequestJobResponse & stratalog.v1.RequestJobResponse.$Shape} RequestJobResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RequestJobResponse & stratalog.v1.RequestJobResponse.$Shape;
+        }
+
+        namespace RequestJobResponse {
+
+            /** Properties of a RequestJobResponse. */
+            interface $Properties {
+
+                /** RequestJobResponse value */
+                value?: (Uint8Array|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RequestJobResponse. */
+            type $Shape = stratalog.v1.RequestJobResponse.$Properties;
+        }
+
+        /**
+         * Properties of an AnswerJobRequest.
+         * @deprecated Use stratalog.v1.AnswerJobRequest.$Properties instead.
+         */
+        interface IAnswerJobRequest extends stratalog.v1.AnswerJobRequest.$Properties {
+        }
+
+        /** Represents an AnswerJobRequest. */
+        class AnswerJobRequest {
+
+            /**
+             * Constructs a new AnswerJobRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.AnswerJobRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** AnswerJobRequest queue. */
+            queue: string;
+
+            /** AnswerJobRequest replyTo. */
+            replyTo: string;
+
+            /** AnswerJobRequest correlationId. */
+            correlationId: string;
+
+            /** AnswerJobRequest value. */
+            value?: (Uint8Array|null);
+
+            /** AnswerJobRequest failure. */
+            failure?: (string|null);
+
+            /**
+             * Creates a new AnswerJobRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AnswerJobRequest instance
+             */
+            static create(properties: stratalog.v1.AnswerJobRequest.$Shape): stratalog.v1.AnswerJobRequest & stratalog.v1.AnswerJobRequest.$Shape;
+            static create(properties?: stratalog.v1.AnswerJobRequest.$Properties): stratalog.v1.AnswerJobRequest;
+
+            /**
+             * Encodes the specified AnswerJobRequest message. Does not implicitly {@link stratalog.v1.AnswerJobRequest.verify|verify} messages.
+             * @param message AnswerJobRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.AnswerJobRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AnswerJobRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.AnswerJobRequest & stratalog.v1.AnswerJobRequest.$Shape} AnswerJobRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.AnswerJobRequest & stratalog.v1.AnswerJobRequest.$Shape;
+        }
+
+        namespace AnswerJobRequest {
+
+            /** Properties of an AnswerJobRequest. */
+            interface $Properties {
+
+                /** AnswerJobRequest queue */
+                queue?: (string|null);
+
+                /** AnswerJobRequest replyTo */
+                replyTo?: (string|null);
+
+                /** AnswerJobRequest correlationId */
+                correlationId?: (string|null);
+
+                /** AnswerJobRequest value */
+                value?: (Uint8Array|null);
+
+                /** AnswerJobRequest failure */
+                failure?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AnswerJobRequest. */
+            type $Shape = stratalog.v1.AnswerJobRequest.$Properties;
+        }
+
+        /**
+         * Properties of an AnswerJobResponse.
+         * @deprecated Use stratalog.v1.AnswerJobResponse.$Properties instead.
+         */
+        interface IAnswerJobResponse extends stratalog.v1.AnswerJobResponse.$Properties {
+        }
+
+        /** Represents an AnswerJobResponse. */
+        class AnswerJobResponse {
+
+            /**
+             * Constructs a new AnswerJobResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.AnswerJobResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new AnswerJobResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AnswerJobResponse instance
+             */
+            static create(properties: stratalog.v1.AnswerJobResponse.$Shape): stratalog.v1.AnswerJobResponse & stratalog.v1.AnswerJobResponse.$Shape;
+            static create(properties?: stratalog.v1.AnswerJobResponse.$Properties): stratalog.v1.AnswerJobResponse;
+
+            /**
+             * Encodes the specified AnswerJobResponse message. Does not implicitly {@link stratalog.v1.AnswerJobResponse.verify|verify} messages.
+             * @param message AnswerJobResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.AnswerJobResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AnswerJobResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.AnswerJobResponse & stratalog.v1.AnswerJobResponse.$Shape} AnswerJobResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.AnswerJobResponse & stratalog.v1.AnswerJobResponse.$Shape;
+        }
+
+        namespace AnswerJobResponse {
+
+            /** Properties of an AnswerJobResponse. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AnswerJobResponse. */
+            type $Shape = stratalog.v1.AnswerJobResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DescribeQueueRequest.
+         * @deprecated Use stratalog.v1.DescribeQueueRequest.$Properties instead.
+         */
+        interface IDescribeQueueRequest extends stratalog.v1.DescribeQueueRequest.$Properties {
+        }
+
+        /** Represents a DescribeQueueRequest. */
+        class DescribeQueueRequest {
+
+            /**
+             * Constructs a new DescribeQueueRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DescribeQueueRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DescribeQueueRequest queue. */
+            queue: string;
+
+            /** DescribeQueueRequest group. */
+            group: string;
+
+            /**
+             * Creates a new DescribeQueueRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DescribeQueueRequest instance
+             */
+            static create(properties: stratalog.v1.DescribeQueueRequest.$Shape): stratalog.v1.DescribeQueueRequest & stratalog.v1.DescribeQueueRequest.$Shape;
+            static create(properties?: stratalog.v1.DescribeQueueRequest.$Properties): stratalog.v1.DescribeQueueRequest;
+
+            /**
+             * Encodes the specified DescribeQueueRequest message. Does not implicitly {@link stratalog.v1.DescribeQueueRequest.verify|verify} messages.
+             * @param message DescribeQueueRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DescribeQueueRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DescribeQueueRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DescribeQueueRequest & stratalog.v1.DescribeQueueRequest.$Shape} DescribeQueueRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DescribeQueueRequest & stratalog.v1.DescribeQueueRequest.$Shape;
+        }
+
+        namespace DescribeQueueRequest {
+
+            /** Properties of a DescribeQueueRequest. */
+            interface $Properties {
+
+                /** DescribeQueueRequest queue */
+                queue?: (string|null);
+
+                /** DescribeQueueRequest group */
+                group?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DescribeQueueRequest. */
+            type $Shape = stratalog.v1.DescribeQueueRequest.$Properties;
+        }
+
+        /**
+         * Properties of a DescribeQueueResponse.
+         * @deprecated Use stratalog.v1.DescribeQueueResponse.$Properties instead.
+         */
+        interface IDescribeQueueResponse extends stratalog.v1.DescribeQueueResponse.$Properties {
+        }
+
+        /** Represents a DescribeQueueResponse. */
+        class DescribeQueueResponse {
+
+            /**
+             * Constructs a new DescribeQueueResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DescribeQueueResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DescribeQueueResponse ready. */
+            ready: number;
+
+            /** DescribeQueueResponse taken. */
+            taken: number;
+
+            /** DescribeQueueResponse delayed. */
+            delayed: number;
+
+            /** DescribeQueueResponse dead. */
+            dead: number;
+
+            /** DescribeQueueResponse oldestAtMs. */
+            oldestAtMs: number;
+
+            /** DescribeQueueResponse waitingWorkers. */
+            waitingWorkers: number;
+
+            /** DescribeQueueResponse partitions. */
+            partitions: stratalog.v1.QueuePartition.$Properties[];
+
+            /** DescribeQueueResponse scheduled. */
+            scheduled: number;
+
+            /**
+             * Creates a new DescribeQueueResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DescribeQueueResponse instance
+             */
+            static create(properties: stratalog.v1.DescribeQueueResponse.$Shape): stratalog.v1.DescribeQueueResponse & stratalog.v1.DescribeQueueResponse.$Shape;
+            static create(properties?: stratalog.v1.DescribeQueueResponse.$Properties): stratalog.v1.DescribeQueueResponse;
+
+            /**
+             * Encodes the specified DescribeQueueResponse message. Does not implicitly {@link stratalog.v1.DescribeQueueResponse.verify|verify} messages.
+             * @param message DescribeQueueResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DescribeQueueResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DescribeQueueResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DescribeQueueResponse & stratalog.v1.DescribeQueueResponse.$Shape} DescribeQueueResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DescribeQueueResponse & stratalog.v1.DescribeQueueResponse.$Shape;
+        }
+
+        namespace DescribeQueueResponse {
+
+            /** Properties of a DescribeQueueResponse. */
+            interface $Properties {
+
+                /** DescribeQueueResponse ready */
+                ready?: (number|null);
+
+                /** DescribeQueueResponse taken */
+                taken?: (number|null);
+
+                /** DescribeQueueResponse delayed */
+                delayed?: (number|null);
+
+                /** DescribeQueueResponse dead */
+                dead?: (number|null);
+
+                /** DescribeQueueResponse oldestAtMs */
+                oldestAtMs?: (number|null);
+
+                /** DescribeQueueResponse waitingWorkers */
+                waitingWorkers?: (number|null);
+
+                /** DescribeQueueResponse partitions */
+                partitions?: (stratalog.v1.QueuePartition.$Properties[]|null);
+
+                /** DescribeQueueResponse scheduled */
+                scheduled?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DescribeQueueResponse. */
+            type $Shape = stratalog.v1.DescribeQueueResponse.$Properties;
+        }
+
+        /**
+         * Properties of a QueuePartition.
+         * @deprecated Use stratalog.v1.QueuePartition.$Properties instead.
+         */
+        interface IQueuePartition extends stratalog.v1.QueuePartition.$Properties {
+        }
+
+        /** Represents a QueuePartition. */
+        class QueuePartition {
+
+            /**
+             * Constructs a new QueuePartition.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.QueuePartition.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** QueuePartition partition. */
+            partition: number;
+
+            /** QueuePartition firstOpenOffset. */
+            firstOpenOffset: number;
+
+            /** QueuePartition endOffset. */
+            endOffset: number;
+
+            /**
+             * Creates a new QueuePartition instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns QueuePartition instance
+             */
+            static create(properties: stratalog.v1.QueuePartition.$Shape): stratalog.v1.QueuePartition & stratalog.v1.QueuePartition.$Shape;
+            static create(properties?: stratalog.v1.QueuePartition.$Properties): stratalog.v1.QueuePartition;
+
+            /**
+             * Encodes the specified QueuePartition message. Does not implicitly {@link stratalog.v1.QueuePartition.verify|verify} messages.
+             * @param message QueuePartition message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.QueuePartition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a QueuePartition message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.QueuePartition & stratalog.v1.QueuePartition.$Shape} QueuePartition
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.QueuePartition & stratalog.v1.QueuePartition.$Shape;
+        }
+
+        namespace QueuePartition {
+
+            /** Properties of a QueuePartition. */
+            interface $Properties {
+
+                /** QueuePartition partition */
+                partition?: (number|null);
+
+                /** QueuePartition firstOpenOffset */
+                firstOpenOffset?: (number|null);
+
+                /** QueuePartition endOffset */
+                endOffset?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a QueuePartition. */
+            type $Shape = stratalog.v1.QueuePartition.$Properties;
+        }
+
+        /**
+         * Properties of a PeekJobsRequest.
+         * @deprecated Use stratalog.v1.PeekJobsRequest.$Properties instead.
+         */
+        interface IPeekJobsRequest extends stratalog.v1.PeekJobsRequest.$Properties {
+        }
+
+        /** Represents a PeekJobsRequest. */
+        class PeekJobsRequest {
+
+            /**
+             * Constructs a new PeekJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PeekJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PeekJobsRequest queue. */
+            queue: string;
+
+            /** PeekJobsRequest group. */
+            group: string;
+
+            /** PeekJobsRequest count. */
+            count: number;
+
+            /**
+             * Creates a new PeekJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PeekJobsRequest instance
+             */
+            static create(properties: stratalog.v1.PeekJobsRequest.$Shape): stratalog.v1.PeekJobsRequest & stratalog.v1.PeekJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.PeekJobsRequest.$Properties): stratalog.v1.PeekJobsRequest;
+
+            /**
+             * Encodes the specified PeekJobsRequest message. Does not implicitly {@link stratalog.v1.PeekJobsRequest.verify|verify} messages.
+             * @param message PeekJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PeekJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PeekJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PeekJobsRequest & stratalog.v1.PeekJobsRequest.$Shape} PeekJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PeekJobsRequest & stratalog.v1.PeekJobsRequest.$Shape;
+        }
+
+        namespace PeekJobsRequest {
+
+            /** Properties of a PeekJobsRequest. */
+            interface $Properties {
+
+                /** PeekJobsRequest queue */
+                queue?: (string|null);
+
+                /** PeekJobsRequest group */
+                group?: (string|null);
+
+                /** PeekJobsRequest count */
+                count?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PeekJobsRequest. */
+            type $Shape = stratalog.v1.PeekJobsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a PeekJobsResponse.
+         * @deprecated Use stratalog.v1.PeekJobsResponse.$Properties instead.
+         */
+        interface IPeekJobsResponse extends stratalog.v1.PeekJobsResponse.$Properties {
+        }
+
+        /** Represents a PeekJobsResponse. */
+        class PeekJobsResponse {
+
+            /**
+             * Constructs a new PeekJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PeekJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PeekJobsResponse jobs. */
+            jobs: stratalog.v1.Job.$Properties[];
+
+            /**
+             * Creates a new PeekJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PeekJobsResponse instance
+             */
+            static create(properties: stratalog.v1.PeekJobsResponse.$Shape): stratalog.v1.PeekJobsResponse & stratalog.v1.PeekJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.PeekJobsResponse.$Properties): stratalog.v1.PeekJobsResponse;
+
+            /**
+             * Encodes the specified PeekJobsResponse message. Does not implicitly {@link stratalog.v1.PeekJobsResponse.verify|verify} messages.
+             * @param message PeekJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PeekJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PeekJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PeekJobsResponse & stratalog.v1.PeekJobsResponse.$Shape} PeekJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PeekJobsResponse & stratalog.v1.PeekJobsResponse.$Shape;
+        }
+
+        namespace PeekJobsResponse {
+
+            /** Properties of a PeekJobsResponse. */
+            interface $Properties {
+
+                /** PeekJobsResponse jobs */
+                jobs?: (stratalog.v1.Job.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PeekJobsResponse. */
+            type $Shape = stratalog.v1.PeekJobsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a PurgeQueueRequest.
+         * @deprecated Use stratalog.v1.PurgeQueueRequest.$Properties instead.
+         */
+        interface IPurgeQueueRequest extends stratalog.v1.PurgeQueueRequest.$Properties {
+        }
+
+        /** Represents a PurgeQueueRequest. */
+        class PurgeQueueRequest {
+
+            /**
+             * Constructs a new PurgeQueueRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PurgeQueueRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PurgeQueueRequest queue. */
+            queue: string;
+
+            /** PurgeQueueRequest group. */
+            group: string;
+
+            /**
+             * Creates a new PurgeQueueRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PurgeQueueRequest instance
+             */
+            static create(properties: stratalog.v1.PurgeQueueRequest.$Shape): stratalog.v1.PurgeQueueRequest & stratalog.v1.PurgeQueueRequest.$Shape;
+            static create(properties?: stratalog.v1.PurgeQueueRequest.$Properties): stratalog.v1.PurgeQueueRequest;
+
+            /**
+             * Encodes the specified PurgeQueueRequest message. Does not implicitly {@link stratalog.v1.PurgeQueueRequest.verify|verify} messages.
+             * @param message PurgeQueueRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PurgeQueueRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PurgeQueueRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PurgeQueueRequest & stratalog.v1.PurgeQueueRequest.$Shape} PurgeQueueRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PurgeQueueRequest & stratalog.v1.PurgeQueueRequest.$Shape;
+        }
+
+        namespace PurgeQueueRequest {
+
+            /** Properties of a PurgeQueueRequest. */
+            interface $Properties {
+
+                /** PurgeQueueRequest queue */
+                queue?: (string|null);
+
+                /** PurgeQueueRequest group */
+                group?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PurgeQueueRequest. */
+            type $Shape = stratalog.v1.PurgeQueueRequest.$Properties;
+        }
+
+        /**
+         * Properties of a PurgeQueueResponse.
+         * @deprecated Use stratalog.v1.PurgeQueueResponse.$Properties instead.
+         */
+        interface IPurgeQueueResponse extends stratalog.v1.PurgeQueueResponse.$Properties {
+        }
+
+        /** Represents a PurgeQueueResponse. */
+        class PurgeQueueResponse {
+
+            /**
+             * Constructs a new PurgeQueueResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PurgeQueueResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new PurgeQueueResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PurgeQueueResponse instance
+             */
+            static create(properties: stratalog.v1.PurgeQueueResponse.$Shape): stratalog.v1.PurgeQueueResponse & stratalog.v1.PurgeQueueResponse.$Shape;
+            static create(properties?: stratalog.v1.PurgeQueueResponse.$Properties): stratalog.v1.PurgeQueueResponse;
+
+            /**
+             * Encodes the specified PurgeQueueResponse message. Does not implicitly {@link stratalog.v1.PurgeQueueResponse.verify|verify} messages.
+             * @param message PurgeQueueResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PurgeQueueResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PurgeQueueResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PurgeQueueResponse & stratalog.v1.PurgeQueueResponse.$Shape} PurgeQueueResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PurgeQueueResponse & stratalog.v1.PurgeQueueResponse.$Shape;
+        }
+
+        namespace PurgeQueueResponse {
+
+            /** Properties of a PurgeQueueResponse. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PurgeQueueResponse. */
+            type $Shape = stratalog.v1.PurgeQueueResponse.$Properties;
+        }
+
+        /**
          * Properties of a CoordinatorKey.
          * @deprecated Use stratalog.v1.CoordinatorKey.$Properties instead.
          */
@@ -13455,6 +17502,9 @@ export namespace stratalog {
             /** OffsetAnswer highWatermark. */
             highWatermark: number;
 
+            /** OffsetAnswer lastStableOffset. */
+            lastStableOffset?: (number|null);
+
             /**
              * Creates a new OffsetAnswer instance using the specified properties.
              * @param [properties] Properties to set
@@ -13513,6 +17563,9 @@ export namespace stratalog {
 
                 /** OffsetAnswer highWatermark */
                 highWatermark?: (number|null);
+
+                /** OffsetAnswer lastStableOffset */
+                lastStableOffset?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -16946,2633 +20999,6 @@ export namespace stratalog {
         }
 
         /**
-         * Properties of a CreateQueueRequest.
-         * @deprecated Use stratalog.v1.CreateQueueRequest.$Properties instead.
-         */
-        interface ICreateQueueRequest extends stratalog.v1.CreateQueueRequest.$Properties {
-        }
-
-        /** Represents a CreateQueueRequest. */
-        class CreateQueueRequest {
-
-            /**
-             * Constructs a new CreateQueueRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.CreateQueueRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** CreateQueueRequest queue. */
-            queue: string;
-
-            /** CreateQueueRequest partitionCount. */
-            partitionCount: number;
-
-            /** CreateQueueRequest replicationFactor. */
-            replicationFactor: number;
-
-            /** CreateQueueRequest byKey. */
-            byKey: boolean;
-
-            /** CreateQueueRequest priorities. */
-            priorities: boolean;
-
-            /**
-             * Creates a new CreateQueueRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns CreateQueueRequest instance
-             */
-            static create(properties: stratalog.v1.CreateQueueRequest.$Shape): stratalog.v1.CreateQueueRequest & stratalog.v1.CreateQueueRequest.$Shape;
-            static create(properties?: stratalog.v1.CreateQueueRequest.$Properties): stratalog.v1.CreateQueueRequest;
-
-            /**
-             * Encodes the specified CreateQueueRequest message. Does not implicitly {@link stratalog.v1.CreateQueueRequest.verify|verify} messages.
-             * @param message CreateQueueRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.CreateQueueRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a CreateQueueRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.CreateQueueRequest & stratalog.v1.CreateQueueRequest.$Shape} CreateQueueRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CreateQueueRequest & stratalog.v1.CreateQueueRequest.$Shape;
-        }
-
-        namespace CreateQueueRequest {
-
-            /** Properties of a CreateQueueRequest. */
-            interface $Properties {
-
-                /** CreateQueueRequest queue */
-                queue?: (string|null);
-
-                /** CreateQueueRequest partitionCount */
-                partitionCount?: (number|null);
-
-                /** CreateQueueRequest replicationFactor */
-                replicationFactor?: (number|null);
-
-                /** CreateQueueRequest byKey */
-                byKey?: (boolean|null);
-
-                /** CreateQueueRequest priorities */
-                priorities?: (boolean|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a CreateQueueRequest. */
-            type $Shape = stratalog.v1.CreateQueueRequest.$Properties;
-        }
-
-        /**
-         * Properties of a CreateQueueResponse.
-         * @deprecated Use stratalog.v1.CreateQueueResponse.$Properties instead.
-         */
-        interface ICreateQueueResponse extends stratalog.v1.CreateQueueResponse.$Properties {
-        }
-
-        /** Represents a CreateQueueResponse. */
-        class CreateQueueResponse {
-
-            /**
-             * Constructs a new CreateQueueResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.CreateQueueResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** CreateQueueResponse created. */
-            created: boolean;
-
-            /** CreateQueueResponse priorities. */
-            priorities: boolean;
-
-            /**
-             * Creates a new CreateQueueResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns CreateQueueResponse instance
-             */
-            static create(properties: stratalog.v1.CreateQueueResponse.$Shape): stratalog.v1.CreateQueueResponse & stratalog.v1.CreateQueueResponse.$Shape;
-            static create(properties?: stratalog.v1.CreateQueueResponse.$Properties): stratalog.v1.CreateQueueResponse;
-
-            /**
-             * Encodes the specified CreateQueueResponse message. Does not implicitly {@link stratalog.v1.CreateQueueResponse.verify|verify} messages.
-             * @param message CreateQueueResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.CreateQueueResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a CreateQueueResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.CreateQueueResponse & stratalog.v1.CreateQueueResponse.$Shape} CreateQueueResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CreateQueueResponse & stratalog.v1.CreateQueueResponse.$Shape;
-        }
-
-        namespace CreateQueueResponse {
-
-            /** Properties of a CreateQueueResponse. */
-            interface $Properties {
-
-                /** CreateQueueResponse created */
-                created?: (boolean|null);
-
-                /** CreateQueueResponse priorities */
-                priorities?: (boolean|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a CreateQueueResponse. */
-            type $Shape = stratalog.v1.CreateQueueResponse.$Properties;
-        }
-
-        /**
-         * Properties of a WorkRequest.
-         * @deprecated Use stratalog.v1.WorkRequest.$Properties instead.
-         */
-        interface IWorkRequest extends stratalog.v1.WorkRequest.$Properties {
-        }
-
-        /** Represents a WorkRequest. */
-        class WorkRequest {
-
-            /**
-             * Constructs a new WorkRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.WorkRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** WorkRequest start. */
-            start?: (stratalog.v1.WorkStart.$Properties|null);
-
-            /** WorkRequest want. */
-            want: number;
-
-            /** WorkRequest stop. */
-            stop: boolean;
-
-            /** WorkRequest results. */
-            results: stratalog.v1.JobResult.$Properties[];
-
-            /** WorkRequest takes. */
-            takes: stratalog.v1.JobTake.$Properties[];
-
-            /** WorkRequest cancelledTakes. */
-            cancelledTakes: number[];
-
-            /** WorkRequest extend. */
-            extend: boolean;
-
-            /** WorkRequest wantAhead. */
-            wantAhead: number;
-
-            /**
-             * Creates a new WorkRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns WorkRequest instance
-             */
-            static create(properties: stratalog.v1.WorkRequest.$Shape): stratalog.v1.WorkRequest & stratalog.v1.WorkRequest.$Shape;
-            static create(properties?: stratalog.v1.WorkRequest.$Properties): stratalog.v1.WorkRequest;
-
-            /**
-             * Encodes the specified WorkRequest message. Does not implicitly {@link stratalog.v1.WorkRequest.verify|verify} messages.
-             * @param message WorkRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.WorkRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a WorkRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.WorkRequest & stratalog.v1.WorkRequest.$Shape} WorkRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.WorkRequest & stratalog.v1.WorkRequest.$Shape;
-        }
-
-        namespace WorkRequest {
-
-            /** Properties of a WorkRequest. */
-            interface $Properties {
-
-                /** WorkRequest start */
-                start?: (stratalog.v1.WorkStart.$Properties|null);
-
-                /** WorkRequest want */
-                want?: (number|null);
-
-                /** WorkRequest stop */
-                stop?: (boolean|null);
-
-                /** WorkRequest results */
-                results?: (stratalog.v1.JobResult.$Properties[]|null);
-
-                /** WorkRequest takes */
-                takes?: (stratalog.v1.JobTake.$Properties[]|null);
-
-                /** WorkRequest cancelledTakes */
-                cancelledTakes?: (number[]|null);
-
-                /** WorkRequest extend */
-                extend?: (boolean|null);
-
-                /** WorkRequest wantAhead */
-                wantAhead?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a WorkRequest. */
-            type $Shape = {
-              start?: stratalog.v1.WorkStart.$Shape|null;
-              want?: number|null;
-              stop?: boolean|null;
-              results?: stratalog.v1.JobResult.$Shape[]|null;
-              takes?: stratalog.v1.JobTake.$Shape[]|null;
-              cancelledTakes?: number[]|null;
-              extend?: boolean|null;
-              wantAhead?: number|null;
-              $unknowns?: Uint8Array[];
-            };
-        }
-
-        /**
-         * Properties of a JobTake.
-         * @deprecated Use stratalog.v1.JobTake.$Properties instead.
-         */
-        interface IJobTake extends stratalog.v1.JobTake.$Properties {
-        }
-
-        /** Represents a JobTake. */
-        class JobTake {
-
-            /**
-             * Constructs a new JobTake.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.JobTake.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** JobTake id. */
-            id: number;
-
-            /** JobTake count. */
-            count: number;
-
-            /** JobTake waitMs. */
-            waitMs: number;
-
-            /**
-             * Creates a new JobTake instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns JobTake instance
-             */
-            static create(properties: stratalog.v1.JobTake.$Shape): stratalog.v1.JobTake & stratalog.v1.JobTake.$Shape;
-            static create(properties?: stratalog.v1.JobTake.$Properties): stratalog.v1.JobTake;
-
-            /**
-             * Encodes the specified JobTake message. Does not implicitly {@link stratalog.v1.JobTake.verify|verify} messages.
-             * @param message JobTake message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.JobTake.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a JobTake message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.JobTake & stratalog.v1.JobTake.$Shape} JobTake
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobTake & stratalog.v1.JobTake.$Shape;
-        }
-
-        namespace JobTake {
-
-            /** Properties of a JobTake. */
-            interface $Properties {
-
-                /** JobTake id */
-                id?: (number|null);
-
-                /** JobTake count */
-                count?: (number|null);
-
-                /** JobTake waitMs */
-                waitMs?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a JobTake. */
-            type $Shape = stratalog.v1.JobTake.$Properties;
-        }
-
-        /**
-         * Properties of a WorkStart.
-         * @deprecated Use stratalog.v1.WorkStart.$Properties instead.
-         */
-        interface IWorkStart extends stratalog.v1.WorkStart.$Properties {
-        }
-
-        /** Represents a WorkStart. */
-        class WorkStart {
-
-            /**
-             * Constructs a new WorkStart.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.WorkStart.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** WorkStart queue. */
-            queue: string;
-
-            /** WorkStart group. */
-            group: string;
-
-            /** WorkStart lockMs. */
-            lockMs: number;
-
-            /** WorkStart exclusive. */
-            exclusive: boolean;
-
-            /**
-             * Creates a new WorkStart instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns WorkStart instance
-             */
-            static create(properties: stratalog.v1.WorkStart.$Shape): stratalog.v1.WorkStart & stratalog.v1.WorkStart.$Shape;
-            static create(properties?: stratalog.v1.WorkStart.$Properties): stratalog.v1.WorkStart;
-
-            /**
-             * Encodes the specified WorkStart message. Does not implicitly {@link stratalog.v1.WorkStart.verify|verify} messages.
-             * @param message WorkStart message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.WorkStart.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a WorkStart message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.WorkStart & stratalog.v1.WorkStart.$Shape} WorkStart
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.WorkStart & stratalog.v1.WorkStart.$Shape;
-        }
-
-        namespace WorkStart {
-
-            /** Properties of a WorkStart. */
-            interface $Properties {
-
-                /** WorkStart queue */
-                queue?: (string|null);
-
-                /** WorkStart group */
-                group?: (string|null);
-
-                /** WorkStart lockMs */
-                lockMs?: (number|null);
-
-                /** WorkStart exclusive */
-                exclusive?: (boolean|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a WorkStart. */
-            type $Shape = stratalog.v1.WorkStart.$Properties;
-        }
-
-        /**
-         * Properties of a WorkResponse.
-         * @deprecated Use stratalog.v1.WorkResponse.$Properties instead.
-         */
-        interface IWorkResponse extends stratalog.v1.WorkResponse.$Properties {
-        }
-
-        /** Represents a WorkResponse. */
-        class WorkResponse {
-
-            /**
-             * Constructs a new WorkResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.WorkResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** WorkResponse jobs. */
-            jobs: stratalog.v1.Job.$Properties[];
-
-            /** WorkResponse settledCount. */
-            settledCount: number;
-
-            /** WorkResponse refusals. */
-            refusals: stratalog.v1.JobRefusal.$Properties[];
-
-            /** WorkResponse lost. */
-            lost: stratalog.v1.JobDelivery.$Properties[];
-
-            /** WorkResponse idle. */
-            idle: boolean;
-
-            /** WorkResponse taken. */
-            taken: stratalog.v1.JobsTaken.$Properties[];
-
-            /** WorkResponse aheadCount. */
-            aheadCount: number;
-
-            /**
-             * Creates a new WorkResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns WorkResponse instance
-             */
-            static create(properties: stratalog.v1.WorkResponse.$Shape): stratalog.v1.WorkResponse & stratalog.v1.WorkResponse.$Shape;
-            static create(properties?: stratalog.v1.WorkResponse.$Properties): stratalog.v1.WorkResponse;
-
-            /**
-             * Encodes the specified WorkResponse message. Does not implicitly {@link stratalog.v1.WorkResponse.verify|verify} messages.
-             * @param message WorkResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.WorkResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a WorkResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.WorkResponse & stratalog.v1.WorkResponse.$Shape} WorkResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.WorkResponse & stratalog.v1.WorkResponse.$Shape;
-        }
-
-        namespace WorkResponse {
-
-            /** Properties of a WorkResponse. */
-            interface $Properties {
-
-                /** WorkResponse jobs */
-                jobs?: (stratalog.v1.Job.$Properties[]|null);
-
-                /** WorkResponse settledCount */
-                settledCount?: (number|null);
-
-                /** WorkResponse refusals */
-                refusals?: (stratalog.v1.JobRefusal.$Properties[]|null);
-
-                /** WorkResponse lost */
-                lost?: (stratalog.v1.JobDelivery.$Properties[]|null);
-
-                /** WorkResponse idle */
-                idle?: (boolean|null);
-
-                /** WorkResponse taken */
-                taken?: (stratalog.v1.JobsTaken.$Properties[]|null);
-
-                /** WorkResponse aheadCount */
-                aheadCount?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a WorkResponse. */
-            type $Shape = stratalog.v1.WorkResponse.$Properties;
-        }
-
-        /**
-         * Properties of a JobsTaken.
-         * @deprecated Use stratalog.v1.JobsTaken.$Properties instead.
-         */
-        interface IJobsTaken extends stratalog.v1.JobsTaken.$Properties {
-        }
-
-        /** Represents a JobsTaken. */
-        class JobsTaken {
-
-            /**
-             * Constructs a new JobsTaken.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.JobsTaken.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** JobsTaken id. */
-            id: number;
-
-            /** JobsTaken jobs. */
-            jobs: stratalog.v1.Job.$Properties[];
-
-            /**
-             * Creates a new JobsTaken instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns JobsTaken instance
-             */
-            static create(properties: stratalog.v1.JobsTaken.$Shape): stratalog.v1.JobsTaken & stratalog.v1.JobsTaken.$Shape;
-            static create(properties?: stratalog.v1.JobsTaken.$Properties): stratalog.v1.JobsTaken;
-
-            /**
-             * Encodes the specified JobsTaken message. Does not implicitly {@link stratalog.v1.JobsTaken.verify|verify} messages.
-             * @param message JobsTaken message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.JobsTaken.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a JobsTaken message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.JobsTaken & stratalog.v1.JobsTaken.$Shape} JobsTaken
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobsTaken & stratalog.v1.JobsTaken.$Shape;
-        }
-
-        namespace JobsTaken {
-
-            /** Properties of a JobsTaken. */
-            interface $Properties {
-
-                /** JobsTaken id */
-                id?: (number|null);
-
-                /** JobsTaken jobs */
-                jobs?: (stratalog.v1.Job.$Properties[]|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a JobsTaken. */
-            type $Shape = stratalog.v1.JobsTaken.$Properties;
-        }
-
-        /**
-         * Properties of a JobDelivery.
-         * @deprecated Use stratalog.v1.JobDelivery.$Properties instead.
-         */
-        interface IJobDelivery extends stratalog.v1.JobDelivery.$Properties {
-        }
-
-        /** Represents a JobDelivery. */
-        class JobDelivery {
-
-            /**
-             * Constructs a new JobDelivery.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.JobDelivery.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** JobDelivery partition. */
-            partition: number;
-
-            /** JobDelivery offset. */
-            offset: number;
-
-            /** JobDelivery attempt. */
-            attempt: number;
-
-            /** JobDelivery epoch. */
-            epoch: number;
-
-            /**
-             * Creates a new JobDelivery instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns JobDelivery instance
-             */
-            static create(properties: stratalog.v1.JobDelivery.$Shape): stratalog.v1.JobDelivery & stratalog.v1.JobDelivery.$Shape;
-            static create(properties?: stratalog.v1.JobDelivery.$Properties): stratalog.v1.JobDelivery;
-
-            /**
-             * Encodes the specified JobDelivery message. Does not implicitly {@link stratalog.v1.JobDelivery.verify|verify} messages.
-             * @param message JobDelivery message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.JobDelivery.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a JobDelivery message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.JobDelivery & stratalog.v1.JobDelivery.$Shape} JobDelivery
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobDelivery & stratalog.v1.JobDelivery.$Shape;
-        }
-
-        namespace JobDelivery {
-
-            /** Properties of a JobDelivery. */
-            interface $Properties {
-
-                /** JobDelivery partition */
-                partition?: (number|null);
-
-                /** JobDelivery offset */
-                offset?: (number|null);
-
-                /** JobDelivery attempt */
-                attempt?: (number|null);
-
-                /** JobDelivery epoch */
-                epoch?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a JobDelivery. */
-            type $Shape = stratalog.v1.JobDelivery.$Properties;
-        }
-
-        /**
-         * Properties of a Job.
-         * @deprecated Use stratalog.v1.Job.$Properties instead.
-         */
-        interface IJob extends stratalog.v1.Job.$Properties {
-        }
-
-        /** Represents a Job. */
-        class Job {
-
-            /**
-             * Constructs a new Job.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.Job.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** Job delivery. */
-            delivery?: (stratalog.v1.JobDelivery.$Properties|null);
-
-            /** Job putAtMs. */
-            putAtMs: number;
-
-            /** Job key. */
-            key?: (Uint8Array|null);
-
-            /** Job value. */
-            value?: (Uint8Array|null);
-
-            /** Job headers. */
-            headers: stratalog.v1.JobHeader.$Properties[];
-
-            /** Job lockedUntilMs. */
-            lockedUntilMs: number;
-
-            /**
-             * Creates a new Job instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns Job instance
-             */
-            static create(properties: stratalog.v1.Job.$Shape): stratalog.v1.Job & stratalog.v1.Job.$Shape;
-            static create(properties?: stratalog.v1.Job.$Properties): stratalog.v1.Job;
-
-            /**
-             * Encodes the specified Job message. Does not implicitly {@link stratalog.v1.Job.verify|verify} messages.
-             * @param message Job message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.Job.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a Job message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.Job & stratalog.v1.Job.$Shape} Job
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.Job & stratalog.v1.Job.$Shape;
-        }
-
-        namespace Job {
-
-            /** Properties of a Job. */
-            interface $Properties {
-
-                /** Job delivery */
-                delivery?: (stratalog.v1.JobDelivery.$Properties|null);
-
-                /** Job putAtMs */
-                putAtMs?: (number|null);
-
-                /** Job key */
-                key?: (Uint8Array|null);
-
-                /** Job value */
-                value?: (Uint8Array|null);
-
-                /** Job headers */
-                headers?: (stratalog.v1.JobHeader.$Properties[]|null);
-
-                /** Job lockedUntilMs */
-                lockedUntilMs?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a Job. */
-            type $Shape = stratalog.v1.Job.$Properties;
-        }
-
-        /**
-         * Properties of a JobHeader.
-         * @deprecated Use stratalog.v1.JobHeader.$Properties instead.
-         */
-        interface IJobHeader extends stratalog.v1.JobHeader.$Properties {
-        }
-
-        /** Represents a JobHeader. */
-        class JobHeader {
-
-            /**
-             * Constructs a new JobHeader.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.JobHeader.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** JobHeader key. */
-            key: string;
-
-            /** JobHeader value. */
-            value?: (Uint8Array|null);
-
-            /**
-             * Creates a new JobHeader instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns JobHeader instance
-             */
-            static create(properties: stratalog.v1.JobHeader.$Shape): stratalog.v1.JobHeader & stratalog.v1.JobHeader.$Shape;
-            static create(properties?: stratalog.v1.JobHeader.$Properties): stratalog.v1.JobHeader;
-
-            /**
-             * Encodes the specified JobHeader message. Does not implicitly {@link stratalog.v1.JobHeader.verify|verify} messages.
-             * @param message JobHeader message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.JobHeader.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a JobHeader message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.JobHeader & stratalog.v1.JobHeader.$Shape} JobHeader
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobHeader & stratalog.v1.JobHeader.$Shape;
-        }
-
-        namespace JobHeader {
-
-            /** Properties of a JobHeader. */
-            interface $Properties {
-
-                /** JobHeader key */
-                key?: (string|null);
-
-                /** JobHeader value */
-                value?: (Uint8Array|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a JobHeader. */
-            type $Shape = stratalog.v1.JobHeader.$Properties;
-        }
-
-        /**
-         * Properties of a JobResult.
-         * @deprecated Use stratalog.v1.JobResult.$Properties instead.
-         */
-        interface IJobResult extends stratalog.v1.JobResult.$Properties {
-        }
-
-        /** Represents a JobResult. */
-        class JobResult {
-
-            /**
-             * Constructs a new JobResult.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.JobResult.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** JobResult delivery. */
-            delivery?: (stratalog.v1.JobDelivery.$Properties|null);
-
-            /** JobResult done. */
-            done?: (boolean|null);
-
-            /** JobResult retry. */
-            retry?: (stratalog.v1.JobRetry.$Properties|null);
-
-            /** JobResult fail. */
-            fail?: (string|null);
-
-            /** JobResult extend. */
-            extend?: (boolean|null);
-
-            /** JobResult giveBack. */
-            giveBack?: (boolean|null);
-
-            /** JobResult doneWith. */
-            doneWith?: (stratalog.v1.TransactionId.$Properties|null);
-
-            /** JobResult outcome. */
-            outcome?: ("done"|"retry"|"fail"|"extend"|"giveBack"|"doneWith");
-
-            /**
-             * Creates a new JobResult instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns JobResult instance
-             */
-            static create(properties: stratalog.v1.JobResult.$Shape): stratalog.v1.JobResult & stratalog.v1.JobResult.$Shape;
-            static create(properties?: stratalog.v1.JobResult.$Properties): stratalog.v1.JobResult;
-
-            /**
-             * Encodes the specified JobResult message. Does not implicitly {@link stratalog.v1.JobResult.verify|verify} messages.
-             * @param message JobResult message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.JobResult.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a JobResult message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.JobResult & stratalog.v1.JobResult.$Shape} JobResult
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobResult & stratalog.v1.JobResult.$Shape;
-        }
-
-        namespace JobResult {
-
-            /** Properties of a JobResult. */
-            interface $Properties {
-
-                /** JobResult delivery */
-                delivery?: (stratalog.v1.JobDelivery.$Properties|null);
-
-                /** JobResult done */
-                done?: (boolean|null);
-
-                /** JobResult retry */
-                retry?: (stratalog.v1.JobRetry.$Properties|null);
-
-                /** JobResult fail */
-                fail?: (string|null);
-
-                /** JobResult extend */
-                extend?: (boolean|null);
-
-                /** JobResult giveBack */
-                giveBack?: (boolean|null);
-
-                /** JobResult doneWith */
-                doneWith?: (stratalog.v1.TransactionId.$Properties|null);
-
-                /** JobResult outcome */
-                outcome?: ("done"|"retry"|"fail"|"extend"|"giveBack"|"doneWith");
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Narrowed shape of a JobResult. */
-            type $Shape = {
-              delivery?: stratalog.v1.JobDelivery.$Shape|null;
-              done?: boolean|null;
-              retry?: stratalog.v1.JobRetry.$Shape|null;
-              fail?: string|null;
-              extend?: boolean|null;
-              giveBack?: boolean|null;
-              doneWith?: stratalog.v1.TransactionId.$Shape|null;
-              $unknowns?: Uint8Array[];
-            } & (
-              ({ outcome?: undefined; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "done"; done: boolean; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "retry"; done?: null; retry: stratalog.v1.JobRetry.$Shape; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "fail"; done?: null; retry?: null; fail: string; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "extend"; done?: null; retry?: null; fail?: null; extend: boolean; giveBack?: null; doneWith?: null }|{ outcome?: "giveBack"; done?: null; retry?: null; fail?: null; extend?: null; giveBack: boolean; doneWith?: null }|{ outcome?: "doneWith"; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith: stratalog.v1.TransactionId.$Shape })
-            );
-        }
-
-        /**
-         * Properties of a JobRetry.
-         * @deprecated Use stratalog.v1.JobRetry.$Properties instead.
-         */
-        interface IJobRetry extends stratalog.v1.JobRetry.$Properties {
-        }
-
-        /** Represents a JobRetry. */
-        class JobRetry {
-
-            /**
-             * Constructs a new JobRetry.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.JobRetry.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** JobRetry delayMs. */
-            delayMs?: (number|null);
-
-            /**
-             * Creates a new JobRetry instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns JobRetry instance
-             */
-            static create(properties: stratalog.v1.JobRetry.$Shape): stratalog.v1.JobRetry & stratalog.v1.JobRetry.$Shape;
-            static create(properties?: stratalog.v1.JobRetry.$Properties): stratalog.v1.JobRetry;
-
-            /**
-             * Encodes the specified JobRetry message. Does not implicitly {@link stratalog.v1.JobRetry.verify|verify} messages.
-             * @param message JobRetry message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.JobRetry.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a JobRetry message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.JobRetry & stratalog.v1.JobRetry.$Shape} JobRetry
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobRetry & stratalog.v1.JobRetry.$Shape;
-        }
-
-        namespace JobRetry {
-
-            /** Properties of a JobRetry. */
-            interface $Properties {
-
-                /** JobRetry delayMs */
-                delayMs?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a JobRetry. */
-            type $Shape = stratalog.v1.JobRetry.$Properties;
-        }
-
-        /**
-         * Properties of a JobRefusal.
-         * @deprecated Use stratalog.v1.JobRefusal.$Properties instead.
-         */
-        interface IJobRefusal extends stratalog.v1.JobRefusal.$Properties {
-        }
-
-        /** Represents a JobRefusal. */
-        class JobRefusal {
-
-            /**
-             * Constructs a new JobRefusal.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.JobRefusal.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** JobRefusal index. */
-            index: number;
-
-            /** JobRefusal error. */
-            error?: (stratalog.v1.ErrorDetail.$Properties|null);
-
-            /**
-             * Creates a new JobRefusal instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns JobRefusal instance
-             */
-            static create(properties: stratalog.v1.JobRefusal.$Shape): stratalog.v1.JobRefusal & stratalog.v1.JobRefusal.$Shape;
-            static create(properties?: stratalog.v1.JobRefusal.$Properties): stratalog.v1.JobRefusal;
-
-            /**
-             * Encodes the specified JobRefusal message. Does not implicitly {@link stratalog.v1.JobRefusal.verify|verify} messages.
-             * @param message JobRefusal message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.JobRefusal.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a JobRefusal message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.JobRefusal & stratalog.v1.JobRefusal.$Shape} JobRefusal
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobRefusal & stratalog.v1.JobRefusal.$Shape;
-        }
-
-        namespace JobRefusal {
-
-            /** Properties of a JobRefusal. */
-            interface $Properties {
-
-                /** JobRefusal index */
-                index?: (number|null);
-
-                /** JobRefusal error */
-                error?: (stratalog.v1.ErrorDetail.$Properties|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a JobRefusal. */
-            type $Shape = stratalog.v1.JobRefusal.$Properties;
-        }
-
-        /**
-         * Properties of a TakeJobsRequest.
-         * @deprecated Use stratalog.v1.TakeJobsRequest.$Properties instead.
-         */
-        interface ITakeJobsRequest extends stratalog.v1.TakeJobsRequest.$Properties {
-        }
-
-        /** Represents a TakeJobsRequest. */
-        class TakeJobsRequest {
-
-            /**
-             * Constructs a new TakeJobsRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.TakeJobsRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** TakeJobsRequest start. */
-            start?: (stratalog.v1.WorkStart.$Properties|null);
-
-            /** TakeJobsRequest count. */
-            count: number;
-
-            /** TakeJobsRequest waitMs. */
-            waitMs: number;
-
-            /**
-             * Creates a new TakeJobsRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns TakeJobsRequest instance
-             */
-            static create(properties: stratalog.v1.TakeJobsRequest.$Shape): stratalog.v1.TakeJobsRequest & stratalog.v1.TakeJobsRequest.$Shape;
-            static create(properties?: stratalog.v1.TakeJobsRequest.$Properties): stratalog.v1.TakeJobsRequest;
-
-            /**
-             * Encodes the specified TakeJobsRequest message. Does not implicitly {@link stratalog.v1.TakeJobsRequest.verify|verify} messages.
-             * @param message TakeJobsRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.TakeJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a TakeJobsRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.TakeJobsRequest & stratalog.v1.TakeJobsRequest.$Shape} TakeJobsRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TakeJobsRequest & stratalog.v1.TakeJobsRequest.$Shape;
-        }
-
-        namespace TakeJobsRequest {
-
-            /** Properties of a TakeJobsRequest. */
-            interface $Properties {
-
-                /** TakeJobsRequest start */
-                start?: (stratalog.v1.WorkStart.$Properties|null);
-
-                /** TakeJobsRequest count */
-                count?: (number|null);
-
-                /** TakeJobsRequest waitMs */
-                waitMs?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a TakeJobsRequest. */
-            type $Shape = stratalog.v1.TakeJobsRequest.$Properties;
-        }
-
-        /**
-         * Properties of a TakeJobsResponse.
-         * @deprecated Use stratalog.v1.TakeJobsResponse.$Properties instead.
-         */
-        interface ITakeJobsResponse extends stratalog.v1.TakeJobsResponse.$Properties {
-        }
-
-        /** Represents a TakeJobsResponse. */
-        class TakeJobsResponse {
-
-            /**
-             * Constructs a new TakeJobsResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.TakeJobsResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** TakeJobsResponse jobs. */
-            jobs: stratalog.v1.Job.$Properties[];
-
-            /**
-             * Creates a new TakeJobsResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns TakeJobsResponse instance
-             */
-            static create(properties: stratalog.v1.TakeJobsResponse.$Shape): stratalog.v1.TakeJobsResponse & stratalog.v1.TakeJobsResponse.$Shape;
-            static create(properties?: stratalog.v1.TakeJobsResponse.$Properties): stratalog.v1.TakeJobsResponse;
-
-            /**
-             * Encodes the specified TakeJobsResponse message. Does not implicitly {@link stratalog.v1.TakeJobsResponse.verify|verify} messages.
-             * @param message TakeJobsResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.TakeJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a TakeJobsResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.TakeJobsResponse & stratalog.v1.TakeJobsResponse.$Shape} TakeJobsResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TakeJobsResponse & stratalog.v1.TakeJobsResponse.$Shape;
-        }
-
-        namespace TakeJobsResponse {
-
-            /** Properties of a TakeJobsResponse. */
-            interface $Properties {
-
-                /** TakeJobsResponse jobs */
-                jobs?: (stratalog.v1.Job.$Properties[]|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a TakeJobsResponse. */
-            type $Shape = stratalog.v1.TakeJobsResponse.$Properties;
-        }
-
-        /**
-         * Properties of a SettleJobsRequest.
-         * @deprecated Use stratalog.v1.SettleJobsRequest.$Properties instead.
-         */
-        interface ISettleJobsRequest extends stratalog.v1.SettleJobsRequest.$Properties {
-        }
-
-        /** Represents a SettleJobsRequest. */
-        class SettleJobsRequest {
-
-            /**
-             * Constructs a new SettleJobsRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.SettleJobsRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** SettleJobsRequest queue. */
-            queue: string;
-
-            /** SettleJobsRequest group. */
-            group: string;
-
-            /** SettleJobsRequest results. */
-            results: stratalog.v1.JobResult.$Properties[];
-
-            /**
-             * Creates a new SettleJobsRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns SettleJobsRequest instance
-             */
-            static create(properties: stratalog.v1.SettleJobsRequest.$Shape): stratalog.v1.SettleJobsRequest & stratalog.v1.SettleJobsRequest.$Shape;
-            static create(properties?: stratalog.v1.SettleJobsRequest.$Properties): stratalog.v1.SettleJobsRequest;
-
-            /**
-             * Encodes the specified SettleJobsRequest message. Does not implicitly {@link stratalog.v1.SettleJobsRequest.verify|verify} messages.
-             * @param message SettleJobsRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.SettleJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a SettleJobsRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.SettleJobsRequest & stratalog.v1.SettleJobsRequest.$Shape} SettleJobsRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SettleJobsRequest & stratalog.v1.SettleJobsRequest.$Shape;
-        }
-
-        namespace SettleJobsRequest {
-
-            /** Properties of a SettleJobsRequest. */
-            interface $Properties {
-
-                /** SettleJobsRequest queue */
-                queue?: (string|null);
-
-                /** SettleJobsRequest group */
-                group?: (string|null);
-
-                /** SettleJobsRequest results */
-                results?: (stratalog.v1.JobResult.$Properties[]|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a SettleJobsRequest. */
-            type $Shape = {
-              queue?: string|null;
-              group?: string|null;
-              results?: stratalog.v1.JobResult.$Shape[]|null;
-              $unknowns?: Uint8Array[];
-            };
-        }
-
-        /**
-         * Properties of a SettleJobsResponse.
-         * @deprecated Use stratalog.v1.SettleJobsResponse.$Properties instead.
-         */
-        interface ISettleJobsResponse extends stratalog.v1.SettleJobsResponse.$Properties {
-        }
-
-        /** Represents a SettleJobsResponse. */
-        class SettleJobsResponse {
-
-            /**
-             * Constructs a new SettleJobsResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.SettleJobsResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** SettleJobsResponse refusals. */
-            refusals: stratalog.v1.JobRefusal.$Properties[];
-
-            /**
-             * Creates a new SettleJobsResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns SettleJobsResponse instance
-             */
-            static create(properties: stratalog.v1.SettleJobsResponse.$Shape): stratalog.v1.SettleJobsResponse & stratalog.v1.SettleJobsResponse.$Shape;
-            static create(properties?: stratalog.v1.SettleJobsResponse.$Properties): stratalog.v1.SettleJobsResponse;
-
-            /**
-             * Encodes the specified SettleJobsResponse message. Does not implicitly {@link stratalog.v1.SettleJobsResponse.verify|verify} messages.
-             * @param message SettleJobsResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.SettleJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a SettleJobsResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.SettleJobsResponse & stratalog.v1.SettleJobsResponse.$Shape} SettleJobsResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SettleJobsResponse & stratalog.v1.SettleJobsResponse.$Shape;
-        }
-
-        namespace SettleJobsResponse {
-
-            /** Properties of a SettleJobsResponse. */
-            interface $Properties {
-
-                /** SettleJobsResponse refusals */
-                refusals?: (stratalog.v1.JobRefusal.$Properties[]|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a SettleJobsResponse. */
-            type $Shape = stratalog.v1.SettleJobsResponse.$Properties;
-        }
-
-        /**
-         * Properties of a DelayJobsRequest.
-         * @deprecated Use stratalog.v1.DelayJobsRequest.$Properties instead.
-         */
-        interface IDelayJobsRequest extends stratalog.v1.DelayJobsRequest.$Properties {
-        }
-
-        /** Represents a DelayJobsRequest. */
-        class DelayJobsRequest {
-
-            /**
-             * Constructs a new DelayJobsRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.DelayJobsRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** DelayJobsRequest queue. */
-            queue: string;
-
-            /** DelayJobsRequest jobs. */
-            jobs: stratalog.v1.DelayedJob.$Properties[];
-
-            /**
-             * Creates a new DelayJobsRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns DelayJobsRequest instance
-             */
-            static create(properties: stratalog.v1.DelayJobsRequest.$Shape): stratalog.v1.DelayJobsRequest & stratalog.v1.DelayJobsRequest.$Shape;
-            static create(properties?: stratalog.v1.DelayJobsRequest.$Properties): stratalog.v1.DelayJobsRequest;
-
-            /**
-             * Encodes the specified DelayJobsRequest message. Does not implicitly {@link stratalog.v1.DelayJobsRequest.verify|verify} messages.
-             * @param message DelayJobsRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.DelayJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a DelayJobsRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.DelayJobsRequest & stratalog.v1.DelayJobsRequest.$Shape} DelayJobsRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DelayJobsRequest & stratalog.v1.DelayJobsRequest.$Shape;
-        }
-
-        namespace DelayJobsRequest {
-
-            /** Properties of a DelayJobsRequest. */
-            interface $Properties {
-
-                /** DelayJobsRequest queue */
-                queue?: (string|null);
-
-                /** DelayJobsRequest jobs */
-                jobs?: (stratalog.v1.DelayedJob.$Properties[]|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a DelayJobsRequest. */
-            type $Shape = stratalog.v1.DelayJobsRequest.$Properties;
-        }
-
-        /**
-         * Properties of a DelayedJob.
-         * @deprecated Use stratalog.v1.DelayedJob.$Properties instead.
-         */
-        interface IDelayedJob extends stratalog.v1.DelayedJob.$Properties {
-        }
-
-        /** Represents a DelayedJob. */
-        class DelayedJob {
-
-            /**
-             * Constructs a new DelayedJob.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.DelayedJob.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** DelayedJob id. */
-            id: string;
-
-            /** DelayedJob delayMs. */
-            delayMs: number;
-
-            /** DelayedJob everyMs. */
-            everyMs: number;
-
-            /** DelayedJob key. */
-            key?: (Uint8Array|null);
-
-            /** DelayedJob value. */
-            value?: (Uint8Array|null);
-
-            /** DelayedJob headers. */
-            headers: stratalog.v1.JobHeader.$Properties[];
-
-            /** DelayedJob cron. */
-            cron: string;
-
-            /** DelayedJob timeZone. */
-            timeZone: string;
-
-            /** DelayedJob priority. */
-            priority: number;
-
-            /** DelayedJob unlessPut. */
-            unlessPut: boolean;
-
-            /** DelayedJob atMs. */
-            atMs: number;
-
-            /**
-             * Creates a new DelayedJob instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns DelayedJob instance
-             */
-            static create(properties: stratalog.v1.DelayedJob.$Shape): stratalog.v1.DelayedJob & stratalog.v1.DelayedJob.$Shape;
-            static create(properties?: stratalog.v1.DelayedJob.$Properties): stratalog.v1.DelayedJob;
-
-            /**
-             * Encodes the specified DelayedJob message. Does not implicitly {@link stratalog.v1.DelayedJob.verify|verify} messages.
-             * @param message DelayedJob message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.DelayedJob.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a DelayedJob message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.DelayedJob & stratalog.v1.DelayedJob.$Shape} DelayedJob
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DelayedJob & stratalog.v1.DelayedJob.$Shape;
-        }
-
-        namespace DelayedJob {
-
-            /** Properties of a DelayedJob. */
-            interface $Properties {
-
-                /** DelayedJob id */
-                id?: (string|null);
-
-                /** DelayedJob delayMs */
-                delayMs?: (number|null);
-
-                /** DelayedJob everyMs */
-                everyMs?: (number|null);
-
-                /** DelayedJob key */
-                key?: (Uint8Array|null);
-
-                /** DelayedJob value */
-                value?: (Uint8Array|null);
-
-                /** DelayedJob headers */
-                headers?: (stratalog.v1.JobHeader.$Properties[]|null);
-
-                /** DelayedJob cron */
-                cron?: (string|null);
-
-                /** DelayedJob timeZone */
-                timeZone?: (string|null);
-
-                /** DelayedJob priority */
-                priority?: (number|null);
-
-                /** DelayedJob unlessPut */
-                unlessPut?: (boolean|null);
-
-                /** DelayedJob atMs */
-                atMs?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a DelayedJob. */
-            type $Shape = stratalog.v1.DelayedJob.$Properties;
-        }
-
-        /**
-         * Properties of a DelayJobsResponse.
-         * @deprecated Use stratalog.v1.DelayJobsResponse.$Properties instead.
-         */
-        interface IDelayJobsResponse extends stratalog.v1.DelayJobsResponse.$Properties {
-        }
-
-        /** Represents a DelayJobsResponse. */
-        class DelayJobsResponse {
-
-            /**
-             * Constructs a new DelayJobsResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.DelayJobsResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** DelayJobsResponse ids. */
-            ids: string[];
-
-            /**
-             * Creates a new DelayJobsResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns DelayJobsResponse instance
-             */
-            static create(properties: stratalog.v1.DelayJobsResponse.$Shape): stratalog.v1.DelayJobsResponse & stratalog.v1.DelayJobsResponse.$Shape;
-            static create(properties?: stratalog.v1.DelayJobsResponse.$Properties): stratalog.v1.DelayJobsResponse;
-
-            /**
-             * Encodes the specified DelayJobsResponse message. Does not implicitly {@link stratalog.v1.DelayJobsResponse.verify|verify} messages.
-             * @param message DelayJobsResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.DelayJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a DelayJobsResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.DelayJobsResponse & stratalog.v1.DelayJobsResponse.$Shape} DelayJobsResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DelayJobsResponse & stratalog.v1.DelayJobsResponse.$Shape;
-        }
-
-        namespace DelayJobsResponse {
-
-            /** Properties of a DelayJobsResponse. */
-            interface $Properties {
-
-                /** DelayJobsResponse ids */
-                ids?: (string[]|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a DelayJobsResponse. */
-            type $Shape = stratalog.v1.DelayJobsResponse.$Properties;
-        }
-
-        /**
-         * Properties of a CancelJobRequest.
-         * @deprecated Use stratalog.v1.CancelJobRequest.$Properties instead.
-         */
-        interface ICancelJobRequest extends stratalog.v1.CancelJobRequest.$Properties {
-        }
-
-        /** Represents a CancelJobRequest. */
-        class CancelJobRequest {
-
-            /**
-             * Constructs a new CancelJobRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.CancelJobRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** CancelJobRequest queue. */
-            queue: string;
-
-            /** CancelJobRequest id. */
-            id: string;
-
-            /**
-             * Creates a new CancelJobRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns CancelJobRequest instance
-             */
-            static create(properties: stratalog.v1.CancelJobRequest.$Shape): stratalog.v1.CancelJobRequest & stratalog.v1.CancelJobRequest.$Shape;
-            static create(properties?: stratalog.v1.CancelJobRequest.$Properties): stratalog.v1.CancelJobRequest;
-
-            /**
-             * Encodes the specified CancelJobRequest message. Does not implicitly {@link stratalog.v1.CancelJobRequest.verify|verify} messages.
-             * @param message CancelJobRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.CancelJobRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a CancelJobRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.CancelJobRequest & stratalog.v1.CancelJobRequest.$Shape} CancelJobRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CancelJobRequest & stratalog.v1.CancelJobRequest.$Shape;
-        }
-
-        namespace CancelJobRequest {
-
-            /** Properties of a CancelJobRequest. */
-            interface $Properties {
-
-                /** CancelJobRequest queue */
-                queue?: (string|null);
-
-                /** CancelJobRequest id */
-                id?: (string|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a CancelJobRequest. */
-            type $Shape = stratalog.v1.CancelJobRequest.$Properties;
-        }
-
-        /**
-         * Properties of a CancelJobResponse.
-         * @deprecated Use stratalog.v1.CancelJobResponse.$Properties instead.
-         */
-        interface ICancelJobResponse extends stratalog.v1.CancelJobResponse.$Properties {
-        }
-
-        /** Represents a CancelJobResponse. */
-        class CancelJobResponse {
-
-            /**
-             * Constructs a new CancelJobResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.CancelJobResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** CancelJobResponse cancelled. */
-            cancelled: boolean;
-
-            /**
-             * Creates a new CancelJobResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns CancelJobResponse instance
-             */
-            static create(properties: stratalog.v1.CancelJobResponse.$Shape): stratalog.v1.CancelJobResponse & stratalog.v1.CancelJobResponse.$Shape;
-            static create(properties?: stratalog.v1.CancelJobResponse.$Properties): stratalog.v1.CancelJobResponse;
-
-            /**
-             * Encodes the specified CancelJobResponse message. Does not implicitly {@link stratalog.v1.CancelJobResponse.verify|verify} messages.
-             * @param message CancelJobResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.CancelJobResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a CancelJobResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.CancelJobResponse & stratalog.v1.CancelJobResponse.$Shape} CancelJobResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CancelJobResponse & stratalog.v1.CancelJobResponse.$Shape;
-        }
-
-        namespace CancelJobResponse {
-
-            /** Properties of a CancelJobResponse. */
-            interface $Properties {
-
-                /** CancelJobResponse cancelled */
-                cancelled?: (boolean|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a CancelJobResponse. */
-            type $Shape = stratalog.v1.CancelJobResponse.$Properties;
-        }
-
-        /**
-         * Properties of a RequestJobRequest.
-         * @deprecated Use stratalog.v1.RequestJobRequest.$Properties instead.
-         */
-        interface IRequestJobRequest extends stratalog.v1.RequestJobRequest.$Properties {
-        }
-
-        /** Represents a RequestJobRequest. */
-        class RequestJobRequest {
-
-            /**
-             * Constructs a new RequestJobRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.RequestJobRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** RequestJobRequest queue. */
-            queue: string;
-
-            /** RequestJobRequest key. */
-            key?: (Uint8Array|null);
-
-            /** RequestJobRequest value. */
-            value?: (Uint8Array|null);
-
-            /** RequestJobRequest headers. */
-            headers: stratalog.v1.JobHeader.$Properties[];
-
-            /** RequestJobRequest timeoutMs. */
-            timeoutMs: number;
-
-            /**
-             * Creates a new RequestJobRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns RequestJobRequest instance
-             */
-            static create(properties: stratalog.v1.RequestJobRequest.$Shape): stratalog.v1.RequestJobRequest & stratalog.v1.RequestJobRequest.$Shape;
-            static create(properties?: stratalog.v1.RequestJobRequest.$Properties): stratalog.v1.RequestJobRequest;
-
-            /**
-             * Encodes the specified RequestJobRequest message. Does not implicitly {@link stratalog.v1.RequestJobRequest.verify|verify} messages.
-             * @param message RequestJobRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.RequestJobRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a RequestJobRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.RequestJobRequest & stratalog.v1.RequestJobRequest.$Shape} RequestJobRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RequestJobRequest & stratalog.v1.RequestJobRequest.$Shape;
-        }
-
-        namespace RequestJobRequest {
-
-            /** Properties of a RequestJobRequest. */
-            interface $Properties {
-
-                /** RequestJobRequest queue */
-                queue?: (string|null);
-
-                /** RequestJobRequest key */
-                key?: (Uint8Array|null);
-
-                /** RequestJobRequest value */
-                value?: (Uint8Array|null);
-
-                /** RequestJobRequest headers */
-                headers?: (stratalog.v1.JobHeader.$Properties[]|null);
-
-                /** RequestJobRequest timeoutMs */
-                timeoutMs?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a RequestJobRequest. */
-            type $Shape = stratalog.v1.RequestJobRequest.$Properties;
-        }
-
-        /**
-         * Properties of a RequestJobResponse.
-         * @deprecated Use stratalog.v1.RequestJobResponse.$Properties instead.
-         */
-        interface IRequestJobResponse extends stratalog.v1.RequestJobResponse.$Properties {
-        }
-
-        /** Represents a RequestJobResponse. */
-        class RequestJobResponse {
-
-            /**
-             * Constructs a new RequestJobResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.RequestJobResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** RequestJobResponse value. */
-            value?: (Uint8Array|null);
-
-            /**
-             * Creates a new RequestJobResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns RequestJobResponse instance
-             */
-            static create(properties: stratalog.v1.RequestJobResponse.$Shape): stratalog.v1.RequestJobResponse & stratalog.v1.RequestJobResponse.$Shape;
-            static create(properties?: stratalog.v1.RequestJobResponse.$Properties): stratalog.v1.RequestJobResponse;
-
-            /**
-             * Encodes the specified RequestJobResponse message. Does not implicitly {@link stratalog.v1.RequestJobResponse.verify|verify} messages.
-             * @param message RequestJobResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.RequestJobResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a RequestJobResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.RequestJobResponse & stratalog.v1.RequestJobResponse.$Shape} RequestJobResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RequestJobResponse & stratalog.v1.RequestJobResponse.$Shape;
-        }
-
-        namespace RequestJobResponse {
-
-            /** Properties of a RequestJobResponse. */
-            interface $Properties {
-
-                /** RequestJobResponse value */
-                value?: (Uint8Array|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a RequestJobResponse. */
-            type $Shape = stratalog.v1.RequestJobResponse.$Properties;
-        }
-
-        /**
-         * Properties of an AnswerJobRequest.
-         * @deprecated Use stratalog.v1.AnswerJobRequest.$Properties instead.
-         */
-        interface IAnswerJobRequest extends stratalog.v1.AnswerJobRequest.$Properties {
-        }
-
-        /** Represents an AnswerJobRequest. */
-        class AnswerJobRequest {
-
-            /**
-             * Constructs a new AnswerJobRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.AnswerJobRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** AnswerJobRequest queue. */
-            queue: string;
-
-            /** AnswerJobRequest replyTo. */
-            replyTo: string;
-
-            /** AnswerJobRequest correlationId. */
-            correlationId: string;
-
-            /** AnswerJobRequest value. */
-            value?: (Uint8Array|null);
-
-            /** AnswerJobRequest failure. */
-            failure?: (string|null);
-
-            /**
-             * Creates a new AnswerJobRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns AnswerJobRequest instance
-             */
-            static create(properties: stratalog.v1.AnswerJobRequest.$Shape): stratalog.v1.AnswerJobRequest & stratalog.v1.AnswerJobRequest.$Shape;
-            static create(properties?: stratalog.v1.AnswerJobRequest.$Properties): stratalog.v1.AnswerJobRequest;
-
-            /**
-             * Encodes the specified AnswerJobRequest message. Does not implicitly {@link stratalog.v1.AnswerJobRequest.verify|verify} messages.
-             * @param message AnswerJobRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.AnswerJobRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes an AnswerJobRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.AnswerJobRequest & stratalog.v1.AnswerJobRequest.$Shape} AnswerJobRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.AnswerJobRequest & stratalog.v1.AnswerJobRequest.$Shape;
-        }
-
-        namespace AnswerJobRequest {
-
-            /** Properties of an AnswerJobRequest. */
-            interface $Properties {
-
-                /** AnswerJobRequest queue */
-                queue?: (string|null);
-
-                /** AnswerJobRequest replyTo */
-                replyTo?: (string|null);
-
-                /** AnswerJobRequest correlationId */
-                correlationId?: (string|null);
-
-                /** AnswerJobRequest value */
-                value?: (Uint8Array|null);
-
-                /** AnswerJobRequest failure */
-                failure?: (string|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of an AnswerJobRequest. */
-            type $Shape = stratalog.v1.AnswerJobRequest.$Properties;
-        }
-
-        /**
-         * Properties of an AnswerJobResponse.
-         * @deprecated Use stratalog.v1.AnswerJobResponse.$Properties instead.
-         */
-        interface IAnswerJobResponse extends stratalog.v1.AnswerJobResponse.$Properties {
-        }
-
-        /** Represents an AnswerJobResponse. */
-        class AnswerJobResponse {
-
-            /**
-             * Constructs a new AnswerJobResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.AnswerJobResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /**
-             * Creates a new AnswerJobResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns AnswerJobResponse instance
-             */
-            static create(properties: stratalog.v1.AnswerJobResponse.$Shape): stratalog.v1.AnswerJobResponse & stratalog.v1.AnswerJobResponse.$Shape;
-            static create(properties?: stratalog.v1.AnswerJobResponse.$Properties): stratalog.v1.AnswerJobResponse;
-
-            /**
-             * Encodes the specified AnswerJobResponse message. Does not implicitly {@link stratalog.v1.AnswerJobResponse.verify|verify} messages.
-             * @param message AnswerJobResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.AnswerJobResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes an AnswerJobResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.AnswerJobResponse & stratalog.v1.AnswerJobResponse.$Shape} AnswerJobResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.AnswerJobResponse & stratalog.v1.AnswerJobResponse.$Shape;
-        }
-
-        namespace AnswerJobResponse {
-
-            /** Properties of an AnswerJobResponse. */
-            interface $Properties {
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of an AnswerJobResponse. */
-            type $Shape = stratalog.v1.AnswerJobResponse.$Properties;
-        }
-
-        /**
-         * Properties of a DescribeQueueRequest.
-         * @deprecated Use stratalog.v1.DescribeQueueRequest.$Properties instead.
-         */
-        interface IDescribeQueueRequest extends stratalog.v1.DescribeQueueRequest.$Properties {
-        }
-
-        /** Represents a DescribeQueueRequest. */
-        class DescribeQueueRequest {
-
-            /**
-             * Constructs a new DescribeQueueRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.DescribeQueueRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** DescribeQueueRequest queue. */
-            queue: string;
-
-            /** DescribeQueueRequest group. */
-            group: string;
-
-            /**
-             * Creates a new DescribeQueueRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns DescribeQueueRequest instance
-             */
-            static create(properties: stratalog.v1.DescribeQueueRequest.$Shape): stratalog.v1.DescribeQueueRequest & stratalog.v1.DescribeQueueRequest.$Shape;
-            static create(properties?: stratalog.v1.DescribeQueueRequest.$Properties): stratalog.v1.DescribeQueueRequest;
-
-            /**
-             * Encodes the specified DescribeQueueRequest message. Does not implicitly {@link stratalog.v1.DescribeQueueRequest.verify|verify} messages.
-             * @param message DescribeQueueRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.DescribeQueueRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a DescribeQueueRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.DescribeQueueRequest & stratalog.v1.DescribeQueueRequest.$Shape} DescribeQueueRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DescribeQueueRequest & stratalog.v1.DescribeQueueRequest.$Shape;
-        }
-
-        namespace DescribeQueueRequest {
-
-            /** Properties of a DescribeQueueRequest. */
-            interface $Properties {
-
-                /** DescribeQueueRequest queue */
-                queue?: (string|null);
-
-                /** DescribeQueueRequest group */
-                group?: (string|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a DescribeQueueRequest. */
-            type $Shape = stratalog.v1.DescribeQueueRequest.$Properties;
-        }
-
-        /**
-         * Properties of a DescribeQueueResponse.
-         * @deprecated Use stratalog.v1.DescribeQueueResponse.$Properties instead.
-         */
-        interface IDescribeQueueResponse extends stratalog.v1.DescribeQueueResponse.$Properties {
-        }
-
-        /** Represents a DescribeQueueResponse. */
-        class DescribeQueueResponse {
-
-            /**
-             * Constructs a new DescribeQueueResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.DescribeQueueResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** DescribeQueueResponse ready. */
-            ready: number;
-
-            /** DescribeQueueResponse taken. */
-            taken: number;
-
-            /** DescribeQueueResponse delayed. */
-            delayed: number;
-
-            /** DescribeQueueResponse dead. */
-            dead: number;
-
-            /** DescribeQueueResponse oldestAtMs. */
-            oldestAtMs: number;
-
-            /** DescribeQueueResponse waitingWorkers. */
-            waitingWorkers: number;
-
-            /** DescribeQueueResponse partitions. */
-            partitions: stratalog.v1.QueuePartition.$Properties[];
-
-            /** DescribeQueueResponse scheduled. */
-            scheduled: number;
-
-            /**
-             * Creates a new DescribeQueueResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns DescribeQueueResponse instance
-             */
-            static create(properties: stratalog.v1.DescribeQueueResponse.$Shape): stratalog.v1.DescribeQueueResponse & stratalog.v1.DescribeQueueResponse.$Shape;
-            static create(properties?: stratalog.v1.DescribeQueueResponse.$Properties): stratalog.v1.DescribeQueueResponse;
-
-            /**
-             * Encodes the specified DescribeQueueResponse message. Does not implicitly {@link stratalog.v1.DescribeQueueResponse.verify|verify} messages.
-             * @param message DescribeQueueResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.DescribeQueueResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a DescribeQueueResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.DescribeQueueResponse & stratalog.v1.DescribeQueueResponse.$Shape} DescribeQueueResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DescribeQueueResponse & stratalog.v1.DescribeQueueResponse.$Shape;
-        }
-
-        namespace DescribeQueueResponse {
-
-            /** Properties of a DescribeQueueResponse. */
-            interface $Properties {
-
-                /** DescribeQueueResponse ready */
-                ready?: (number|null);
-
-                /** DescribeQueueResponse taken */
-                taken?: (number|null);
-
-                /** DescribeQueueResponse delayed */
-                delayed?: (number|null);
-
-                /** DescribeQueueResponse dead */
-                dead?: (number|null);
-
-                /** DescribeQueueResponse oldestAtMs */
-                oldestAtMs?: (number|null);
-
-                /** DescribeQueueResponse waitingWorkers */
-                waitingWorkers?: (number|null);
-
-                /** DescribeQueueResponse partitions */
-                partitions?: (stratalog.v1.QueuePartition.$Properties[]|null);
-
-                /** DescribeQueueResponse scheduled */
-                scheduled?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a DescribeQueueResponse. */
-            type $Shape = stratalog.v1.DescribeQueueResponse.$Properties;
-        }
-
-        /**
-         * Properties of a QueuePartition.
-         * @deprecated Use stratalog.v1.QueuePartition.$Properties instead.
-         */
-        interface IQueuePartition extends stratalog.v1.QueuePartition.$Properties {
-        }
-
-        /** Represents a QueuePartition. */
-        class QueuePartition {
-
-            /**
-             * Constructs a new QueuePartition.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.QueuePartition.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** QueuePartition partition. */
-            partition: number;
-
-            /** QueuePartition firstOpenOffset. */
-            firstOpenOffset: number;
-
-            /** QueuePartition endOffset. */
-            endOffset: number;
-
-            /**
-             * Creates a new QueuePartition instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns QueuePartition instance
-             */
-            static create(properties: stratalog.v1.QueuePartition.$Shape): stratalog.v1.QueuePartition & stratalog.v1.QueuePartition.$Shape;
-            static create(properties?: stratalog.v1.QueuePartition.$Properties): stratalog.v1.QueuePartition;
-
-            /**
-             * Encodes the specified QueuePartition message. Does not implicitly {@link stratalog.v1.QueuePartition.verify|verify} messages.
-             * @param message QueuePartition message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.QueuePartition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a QueuePartition message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.QueuePartition & stratalog.v1.QueuePartition.$Shape} QueuePartition
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.QueuePartition & stratalog.v1.QueuePartition.$Shape;
-        }
-
-        namespace QueuePartition {
-
-            /** Properties of a QueuePartition. */
-            interface $Properties {
-
-                /** QueuePartition partition */
-                partition?: (number|null);
-
-                /** QueuePartition firstOpenOffset */
-                firstOpenOffset?: (number|null);
-
-                /** QueuePartition endOffset */
-                endOffset?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a QueuePartition. */
-            type $Shape = stratalog.v1.QueuePartition.$Properties;
-        }
-
-        /**
-         * Properties of a PeekJobsRequest.
-         * @deprecated Use stratalog.v1.PeekJobsRequest.$Properties instead.
-         */
-        interface IPeekJobsRequest extends stratalog.v1.PeekJobsRequest.$Properties {
-        }
-
-        /** Represents a PeekJobsRequest. */
-        class PeekJobsRequest {
-
-            /**
-             * Constructs a new PeekJobsRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.PeekJobsRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** PeekJobsRequest queue. */
-            queue: string;
-
-            /** PeekJobsRequest group. */
-            group: string;
-
-            /** PeekJobsRequest count. */
-            count: number;
-
-            /**
-             * Creates a new PeekJobsRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns PeekJobsRequest instance
-             */
-            static create(properties: stratalog.v1.PeekJobsRequest.$Shape): stratalog.v1.PeekJobsRequest & stratalog.v1.PeekJobsRequest.$Shape;
-            static create(properties?: stratalog.v1.PeekJobsRequest.$Properties): stratalog.v1.PeekJobsRequest;
-
-            /**
-             * Encodes the specified PeekJobsRequest message. Does not implicitly {@link stratalog.v1.PeekJobsRequest.verify|verify} messages.
-             * @param message PeekJobsRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.PeekJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a PeekJobsRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.PeekJobsRequest & stratalog.v1.PeekJobsRequest.$Shape} PeekJobsRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PeekJobsRequest & stratalog.v1.PeekJobsRequest.$Shape;
-        }
-
-        namespace PeekJobsRequest {
-
-            /** Properties of a PeekJobsRequest. */
-            interface $Properties {
-
-                /** PeekJobsRequest queue */
-                queue?: (string|null);
-
-                /** PeekJobsRequest group */
-                group?: (string|null);
-
-                /** PeekJobsRequest count */
-                count?: (number|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a PeekJobsRequest. */
-            type $Shape = stratalog.v1.PeekJobsRequest.$Properties;
-        }
-
-        /**
-         * Properties of a PeekJobsResponse.
-         * @deprecated Use stratalog.v1.PeekJobsResponse.$Properties instead.
-         */
-        interface IPeekJobsResponse extends stratalog.v1.PeekJobsResponse.$Properties {
-        }
-
-        /** Represents a PeekJobsResponse. */
-        class PeekJobsResponse {
-
-            /**
-             * Constructs a new PeekJobsResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.PeekJobsResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** PeekJobsResponse jobs. */
-            jobs: stratalog.v1.Job.$Properties[];
-
-            /**
-             * Creates a new PeekJobsResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns PeekJobsResponse instance
-             */
-            static create(properties: stratalog.v1.PeekJobsResponse.$Shape): stratalog.v1.PeekJobsResponse & stratalog.v1.PeekJobsResponse.$Shape;
-            static create(properties?: stratalog.v1.PeekJobsResponse.$Properties): stratalog.v1.PeekJobsResponse;
-
-            /**
-             * Encodes the specified PeekJobsResponse message. Does not implicitly {@link stratalog.v1.PeekJobsResponse.verify|verify} messages.
-             * @param message PeekJobsResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.PeekJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a PeekJobsResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.PeekJobsResponse & stratalog.v1.PeekJobsResponse.$Shape} PeekJobsResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PeekJobsResponse & stratalog.v1.PeekJobsResponse.$Shape;
-        }
-
-        namespace PeekJobsResponse {
-
-            /** Properties of a PeekJobsResponse. */
-            interface $Properties {
-
-                /** PeekJobsResponse jobs */
-                jobs?: (stratalog.v1.Job.$Properties[]|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a PeekJobsResponse. */
-            type $Shape = stratalog.v1.PeekJobsResponse.$Properties;
-        }
-
-        /**
-         * Properties of a PurgeQueueRequest.
-         * @deprecated Use stratalog.v1.PurgeQueueRequest.$Properties instead.
-         */
-        interface IPurgeQueueRequest extends stratalog.v1.PurgeQueueRequest.$Properties {
-        }
-
-        /** Represents a PurgeQueueRequest. */
-        class PurgeQueueRequest {
-
-            /**
-             * Constructs a new PurgeQueueRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.PurgeQueueRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** PurgeQueueRequest queue. */
-            queue: string;
-
-            /** PurgeQueueRequest group. */
-            group: string;
-
-            /**
-             * Creates a new PurgeQueueRequest instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns PurgeQueueRequest instance
-             */
-            static create(properties: stratalog.v1.PurgeQueueRequest.$Shape): stratalog.v1.PurgeQueueRequest & stratalog.v1.PurgeQueueRequest.$Shape;
-            static create(properties?: stratalog.v1.PurgeQueueRequest.$Properties): stratalog.v1.PurgeQueueRequest;
-
-            /**
-             * Encodes the specified PurgeQueueRequest message. Does not implicitly {@link stratalog.v1.PurgeQueueRequest.verify|verify} messages.
-             * @param message PurgeQueueRequest message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.PurgeQueueRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a PurgeQueueRequest message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.PurgeQueueRequest & stratalog.v1.PurgeQueueRequest.$Shape} PurgeQueueRequest
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PurgeQueueRequest & stratalog.v1.PurgeQueueRequest.$Shape;
-        }
-
-        namespace PurgeQueueRequest {
-
-            /** Properties of a PurgeQueueRequest. */
-            interface $Properties {
-
-                /** PurgeQueueRequest queue */
-                queue?: (string|null);
-
-                /** PurgeQueueRequest group */
-                group?: (string|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a PurgeQueueRequest. */
-            type $Shape = stratalog.v1.PurgeQueueRequest.$Properties;
-        }
-
-        /**
-         * Properties of a PurgeQueueResponse.
-         * @deprecated Use stratalog.v1.PurgeQueueResponse.$Properties instead.
-         */
-        interface IPurgeQueueResponse extends stratalog.v1.PurgeQueueResponse.$Properties {
-        }
-
-        /** Represents a PurgeQueueResponse. */
-        class PurgeQueueResponse {
-
-            /**
-             * Constructs a new PurgeQueueResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: stratalog.v1.PurgeQueueResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /**
-             * Creates a new PurgeQueueResponse instance using the specified properties.
-             * @param [properties] Properties to set
-             * @returns PurgeQueueResponse instance
-             */
-            static create(properties: stratalog.v1.PurgeQueueResponse.$Shape): stratalog.v1.PurgeQueueResponse & stratalog.v1.PurgeQueueResponse.$Shape;
-            static create(properties?: stratalog.v1.PurgeQueueResponse.$Properties): stratalog.v1.PurgeQueueResponse;
-
-            /**
-             * Encodes the specified PurgeQueueResponse message. Does not implicitly {@link stratalog.v1.PurgeQueueResponse.verify|verify} messages.
-             * @param message PurgeQueueResponse message or plain object to encode
-             * @param [writer] Writer to encode to
-             * @returns Writer
-             */
-            static encode(message: stratalog.v1.PurgeQueueResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-
-            /**
-             * Decodes a PurgeQueueResponse message from the specified reader or buffer.
-             * @param reader Reader or buffer to decode from
-             * @param [length] Message length if known beforehand
-             * @returns {stratalog.v1.PurgeQueueResponse & stratalog.v1.PurgeQueueResponse.$Shape} PurgeQueueResponse
-             * @throws {Error} If the payload is not a reader or valid buffer
-             * @throws {$protobuf.util.ProtocolError} If required fields are missing
-             */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PurgeQueueResponse & stratalog.v1.PurgeQueueResponse.$Shape;
-        }
-
-        namespace PurgeQueueResponse {
-
-            /** Properties of a PurgeQueueResponse. */
-            interface $Properties {
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a PurgeQueueResponse. */
-            type $Shape = stratalog.v1.PurgeQueueResponse.$Properties;
-        }
-
-        /**
          * Properties of an InitTransactionsRequest.
          * @deprecated Use stratalog.v1.InitTransactionsRequest.$Properties instead.
          */
@@ -20441,4 +21867,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: ca854ceb2176164445dbfbe8a067a6100fc485300c8ffd373940a11a12bc3866
+// Seal: 525a29e7ea64ff7f84537dc7869e20804fbd4abe2e4545b3862ce6492d67cc7f

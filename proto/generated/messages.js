@@ -10038,6 +10038,5491 @@ return message;
 };
 return PartitionInfo;
 })();
+v1.ExportGroupsRequest = (function() {
+const ExportGroupsRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ExportGroupsRequest.prototype.cursor = null;
+ExportGroupsRequest.prototype.transactionWaitMs = 0;
+ExportGroupsRequest.create = function(properties) {
+return new ExportGroupsRequest(properties);
+};
+ExportGroupsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.cursor != null && $Object.hasOwnProperty.call(message, "cursor"))
+$root.stratalog.v1.GroupCursor.encode(message.cursor, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.transactionWaitMs != null && $Object.hasOwnProperty.call(message, "transactionWaitMs") && message.transactionWaitMs !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.transactionWaitMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ExportGroupsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ExportGroupsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.cursor = $root.stratalog.v1.GroupCursor.decode(reader, reader.size(), $undefined, _depth + 1, message.cursor);
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.transactionWaitMs = value;
+else
+delete message.transactionWaitMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ExportGroupsRequest;
+})();
+v1.GroupCursor = (function() {
+const GroupCursor = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+GroupCursor.prototype.partition = 0;
+GroupCursor.prototype.after = "";
+GroupCursor.create = function(properties) {
+return new GroupCursor(properties);
+};
+GroupCursor.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.partition);
+if (message.after != null && $Object.hasOwnProperty.call(message, "after") && message.after !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.after);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+GroupCursor.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.GroupCursor();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.after = value;
+else
+delete message.after;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return GroupCursor;
+})();
+v1.ExportGroupsResponse = (function() {
+const ExportGroupsResponse = function (properties) {
+this.entries = [];
+this.deniedGroups = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ExportGroupsResponse.prototype.entries = $util.emptyArray;
+ExportGroupsResponse.prototype.next = null;
+ExportGroupsResponse.prototype.deniedGroups = $util.emptyArray;
+ExportGroupsResponse.create = function(properties) {
+return new ExportGroupsResponse(properties);
+};
+ExportGroupsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.entries != null && message.entries.length)
+for (let i = 0; i < message.entries.length; ++i)
+$root.stratalog.v1.GroupStateEntry.encode(message.entries[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.next != null && $Object.hasOwnProperty.call(message, "next"))
+$root.stratalog.v1.GroupCursor.encode(message.next, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.deniedGroups != null && message.deniedGroups.length)
+for (let i = 0; i < message.deniedGroups.length; ++i)
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.deniedGroups[i]);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ExportGroupsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ExportGroupsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.entries && message.entries.length))
+message.entries = [];
+message.entries.push($root.stratalog.v1.GroupStateEntry.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.next = $root.stratalog.v1.GroupCursor.decode(reader, reader.size(), $undefined, _depth + 1, message.next);
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if (!(message.deniedGroups && message.deniedGroups.length))
+message.deniedGroups = [];
+message.deniedGroups.push(reader.stringVerify());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ExportGroupsResponse;
+})();
+v1.GroupStateEntry = (function() {
+const GroupStateEntry = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+GroupStateEntry.prototype.groupId = "";
+GroupStateEntry.prototype.protocol = null;
+GroupStateEntry.prototype.settings = null;
+GroupStateEntry.prototype.offset = null;
+GroupStateEntry.prototype.queue = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+$Object.defineProperty(GroupStateEntry.prototype, "state", {
+get: $util.oneOfGetter($oneOfFields = ["protocol", "settings", "offset", "queue"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+GroupStateEntry.create = function(properties) {
+return new GroupStateEntry(properties);
+};
+GroupStateEntry.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.groupId != null && $Object.hasOwnProperty.call(message, "groupId") && message.groupId !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.groupId);
+if (message.protocol != null && $Object.hasOwnProperty.call(message, "protocol"))
+$root.stratalog.v1.GroupProtocol.encode(message.protocol, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
+$root.stratalog.v1.GroupSettings.encode(message.settings, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.offset != null && $Object.hasOwnProperty.call(message, "offset"))
+$root.stratalog.v1.GroupOffset.encode(message.offset, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue"))
+$root.stratalog.v1.QueueProgress.encode(message.queue, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+GroupStateEntry.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.GroupStateEntry();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.groupId = value;
+else
+delete message.groupId;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.protocol = $root.stratalog.v1.GroupProtocol.decode(reader, reader.size(), $undefined, _depth + 1, message.protocol);
+message.state = "protocol";
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.settings = $root.stratalog.v1.GroupSettings.decode(reader, reader.size(), $undefined, _depth + 1, message.settings);
+message.state = "settings";
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+message.offset = $root.stratalog.v1.GroupOffset.decode(reader, reader.size(), $undefined, _depth + 1, message.offset);
+message.state = "offset";
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+message.queue = $root.stratalog.v1.QueueProgress.decode(reader, reader.size(), $undefined, _depth + 1, message.queue);
+message.state = "queue";
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return GroupStateEntry;
+})();
+v1.GroupProtocol = (function() {
+const GroupProtocol = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+GroupProtocol.prototype.isClassic = false;
+GroupProtocol.prototype.protocolType = "";
+GroupProtocol.create = function(properties) {
+return new GroupProtocol(properties);
+};
+GroupProtocol.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.isClassic != null && $Object.hasOwnProperty.call(message, "isClassic") && message.isClassic !== false)
+writer.uint32(/* id 1, wireType 0 =*/8).bool(message.isClassic);
+if (message.protocolType != null && $Object.hasOwnProperty.call(message, "protocolType") && message.protocolType !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.protocolType);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+GroupProtocol.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.GroupProtocol();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isClassic = value;
+else
+delete message.isClassic;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.protocolType = value;
+else
+delete message.protocolType;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return GroupProtocol;
+})();
+v1.GroupSettings = (function() {
+const GroupSettings = function (properties) {
+this.settings = {};
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+GroupSettings.prototype.settings = $util.emptyObject;
+GroupSettings.create = function(properties) {
+return new GroupSettings(properties);
+};
+GroupSettings.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
+for (let keys = $Object.keys(message.settings), i = 0; i < keys.length; ++i)
+writer.uint32(/* id 1, wireType 2 =*/10).fork().uint32(/* id 1, wireType 2 =*/10).string(keys[i]).uint32(/* id 2, wireType 2 =*/18).string(message.settings[keys[i]]).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+GroupSettings.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, key, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.GroupSettings();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (message.settings === $util.emptyObject)
+message.settings = {};
+let end2 = reader.size() + reader.pos;
+if (end2 > reader.len)
+throw $RangeError("index out of range");
+reader.len = end2;
+key = "";
+value = "";
+while (reader.pos < end2) {
+let tag2 = reader.tag();
+wireType = tag2 & 7;
+switch (tag2 >>>= 3) {
+case 1:
+if (wireType !== 2)
+break;
+key = reader.stringVerify();
+continue;
+case 2:
+if (wireType !== 2)
+break;
+value = reader.stringVerify();
+continue;
+}
+reader.skipType(wireType, _depth, tag2);
+}
+if (reader.pos !== end2)
+throw $RangeError("index out of range");
+reader.len = end;
+if (key === "__proto__")
+$util.makeProp(message.settings, key);
+message.settings[key] = value;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return GroupSettings;
+})();
+v1.GroupOffset = (function() {
+const GroupOffset = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+GroupOffset.prototype.topicId = $util.newBuffer([]);
+GroupOffset.prototype.partition = 0;
+GroupOffset.prototype.offset = 0;
+GroupOffset.prototype.leaderEpoch = 0;
+GroupOffset.prototype.metadata = "";
+GroupOffset.create = function(properties) {
+return new GroupOffset(properties);
+};
+GroupOffset.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.topicId);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
+if (message.offset != null && $Object.hasOwnProperty.call(message, "offset") && (typeof message.offset === "object" ? message.offset.low || message.offset.high : message.offset !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.offset);
+if (message.leaderEpoch != null && $Object.hasOwnProperty.call(message, "leaderEpoch") && message.leaderEpoch !== 0)
+writer.uint32(/* id 4, wireType 0 =*/32).int32(message.leaderEpoch);
+if (message.metadata != null && $Object.hasOwnProperty.call(message, "metadata") && message.metadata !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.metadata);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+GroupOffset.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.GroupOffset();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.offset = value;
+else
+delete message.offset;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.leaderEpoch = value;
+else
+delete message.leaderEpoch;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.metadata = value;
+else
+delete message.metadata;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return GroupOffset;
+})();
+v1.QueueProgress = (function() {
+const QueueProgress = function (properties) {
+this.openOffsets = [];
+this.attempts = [];
+this.notBeforeMs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+QueueProgress.prototype.topicId = $util.newBuffer([]);
+QueueProgress.prototype.partition = 0;
+QueueProgress.prototype.endOffset = 0;
+QueueProgress.prototype.openOffsets = $util.emptyArray;
+QueueProgress.prototype.attempts = $util.emptyArray;
+QueueProgress.prototype.notBeforeMs = $util.emptyArray;
+QueueProgress.create = function(properties) {
+return new QueueProgress(properties);
+};
+QueueProgress.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.topicId);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
+if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.endOffset);
+if (message.openOffsets != null && message.openOffsets.length)
+writer.uint32(/* id 4, wireType 2 =*/34).int64s(message.openOffsets);
+if (message.attempts != null && message.attempts.length)
+writer.uint32(/* id 5, wireType 2 =*/42).uint32s(message.attempts);
+if (message.notBeforeMs != null && message.notBeforeMs.length)
+writer.uint32(/* id 6, wireType 2 =*/50).int64s(message.notBeforeMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+QueueProgress.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.QueueProgress();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.endOffset = value;
+else
+delete message.endOffset;
+continue;
+}
+case 4: {
+if (wireType === 2) {
+if (!(message.openOffsets && message.openOffsets.length))
+message.openOffsets = [];
+$numbers(reader.int64s(message.openOffsets), message.openOffsets);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.openOffsets && message.openOffsets.length))
+message.openOffsets = [];
+message.openOffsets.push($number(reader.int64()));
+continue;
+}
+case 5: {
+if (wireType === 2) {
+if (!(message.attempts && message.attempts.length))
+message.attempts = [];
+reader.uint32s(message.attempts);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.attempts && message.attempts.length))
+message.attempts = [];
+message.attempts.push(reader.uint32());
+continue;
+}
+case 6: {
+if (wireType === 2) {
+if (!(message.notBeforeMs && message.notBeforeMs.length))
+message.notBeforeMs = [];
+$numbers(reader.int64s(message.notBeforeMs), message.notBeforeMs);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.notBeforeMs && message.notBeforeMs.length))
+message.notBeforeMs = [];
+message.notBeforeMs.push($number(reader.int64()));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return QueueProgress;
+})();
+v1.ImportGroupStateRequest = (function() {
+const ImportGroupStateRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ImportGroupStateRequest.prototype.groupId = "";
+ImportGroupStateRequest.prototype.protocol = null;
+ImportGroupStateRequest.prototype.settings = null;
+ImportGroupStateRequest.prototype.queue = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+$Object.defineProperty(ImportGroupStateRequest.prototype, "state", {
+get: $util.oneOfGetter($oneOfFields = ["protocol", "settings", "queue"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+ImportGroupStateRequest.create = function(properties) {
+return new ImportGroupStateRequest(properties);
+};
+ImportGroupStateRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.groupId != null && $Object.hasOwnProperty.call(message, "groupId") && message.groupId !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.groupId);
+if (message.protocol != null && $Object.hasOwnProperty.call(message, "protocol"))
+$root.stratalog.v1.GroupProtocol.encode(message.protocol, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
+$root.stratalog.v1.GroupSettings.encode(message.settings, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue"))
+$root.stratalog.v1.QueueProgress.encode(message.queue, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ImportGroupStateRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ImportGroupStateRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.groupId = value;
+else
+delete message.groupId;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.protocol = $root.stratalog.v1.GroupProtocol.decode(reader, reader.size(), $undefined, _depth + 1, message.protocol);
+message.state = "protocol";
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.settings = $root.stratalog.v1.GroupSettings.decode(reader, reader.size(), $undefined, _depth + 1, message.settings);
+message.state = "settings";
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+message.queue = $root.stratalog.v1.QueueProgress.decode(reader, reader.size(), $undefined, _depth + 1, message.queue);
+message.state = "queue";
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ImportGroupStateRequest;
+})();
+v1.ImportGroupStateResponse = (function() {
+const ImportGroupStateResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ImportGroupStateResponse.create = function(properties) {
+return new ImportGroupStateResponse(properties);
+};
+ImportGroupStateResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ImportGroupStateResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ImportGroupStateResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ImportGroupStateResponse;
+})();
+v1.StoredDelayedJob = (function() {
+const StoredDelayedJob = function (properties) {
+this.headers = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+StoredDelayedJob.prototype.id = "";
+StoredDelayedJob.prototype.dueMs = 0;
+StoredDelayedJob.prototype.everyMs = 0;
+StoredDelayedJob.prototype.cron = "";
+StoredDelayedJob.prototype.timeZone = "";
+StoredDelayedJob.prototype.priority = 0;
+StoredDelayedJob.prototype.key = null;
+StoredDelayedJob.prototype.value = null;
+StoredDelayedJob.prototype.headers = $util.emptyArray;
+StoredDelayedJob.prototype.keepsId = false;
+StoredDelayedJob.prototype.isPut = false;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(StoredDelayedJob.prototype, "_key", {
+get: $util.oneOfGetter($oneOfFields = ["key"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(StoredDelayedJob.prototype, "_value", {
+get: $util.oneOfGetter($oneOfFields = ["value"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+StoredDelayedJob.create = function(properties) {
+return new StoredDelayedJob(properties);
+};
+StoredDelayedJob.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.id);
+if (message.dueMs != null && $Object.hasOwnProperty.call(message, "dueMs") && (typeof message.dueMs === "object" ? message.dueMs.low || message.dueMs.high : message.dueMs !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.dueMs);
+if (message.everyMs != null && $Object.hasOwnProperty.call(message, "everyMs") && (typeof message.everyMs === "object" ? message.everyMs.low || message.everyMs.high : message.everyMs !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.everyMs);
+if (message.cron != null && $Object.hasOwnProperty.call(message, "cron") && message.cron !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.cron);
+if (message.timeZone != null && $Object.hasOwnProperty.call(message, "timeZone") && message.timeZone !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.timeZone);
+if (message.priority != null && $Object.hasOwnProperty.call(message, "priority") && message.priority !== 0)
+writer.uint32(/* id 6, wireType 0 =*/48).uint32(message.priority);
+if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+writer.uint32(/* id 7, wireType 2 =*/58).bytes(message.key);
+if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+writer.uint32(/* id 8, wireType 2 =*/66).bytes(message.value);
+if (message.headers != null && message.headers.length)
+for (let i = 0; i < message.headers.length; ++i)
+$root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
+if (message.keepsId != null && $Object.hasOwnProperty.call(message, "keepsId") && message.keepsId !== false)
+writer.uint32(/* id 10, wireType 0 =*/80).bool(message.keepsId);
+if (message.isPut != null && $Object.hasOwnProperty.call(message, "isPut") && message.isPut !== false)
+writer.uint32(/* id 11, wireType 0 =*/88).bool(message.isPut);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+StoredDelayedJob.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.StoredDelayedJob();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.id = value;
+else
+delete message.id;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.dueMs = value;
+else
+delete message.dueMs;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.everyMs = value;
+else
+delete message.everyMs;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.cron = value;
+else
+delete message.cron;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.timeZone = value;
+else
+delete message.timeZone;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.priority = value;
+else
+delete message.priority;
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+message.key = reader.bytes();
+message._key = "key";
+continue;
+}
+case 8: {
+if (wireType !== 2)
+break;
+message.value = reader.bytes();
+message._value = "value";
+continue;
+}
+case 9: {
+if (wireType !== 2)
+break;
+if (!(message.headers && message.headers.length))
+message.headers = [];
+message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 10: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.keepsId = value;
+else
+delete message.keepsId;
+continue;
+}
+case 11: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isPut = value;
+else
+delete message.isPut;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return StoredDelayedJob;
+})();
+v1.ExportDelayedJobsRequest = (function() {
+const ExportDelayedJobsRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ExportDelayedJobsRequest.prototype.queue = "";
+ExportDelayedJobsRequest.prototype.afterId = "";
+ExportDelayedJobsRequest.create = function(properties) {
+return new ExportDelayedJobsRequest(properties);
+};
+ExportDelayedJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.afterId != null && $Object.hasOwnProperty.call(message, "afterId") && message.afterId !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.afterId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ExportDelayedJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ExportDelayedJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.afterId = value;
+else
+delete message.afterId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ExportDelayedJobsRequest;
+})();
+v1.ExportDelayedJobsResponse = (function() {
+const ExportDelayedJobsResponse = function (properties) {
+this.jobs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ExportDelayedJobsResponse.prototype.jobs = $util.emptyArray;
+ExportDelayedJobsResponse.prototype.nextAfterId = "";
+ExportDelayedJobsResponse.create = function(properties) {
+return new ExportDelayedJobsResponse(properties);
+};
+ExportDelayedJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.StoredDelayedJob.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.nextAfterId != null && $Object.hasOwnProperty.call(message, "nextAfterId") && message.nextAfterId !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.nextAfterId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ExportDelayedJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ExportDelayedJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.StoredDelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.nextAfterId = value;
+else
+delete message.nextAfterId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ExportDelayedJobsResponse;
+})();
+v1.ImportDelayedJobsRequest = (function() {
+const ImportDelayedJobsRequest = function (properties) {
+this.jobs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ImportDelayedJobsRequest.prototype.queue = "";
+ImportDelayedJobsRequest.prototype.importId = "";
+ImportDelayedJobsRequest.prototype.firstIndex = 0;
+ImportDelayedJobsRequest.prototype.jobs = $util.emptyArray;
+ImportDelayedJobsRequest.create = function(properties) {
+return new ImportDelayedJobsRequest(properties);
+};
+ImportDelayedJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.importId != null && $Object.hasOwnProperty.call(message, "importId") && message.importId !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.importId);
+if (message.firstIndex != null && $Object.hasOwnProperty.call(message, "firstIndex") && (typeof message.firstIndex === "object" ? message.firstIndex.low || message.firstIndex.high : message.firstIndex !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.firstIndex);
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.StoredDelayedJob.encode(message.jobs[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ImportDelayedJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ImportDelayedJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.importId = value;
+else
+delete message.importId;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.firstIndex = value;
+else
+delete message.firstIndex;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.StoredDelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ImportDelayedJobsRequest;
+})();
+v1.ImportDelayedJobsResponse = (function() {
+const ImportDelayedJobsResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ImportDelayedJobsResponse.prototype.hasBegun = false;
+ImportDelayedJobsResponse.prototype.importedCount = 0;
+ImportDelayedJobsResponse.create = function(properties) {
+return new ImportDelayedJobsResponse(properties);
+};
+ImportDelayedJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.hasBegun != null && $Object.hasOwnProperty.call(message, "hasBegun") && message.hasBegun !== false)
+writer.uint32(/* id 1, wireType 0 =*/8).bool(message.hasBegun);
+if (message.importedCount != null && $Object.hasOwnProperty.call(message, "importedCount") && (typeof message.importedCount === "object" ? message.importedCount.low || message.importedCount.high : message.importedCount !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.importedCount);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ImportDelayedJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ImportDelayedJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.hasBegun = value;
+else
+delete message.hasBegun;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.importedCount = value;
+else
+delete message.importedCount;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ImportDelayedJobsResponse;
+})();
+v1.ExportSettingsRequest = (function() {
+const ExportSettingsRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ExportSettingsRequest.create = function(properties) {
+return new ExportSettingsRequest(properties);
+};
+ExportSettingsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ExportSettingsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ExportSettingsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ExportSettingsRequest;
+})();
+v1.ExportSettingsResponse = (function() {
+const ExportSettingsResponse = function (properties) {
+this.scopes = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ExportSettingsResponse.prototype.scopes = $util.emptyArray;
+ExportSettingsResponse.create = function(properties) {
+return new ExportSettingsResponse(properties);
+};
+ExportSettingsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.scopes != null && message.scopes.length)
+for (let i = 0; i < message.scopes.length; ++i)
+$root.stratalog.v1.DynamicSettings.encode(message.scopes[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ExportSettingsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ExportSettingsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.scopes && message.scopes.length))
+message.scopes = [];
+message.scopes.push($root.stratalog.v1.DynamicSettings.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ExportSettingsResponse;
+})();
+v1.DynamicSettings = (function() {
+const DynamicSettings = function (properties) {
+this.settings = {};
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DynamicSettings.prototype.brokerId = null;
+DynamicSettings.prototype.settings = $util.emptyObject;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(DynamicSettings.prototype, "_brokerId", {
+get: $util.oneOfGetter($oneOfFields = ["brokerId"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+DynamicSettings.create = function(properties) {
+return new DynamicSettings(properties);
+};
+DynamicSettings.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.brokerId != null && $Object.hasOwnProperty.call(message, "brokerId"))
+writer.uint32(/* id 1, wireType 0 =*/8).int32(message.brokerId);
+if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
+for (let keys = $Object.keys(message.settings), i = 0; i < keys.length; ++i)
+writer.uint32(/* id 2, wireType 2 =*/18).fork().uint32(/* id 1, wireType 2 =*/10).string(keys[i]).uint32(/* id 2, wireType 2 =*/18).string(message.settings[keys[i]]).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DynamicSettings.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, key, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DynamicSettings();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+message.brokerId = reader.int32();
+message._brokerId = "brokerId";
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (message.settings === $util.emptyObject)
+message.settings = {};
+let end2 = reader.size() + reader.pos;
+if (end2 > reader.len)
+throw $RangeError("index out of range");
+reader.len = end2;
+key = "";
+value = "";
+while (reader.pos < end2) {
+let tag2 = reader.tag();
+wireType = tag2 & 7;
+switch (tag2 >>>= 3) {
+case 1:
+if (wireType !== 2)
+break;
+key = reader.stringVerify();
+continue;
+case 2:
+if (wireType !== 2)
+break;
+value = reader.stringVerify();
+continue;
+}
+reader.skipType(wireType, _depth, tag2);
+}
+if (reader.pos !== end2)
+throw $RangeError("index out of range");
+reader.len = end;
+if (key === "__proto__")
+$util.makeProp(message.settings, key);
+message.settings[key] = value;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DynamicSettings;
+})();
+v1.CreateQueueRequest = (function() {
+const CreateQueueRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+CreateQueueRequest.prototype.queue = "";
+CreateQueueRequest.prototype.partitionCount = 0;
+CreateQueueRequest.prototype.replicationFactor = 0;
+CreateQueueRequest.prototype.byKey = false;
+CreateQueueRequest.prototype.priorities = false;
+CreateQueueRequest.create = function(properties) {
+return new CreateQueueRequest(properties);
+};
+CreateQueueRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.partitionCount != null && $Object.hasOwnProperty.call(message, "partitionCount") && message.partitionCount !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.partitionCount);
+if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "replicationFactor") && message.replicationFactor !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.replicationFactor);
+if (message.byKey != null && $Object.hasOwnProperty.call(message, "byKey") && message.byKey !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.byKey);
+if (message.priorities != null && $Object.hasOwnProperty.call(message, "priorities") && message.priorities !== false)
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.priorities);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+CreateQueueRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.CreateQueueRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.partitionCount = value;
+else
+delete message.partitionCount;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.replicationFactor = value;
+else
+delete message.replicationFactor;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.byKey = value;
+else
+delete message.byKey;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.priorities = value;
+else
+delete message.priorities;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return CreateQueueRequest;
+})();
+v1.CreateQueueResponse = (function() {
+const CreateQueueResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+CreateQueueResponse.prototype.created = false;
+CreateQueueResponse.prototype.priorities = false;
+CreateQueueResponse.create = function(properties) {
+return new CreateQueueResponse(properties);
+};
+CreateQueueResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.created != null && $Object.hasOwnProperty.call(message, "created") && message.created !== false)
+writer.uint32(/* id 1, wireType 0 =*/8).bool(message.created);
+if (message.priorities != null && $Object.hasOwnProperty.call(message, "priorities") && message.priorities !== false)
+writer.uint32(/* id 2, wireType 0 =*/16).bool(message.priorities);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+CreateQueueResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.CreateQueueResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.created = value;
+else
+delete message.created;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.priorities = value;
+else
+delete message.priorities;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return CreateQueueResponse;
+})();
+v1.WorkRequest = (function() {
+const WorkRequest = function (properties) {
+this.results = [];
+this.takes = [];
+this.cancelledTakes = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+WorkRequest.prototype.start = null;
+WorkRequest.prototype.want = 0;
+WorkRequest.prototype.stop = false;
+WorkRequest.prototype.results = $util.emptyArray;
+WorkRequest.prototype.takes = $util.emptyArray;
+WorkRequest.prototype.cancelledTakes = $util.emptyArray;
+WorkRequest.prototype.extend = false;
+WorkRequest.prototype.wantAhead = 0;
+WorkRequest.create = function(properties) {
+return new WorkRequest(properties);
+};
+WorkRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.start != null && $Object.hasOwnProperty.call(message, "start"))
+$root.stratalog.v1.WorkStart.encode(message.start, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.want != null && $Object.hasOwnProperty.call(message, "want") && message.want !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.want);
+if (message.stop != null && $Object.hasOwnProperty.call(message, "stop") && message.stop !== false)
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.stop);
+if (message.results != null && message.results.length)
+for (let i = 0; i < message.results.length; ++i)
+$root.stratalog.v1.JobResult.encode(message.results[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+if (message.extend != null && $Object.hasOwnProperty.call(message, "extend") && message.extend !== false)
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.extend);
+if (message.takes != null && message.takes.length)
+for (let i = 0; i < message.takes.length; ++i)
+$root.stratalog.v1.JobTake.encode(message.takes[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+if (message.cancelledTakes != null && message.cancelledTakes.length)
+writer.uint32(/* id 7, wireType 2 =*/58).uint32s(message.cancelledTakes);
+if (message.wantAhead != null && $Object.hasOwnProperty.call(message, "wantAhead") && message.wantAhead !== 0)
+writer.uint32(/* id 8, wireType 0 =*/64).uint32(message.wantAhead);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+WorkRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.WorkRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.start = $root.stratalog.v1.WorkStart.decode(reader, reader.size(), $undefined, _depth + 1, message.start);
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.want = value;
+else
+delete message.want;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.stop = value;
+else
+delete message.stop;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if (!(message.results && message.results.length))
+message.results = [];
+message.results.push($root.stratalog.v1.JobResult.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if (!(message.takes && message.takes.length))
+message.takes = [];
+message.takes.push($root.stratalog.v1.JobTake.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 7: {
+if (wireType === 2) {
+if (!(message.cancelledTakes && message.cancelledTakes.length))
+message.cancelledTakes = [];
+reader.uint32s(message.cancelledTakes);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.cancelledTakes && message.cancelledTakes.length))
+message.cancelledTakes = [];
+message.cancelledTakes.push(reader.uint32());
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.extend = value;
+else
+delete message.extend;
+continue;
+}
+case 8: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.wantAhead = value;
+else
+delete message.wantAhead;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return WorkRequest;
+})();
+v1.JobTake = (function() {
+const JobTake = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobTake.prototype.id = 0;
+JobTake.prototype.count = 0;
+JobTake.prototype.waitMs = 0;
+JobTake.create = function(properties) {
+return new JobTake(properties);
+};
+JobTake.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.id);
+if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.count);
+if (message.waitMs != null && $Object.hasOwnProperty.call(message, "waitMs") && message.waitMs !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.waitMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobTake.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobTake();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.id = value;
+else
+delete message.id;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.count = value;
+else
+delete message.count;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.waitMs = value;
+else
+delete message.waitMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobTake;
+})();
+v1.WorkStart = (function() {
+const WorkStart = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+WorkStart.prototype.queue = "";
+WorkStart.prototype.group = "";
+WorkStart.prototype.lockMs = 0;
+WorkStart.prototype.exclusive = false;
+WorkStart.create = function(properties) {
+return new WorkStart(properties);
+};
+WorkStart.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.lockMs != null && $Object.hasOwnProperty.call(message, "lockMs") && message.lockMs !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.lockMs);
+if (message.exclusive != null && $Object.hasOwnProperty.call(message, "exclusive") && message.exclusive !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.exclusive);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+WorkStart.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.WorkStart();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.lockMs = value;
+else
+delete message.lockMs;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.exclusive = value;
+else
+delete message.exclusive;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return WorkStart;
+})();
+v1.WorkResponse = (function() {
+const WorkResponse = function (properties) {
+this.jobs = [];
+this.refusals = [];
+this.lost = [];
+this.taken = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+WorkResponse.prototype.jobs = $util.emptyArray;
+WorkResponse.prototype.settledCount = 0;
+WorkResponse.prototype.refusals = $util.emptyArray;
+WorkResponse.prototype.lost = $util.emptyArray;
+WorkResponse.prototype.idle = false;
+WorkResponse.prototype.taken = $util.emptyArray;
+WorkResponse.prototype.aheadCount = 0;
+WorkResponse.create = function(properties) {
+return new WorkResponse(properties);
+};
+WorkResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.Job.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.settledCount != null && $Object.hasOwnProperty.call(message, "settledCount") && message.settledCount !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.settledCount);
+if (message.refusals != null && message.refusals.length)
+for (let i = 0; i < message.refusals.length; ++i)
+$root.stratalog.v1.JobRefusal.encode(message.refusals[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.lost != null && message.lost.length)
+for (let i = 0; i < message.lost.length; ++i)
+$root.stratalog.v1.JobDelivery.encode(message.lost[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+if (message.idle != null && $Object.hasOwnProperty.call(message, "idle") && message.idle !== false)
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.idle);
+if (message.taken != null && message.taken.length)
+for (let i = 0; i < message.taken.length; ++i)
+$root.stratalog.v1.JobsTaken.encode(message.taken[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+if (message.aheadCount != null && $Object.hasOwnProperty.call(message, "aheadCount") && message.aheadCount !== 0)
+writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.aheadCount);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+WorkResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.WorkResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.settledCount = value;
+else
+delete message.settledCount;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if (!(message.refusals && message.refusals.length))
+message.refusals = [];
+message.refusals.push($root.stratalog.v1.JobRefusal.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if (!(message.lost && message.lost.length))
+message.lost = [];
+message.lost.push($root.stratalog.v1.JobDelivery.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.idle = value;
+else
+delete message.idle;
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if (!(message.taken && message.taken.length))
+message.taken = [];
+message.taken.push($root.stratalog.v1.JobsTaken.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.aheadCount = value;
+else
+delete message.aheadCount;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return WorkResponse;
+})();
+v1.JobsTaken = (function() {
+const JobsTaken = function (properties) {
+this.jobs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobsTaken.prototype.id = 0;
+JobsTaken.prototype.jobs = $util.emptyArray;
+JobsTaken.create = function(properties) {
+return new JobsTaken(properties);
+};
+JobsTaken.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.id);
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.Job.encode(message.jobs[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobsTaken.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobsTaken();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.id = value;
+else
+delete message.id;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobsTaken;
+})();
+v1.JobDelivery = (function() {
+const JobDelivery = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobDelivery.prototype.partition = 0;
+JobDelivery.prototype.offset = 0;
+JobDelivery.prototype.attempt = 0;
+JobDelivery.prototype.epoch = 0;
+JobDelivery.create = function(properties) {
+return new JobDelivery(properties);
+};
+JobDelivery.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).int32(message.partition);
+if (message.offset != null && $Object.hasOwnProperty.call(message, "offset") && (typeof message.offset === "object" ? message.offset.low || message.offset.high : message.offset !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.offset);
+if (message.attempt != null && $Object.hasOwnProperty.call(message, "attempt") && message.attempt !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.attempt);
+if (message.epoch != null && $Object.hasOwnProperty.call(message, "epoch") && message.epoch !== 0)
+writer.uint32(/* id 4, wireType 0 =*/32).int32(message.epoch);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobDelivery.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobDelivery();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.offset = value;
+else
+delete message.offset;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.attempt = value;
+else
+delete message.attempt;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.epoch = value;
+else
+delete message.epoch;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobDelivery;
+})();
+v1.Job = (function() {
+const Job = function (properties) {
+this.headers = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+Job.prototype.delivery = null;
+Job.prototype.putAtMs = 0;
+Job.prototype.key = null;
+Job.prototype.value = null;
+Job.prototype.headers = $util.emptyArray;
+Job.prototype.lockedUntilMs = 0;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(Job.prototype, "_key", {
+get: $util.oneOfGetter($oneOfFields = ["key"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(Job.prototype, "_value", {
+get: $util.oneOfGetter($oneOfFields = ["value"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+Job.create = function(properties) {
+return new Job(properties);
+};
+Job.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.delivery != null && $Object.hasOwnProperty.call(message, "delivery"))
+$root.stratalog.v1.JobDelivery.encode(message.delivery, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.putAtMs != null && $Object.hasOwnProperty.call(message, "putAtMs") && (typeof message.putAtMs === "object" ? message.putAtMs.low || message.putAtMs.high : message.putAtMs !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.putAtMs);
+if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.key);
+if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.value);
+if (message.headers != null && message.headers.length)
+for (let i = 0; i < message.headers.length; ++i)
+$root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.lockedUntilMs != null && $Object.hasOwnProperty.call(message, "lockedUntilMs") && (typeof message.lockedUntilMs === "object" ? message.lockedUntilMs.low || message.lockedUntilMs.high : message.lockedUntilMs !== 0))
+writer.uint32(/* id 6, wireType 0 =*/48).int64(message.lockedUntilMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+Job.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.Job();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.delivery = $root.stratalog.v1.JobDelivery.decode(reader, reader.size(), $undefined, _depth + 1, message.delivery);
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.putAtMs = value;
+else
+delete message.putAtMs;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.key = reader.bytes();
+message._key = "key";
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+message.value = reader.bytes();
+message._value = "value";
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if (!(message.headers && message.headers.length))
+message.headers = [];
+message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.lockedUntilMs = value;
+else
+delete message.lockedUntilMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return Job;
+})();
+v1.JobHeader = (function() {
+const JobHeader = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobHeader.prototype.key = "";
+JobHeader.prototype.value = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(JobHeader.prototype, "_value", {
+get: $util.oneOfGetter($oneOfFields = ["value"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+JobHeader.create = function(properties) {
+return new JobHeader(properties);
+};
+JobHeader.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.key);
+if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.value);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobHeader.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobHeader();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.key = value;
+else
+delete message.key;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.value = reader.bytes();
+message._value = "value";
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobHeader;
+})();
+v1.JobResult = (function() {
+const JobResult = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobResult.prototype.delivery = null;
+JobResult.prototype.done = null;
+JobResult.prototype.retry = null;
+JobResult.prototype.fail = null;
+JobResult.prototype.extend = null;
+JobResult.prototype.giveBack = null;
+JobResult.prototype.doneWith = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+$Object.defineProperty(JobResult.prototype, "outcome", {
+get: $util.oneOfGetter($oneOfFields = ["done", "retry", "fail", "extend", "giveBack", "doneWith"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+JobResult.create = function(properties) {
+return new JobResult(properties);
+};
+JobResult.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.delivery != null && $Object.hasOwnProperty.call(message, "delivery"))
+$root.stratalog.v1.JobDelivery.encode(message.delivery, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.done != null && $Object.hasOwnProperty.call(message, "done"))
+writer.uint32(/* id 2, wireType 0 =*/16).bool(message.done);
+if (message.retry != null && $Object.hasOwnProperty.call(message, "retry"))
+$root.stratalog.v1.JobRetry.encode(message.retry, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.fail != null && $Object.hasOwnProperty.call(message, "fail"))
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.fail);
+if (message.extend != null && $Object.hasOwnProperty.call(message, "extend"))
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.extend);
+if (message.giveBack != null && $Object.hasOwnProperty.call(message, "giveBack"))
+writer.uint32(/* id 6, wireType 0 =*/48).bool(message.giveBack);
+if (message.doneWith != null && $Object.hasOwnProperty.call(message, "doneWith"))
+$root.stratalog.v1.TransactionId.encode(message.doneWith, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobResult.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobResult();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.delivery = $root.stratalog.v1.JobDelivery.decode(reader, reader.size(), $undefined, _depth + 1, message.delivery);
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+message.done = reader.bool();
+message.outcome = "done";
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.retry = $root.stratalog.v1.JobRetry.decode(reader, reader.size(), $undefined, _depth + 1, message.retry);
+message.outcome = "retry";
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+message.fail = reader.stringVerify();
+message.outcome = "fail";
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+message.extend = reader.bool();
+message.outcome = "extend";
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+message.giveBack = reader.bool();
+message.outcome = "giveBack";
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+message.doneWith = $root.stratalog.v1.TransactionId.decode(reader, reader.size(), $undefined, _depth + 1, message.doneWith);
+message.outcome = "doneWith";
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobResult;
+})();
+v1.JobRetry = (function() {
+const JobRetry = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobRetry.prototype.delayMs = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(JobRetry.prototype, "_delayMs", {
+get: $util.oneOfGetter($oneOfFields = ["delayMs"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+JobRetry.create = function(properties) {
+return new JobRetry(properties);
+};
+JobRetry.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.delayMs != null && $Object.hasOwnProperty.call(message, "delayMs"))
+writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.delayMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobRetry.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobRetry();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+message.delayMs = reader.uint32();
+message._delayMs = "delayMs";
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobRetry;
+})();
+v1.JobRefusal = (function() {
+const JobRefusal = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobRefusal.prototype.index = 0;
+JobRefusal.prototype.error = null;
+JobRefusal.create = function(properties) {
+return new JobRefusal(properties);
+};
+JobRefusal.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.index != null && $Object.hasOwnProperty.call(message, "index") && message.index !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.index);
+if (message.error != null && $Object.hasOwnProperty.call(message, "error"))
+$root.stratalog.v1.ErrorDetail.encode(message.error, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobRefusal.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobRefusal();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.index = value;
+else
+delete message.index;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.error = $root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1, message.error);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobRefusal;
+})();
+v1.TakeJobsRequest = (function() {
+const TakeJobsRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TakeJobsRequest.prototype.start = null;
+TakeJobsRequest.prototype.count = 0;
+TakeJobsRequest.prototype.waitMs = 0;
+TakeJobsRequest.create = function(properties) {
+return new TakeJobsRequest(properties);
+};
+TakeJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.start != null && $Object.hasOwnProperty.call(message, "start"))
+$root.stratalog.v1.WorkStart.encode(message.start, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.count);
+if (message.waitMs != null && $Object.hasOwnProperty.call(message, "waitMs") && message.waitMs !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.waitMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TakeJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TakeJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.start = $root.stratalog.v1.WorkStart.decode(reader, reader.size(), $undefined, _depth + 1, message.start);
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.count = value;
+else
+delete message.count;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.waitMs = value;
+else
+delete message.waitMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TakeJobsRequest;
+})();
+v1.TakeJobsResponse = (function() {
+const TakeJobsResponse = function (properties) {
+this.jobs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TakeJobsResponse.prototype.jobs = $util.emptyArray;
+TakeJobsResponse.create = function(properties) {
+return new TakeJobsResponse(properties);
+};
+TakeJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.Job.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TakeJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TakeJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TakeJobsResponse;
+})();
+v1.SettleJobsRequest = (function() {
+const SettleJobsRequest = function (properties) {
+this.results = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+SettleJobsRequest.prototype.queue = "";
+SettleJobsRequest.prototype.group = "";
+SettleJobsRequest.prototype.results = $util.emptyArray;
+SettleJobsRequest.create = function(properties) {
+return new SettleJobsRequest(properties);
+};
+SettleJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.results != null && message.results.length)
+for (let i = 0; i < message.results.length; ++i)
+$root.stratalog.v1.JobResult.encode(message.results[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+SettleJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.SettleJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if (!(message.results && message.results.length))
+message.results = [];
+message.results.push($root.stratalog.v1.JobResult.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return SettleJobsRequest;
+})();
+v1.SettleJobsResponse = (function() {
+const SettleJobsResponse = function (properties) {
+this.refusals = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+SettleJobsResponse.prototype.refusals = $util.emptyArray;
+SettleJobsResponse.create = function(properties) {
+return new SettleJobsResponse(properties);
+};
+SettleJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.refusals != null && message.refusals.length)
+for (let i = 0; i < message.refusals.length; ++i)
+$root.stratalog.v1.JobRefusal.encode(message.refusals[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+SettleJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.SettleJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.refusals && message.refusals.length))
+message.refusals = [];
+message.refusals.push($root.stratalog.v1.JobRefusal.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return SettleJobsResponse;
+})();
+v1.DelayJobsRequest = (function() {
+const DelayJobsRequest = function (properties) {
+this.jobs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DelayJobsRequest.prototype.queue = "";
+DelayJobsRequest.prototype.jobs = $util.emptyArray;
+DelayJobsRequest.create = function(properties) {
+return new DelayJobsRequest(properties);
+};
+DelayJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.DelayedJob.encode(message.jobs[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DelayJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DelayJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.DelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DelayJobsRequest;
+})();
+v1.DelayedJob = (function() {
+const DelayedJob = function (properties) {
+this.headers = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DelayedJob.prototype.id = "";
+DelayedJob.prototype.delayMs = 0;
+DelayedJob.prototype.everyMs = 0;
+DelayedJob.prototype.key = null;
+DelayedJob.prototype.value = null;
+DelayedJob.prototype.headers = $util.emptyArray;
+DelayedJob.prototype.cron = "";
+DelayedJob.prototype.timeZone = "";
+DelayedJob.prototype.priority = 0;
+DelayedJob.prototype.unlessPut = false;
+DelayedJob.prototype.atMs = 0;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(DelayedJob.prototype, "_key", {
+get: $util.oneOfGetter($oneOfFields = ["key"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(DelayedJob.prototype, "_value", {
+get: $util.oneOfGetter($oneOfFields = ["value"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+DelayedJob.create = function(properties) {
+return new DelayedJob(properties);
+};
+DelayedJob.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.id);
+if (message.delayMs != null && $Object.hasOwnProperty.call(message, "delayMs") && (typeof message.delayMs === "object" ? message.delayMs.low || message.delayMs.high : message.delayMs !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.delayMs);
+if (message.everyMs != null && $Object.hasOwnProperty.call(message, "everyMs") && (typeof message.everyMs === "object" ? message.everyMs.low || message.everyMs.high : message.everyMs !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.everyMs);
+if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.key);
+if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+writer.uint32(/* id 5, wireType 2 =*/42).bytes(message.value);
+if (message.headers != null && message.headers.length)
+for (let i = 0; i < message.headers.length; ++i)
+$root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+if (message.cron != null && $Object.hasOwnProperty.call(message, "cron") && message.cron !== "")
+writer.uint32(/* id 7, wireType 2 =*/58).string(message.cron);
+if (message.timeZone != null && $Object.hasOwnProperty.call(message, "timeZone") && message.timeZone !== "")
+writer.uint32(/* id 8, wireType 2 =*/66).string(message.timeZone);
+if (message.priority != null && $Object.hasOwnProperty.call(message, "priority") && message.priority !== 0)
+writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.priority);
+if (message.unlessPut != null && $Object.hasOwnProperty.call(message, "unlessPut") && message.unlessPut !== false)
+writer.uint32(/* id 10, wireType 0 =*/80).bool(message.unlessPut);
+if (message.atMs != null && $Object.hasOwnProperty.call(message, "atMs") && (typeof message.atMs === "object" ? message.atMs.low || message.atMs.high : message.atMs !== 0))
+writer.uint32(/* id 11, wireType 0 =*/88).int64(message.atMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DelayedJob.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DelayedJob();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.id = value;
+else
+delete message.id;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+message.delayMs = value;
+else
+delete message.delayMs;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+message.everyMs = value;
+else
+delete message.everyMs;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+message.key = reader.bytes();
+message._key = "key";
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+message.value = reader.bytes();
+message._value = "value";
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if (!(message.headers && message.headers.length))
+message.headers = [];
+message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.cron = value;
+else
+delete message.cron;
+continue;
+}
+case 8: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.timeZone = value;
+else
+delete message.timeZone;
+continue;
+}
+case 9: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.priority = value;
+else
+delete message.priority;
+continue;
+}
+case 10: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.unlessPut = value;
+else
+delete message.unlessPut;
+continue;
+}
+case 11: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.atMs = value;
+else
+delete message.atMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DelayedJob;
+})();
+v1.DelayJobsResponse = (function() {
+const DelayJobsResponse = function (properties) {
+this.ids = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DelayJobsResponse.prototype.ids = $util.emptyArray;
+DelayJobsResponse.create = function(properties) {
+return new DelayJobsResponse(properties);
+};
+DelayJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.ids != null && message.ids.length)
+for (let i = 0; i < message.ids.length; ++i)
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.ids[i]);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DelayJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DelayJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.ids && message.ids.length))
+message.ids = [];
+message.ids.push(reader.stringVerify());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DelayJobsResponse;
+})();
+v1.CancelJobRequest = (function() {
+const CancelJobRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+CancelJobRequest.prototype.queue = "";
+CancelJobRequest.prototype.id = "";
+CancelJobRequest.create = function(properties) {
+return new CancelJobRequest(properties);
+};
+CancelJobRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.id);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+CancelJobRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.CancelJobRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.id = value;
+else
+delete message.id;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return CancelJobRequest;
+})();
+v1.CancelJobResponse = (function() {
+const CancelJobResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+CancelJobResponse.prototype.cancelled = false;
+CancelJobResponse.create = function(properties) {
+return new CancelJobResponse(properties);
+};
+CancelJobResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.cancelled != null && $Object.hasOwnProperty.call(message, "cancelled") && message.cancelled !== false)
+writer.uint32(/* id 1, wireType 0 =*/8).bool(message.cancelled);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+CancelJobResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.CancelJobResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.cancelled = value;
+else
+delete message.cancelled;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return CancelJobResponse;
+})();
+v1.RequestJobRequest = (function() {
+const RequestJobRequest = function (properties) {
+this.headers = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RequestJobRequest.prototype.queue = "";
+RequestJobRequest.prototype.key = null;
+RequestJobRequest.prototype.value = null;
+RequestJobRequest.prototype.headers = $util.emptyArray;
+RequestJobRequest.prototype.timeoutMs = 0;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(RequestJobRequest.prototype, "_key", {
+get: $util.oneOfGetter($oneOfFields = ["key"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(RequestJobRequest.prototype, "_value", {
+get: $util.oneOfGetter($oneOfFields = ["value"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+RequestJobRequest.create = function(properties) {
+return new RequestJobRequest(properties);
+};
+RequestJobRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.key);
+if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.value);
+if (message.headers != null && message.headers.length)
+for (let i = 0; i < message.headers.length; ++i)
+$root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+if (message.timeoutMs != null && $Object.hasOwnProperty.call(message, "timeoutMs") && message.timeoutMs !== 0)
+writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.timeoutMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RequestJobRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RequestJobRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.key = reader.bytes();
+message._key = "key";
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.value = reader.bytes();
+message._value = "value";
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if (!(message.headers && message.headers.length))
+message.headers = [];
+message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.timeoutMs = value;
+else
+delete message.timeoutMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RequestJobRequest;
+})();
+v1.RequestJobResponse = (function() {
+const RequestJobResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RequestJobResponse.prototype.value = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(RequestJobResponse.prototype, "_value", {
+get: $util.oneOfGetter($oneOfFields = ["value"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+RequestJobResponse.create = function(properties) {
+return new RequestJobResponse(properties);
+};
+RequestJobResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.value);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RequestJobResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RequestJobResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.value = reader.bytes();
+message._value = "value";
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RequestJobResponse;
+})();
+v1.AnswerJobRequest = (function() {
+const AnswerJobRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+AnswerJobRequest.prototype.queue = "";
+AnswerJobRequest.prototype.replyTo = "";
+AnswerJobRequest.prototype.correlationId = "";
+AnswerJobRequest.prototype.value = null;
+AnswerJobRequest.prototype.failure = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(AnswerJobRequest.prototype, "_value", {
+get: $util.oneOfGetter($oneOfFields = ["value"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(AnswerJobRequest.prototype, "_failure", {
+get: $util.oneOfGetter($oneOfFields = ["failure"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+AnswerJobRequest.create = function(properties) {
+return new AnswerJobRequest(properties);
+};
+AnswerJobRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.replyTo != null && $Object.hasOwnProperty.call(message, "replyTo") && message.replyTo !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.replyTo);
+if (message.correlationId != null && $Object.hasOwnProperty.call(message, "correlationId") && message.correlationId !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.correlationId);
+if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.value);
+if (message.failure != null && $Object.hasOwnProperty.call(message, "failure"))
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.failure);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+AnswerJobRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.AnswerJobRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.replyTo = value;
+else
+delete message.replyTo;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.correlationId = value;
+else
+delete message.correlationId;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+message.value = reader.bytes();
+message._value = "value";
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+message.failure = reader.stringVerify();
+message._failure = "failure";
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return AnswerJobRequest;
+})();
+v1.AnswerJobResponse = (function() {
+const AnswerJobResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+AnswerJobResponse.create = function(properties) {
+return new AnswerJobResponse(properties);
+};
+AnswerJobResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+AnswerJobResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.AnswerJobResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return AnswerJobResponse;
+})();
+v1.DescribeQueueRequest = (function() {
+const DescribeQueueRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DescribeQueueRequest.prototype.queue = "";
+DescribeQueueRequest.prototype.group = "";
+DescribeQueueRequest.create = function(properties) {
+return new DescribeQueueRequest(properties);
+};
+DescribeQueueRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DescribeQueueRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DescribeQueueRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DescribeQueueRequest;
+})();
+v1.DescribeQueueResponse = (function() {
+const DescribeQueueResponse = function (properties) {
+this.partitions = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DescribeQueueResponse.prototype.ready = 0;
+DescribeQueueResponse.prototype.taken = 0;
+DescribeQueueResponse.prototype.delayed = 0;
+DescribeQueueResponse.prototype.dead = 0;
+DescribeQueueResponse.prototype.oldestAtMs = 0;
+DescribeQueueResponse.prototype.waitingWorkers = 0;
+DescribeQueueResponse.prototype.partitions = $util.emptyArray;
+DescribeQueueResponse.prototype.scheduled = 0;
+DescribeQueueResponse.create = function(properties) {
+return new DescribeQueueResponse(properties);
+};
+DescribeQueueResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.ready != null && $Object.hasOwnProperty.call(message, "ready") && (typeof message.ready === "object" ? message.ready.low || message.ready.high : message.ready !== 0))
+writer.uint32(/* id 1, wireType 0 =*/8).int64(message.ready);
+if (message.taken != null && $Object.hasOwnProperty.call(message, "taken") && (typeof message.taken === "object" ? message.taken.low || message.taken.high : message.taken !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.taken);
+if (message.delayed != null && $Object.hasOwnProperty.call(message, "delayed") && (typeof message.delayed === "object" ? message.delayed.low || message.delayed.high : message.delayed !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.delayed);
+if (message.dead != null && $Object.hasOwnProperty.call(message, "dead") && (typeof message.dead === "object" ? message.dead.low || message.dead.high : message.dead !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.dead);
+if (message.oldestAtMs != null && $Object.hasOwnProperty.call(message, "oldestAtMs") && (typeof message.oldestAtMs === "object" ? message.oldestAtMs.low || message.oldestAtMs.high : message.oldestAtMs !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.oldestAtMs);
+if (message.waitingWorkers != null && $Object.hasOwnProperty.call(message, "waitingWorkers") && (typeof message.waitingWorkers === "object" ? message.waitingWorkers.low || message.waitingWorkers.high : message.waitingWorkers !== 0))
+writer.uint32(/* id 6, wireType 0 =*/48).int64(message.waitingWorkers);
+if (message.partitions != null && message.partitions.length)
+for (let i = 0; i < message.partitions.length; ++i)
+$root.stratalog.v1.QueuePartition.encode(message.partitions[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+if (message.scheduled != null && $Object.hasOwnProperty.call(message, "scheduled") && (typeof message.scheduled === "object" ? message.scheduled.low || message.scheduled.high : message.scheduled !== 0))
+writer.uint32(/* id 8, wireType 0 =*/64).int64(message.scheduled);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DescribeQueueResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DescribeQueueResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.ready = value;
+else
+delete message.ready;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.taken = value;
+else
+delete message.taken;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.delayed = value;
+else
+delete message.delayed;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.dead = value;
+else
+delete message.dead;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.oldestAtMs = value;
+else
+delete message.oldestAtMs;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.waitingWorkers = value;
+else
+delete message.waitingWorkers;
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+message.partitions.push($root.stratalog.v1.QueuePartition.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 8: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.scheduled = value;
+else
+delete message.scheduled;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DescribeQueueResponse;
+})();
+v1.QueuePartition = (function() {
+const QueuePartition = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+QueuePartition.prototype.partition = 0;
+QueuePartition.prototype.firstOpenOffset = 0;
+QueuePartition.prototype.endOffset = 0;
+QueuePartition.create = function(properties) {
+return new QueuePartition(properties);
+};
+QueuePartition.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).int32(message.partition);
+if (message.firstOpenOffset != null && $Object.hasOwnProperty.call(message, "firstOpenOffset") && (typeof message.firstOpenOffset === "object" ? message.firstOpenOffset.low || message.firstOpenOffset.high : message.firstOpenOffset !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.firstOpenOffset);
+if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.endOffset);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+QueuePartition.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.QueuePartition();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.firstOpenOffset = value;
+else
+delete message.firstOpenOffset;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.endOffset = value;
+else
+delete message.endOffset;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return QueuePartition;
+})();
+v1.PeekJobsRequest = (function() {
+const PeekJobsRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PeekJobsRequest.prototype.queue = "";
+PeekJobsRequest.prototype.group = "";
+PeekJobsRequest.prototype.count = 0;
+PeekJobsRequest.create = function(properties) {
+return new PeekJobsRequest(properties);
+};
+PeekJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.count);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PeekJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PeekJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.count = value;
+else
+delete message.count;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PeekJobsRequest;
+})();
+v1.PeekJobsResponse = (function() {
+const PeekJobsResponse = function (properties) {
+this.jobs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PeekJobsResponse.prototype.jobs = $util.emptyArray;
+PeekJobsResponse.create = function(properties) {
+return new PeekJobsResponse(properties);
+};
+PeekJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.Job.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PeekJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PeekJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PeekJobsResponse;
+})();
+v1.PurgeQueueRequest = (function() {
+const PurgeQueueRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PurgeQueueRequest.prototype.queue = "";
+PurgeQueueRequest.prototype.group = "";
+PurgeQueueRequest.create = function(properties) {
+return new PurgeQueueRequest(properties);
+};
+PurgeQueueRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PurgeQueueRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PurgeQueueRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PurgeQueueRequest;
+})();
+v1.PurgeQueueResponse = (function() {
+const PurgeQueueResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PurgeQueueResponse.create = function(properties) {
+return new PurgeQueueResponse(properties);
+};
+PurgeQueueResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PurgeQueueResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PurgeQueueResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PurgeQueueResponse;
+})();
 v1.CoordinatorKey = (function() {
 const CoordinatorKey = function (properties) {
 if (properties)
@@ -18279,6 +23764,14 @@ OffsetAnswer.prototype.leaderEpoch = 0;
 OffsetAnswer.prototype.logStartOffset = 0;
 OffsetAnswer.prototype.visibleEnd = 0;
 OffsetAnswer.prototype.highWatermark = 0;
+OffsetAnswer.prototype.lastStableOffset = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(OffsetAnswer.prototype, "_lastStableOffset", {
+get: $util.oneOfGetter($oneOfFields = ["lastStableOffset"]),
+set: $util.oneOfSetter($oneOfFields)
+});
 OffsetAnswer.create = function(properties) {
 return new OffsetAnswer(properties);
 };
@@ -18307,6 +23800,8 @@ if (message.visibleEnd != null && $Object.hasOwnProperty.call(message, "visibleE
 writer.uint32(/* id 8, wireType 0 =*/64).int64(message.visibleEnd);
 if (message.highWatermark != null && $Object.hasOwnProperty.call(message, "highWatermark") && (typeof message.highWatermark === "object" ? message.highWatermark.low || message.highWatermark.high : message.highWatermark !== 0))
 writer.uint32(/* id 9, wireType 0 =*/72).int64(message.highWatermark);
+if (message.lastStableOffset != null && $Object.hasOwnProperty.call(message, "lastStableOffset"))
+writer.uint32(/* id 10, wireType 0 =*/80).int64(message.lastStableOffset);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -18415,6 +23910,13 @@ if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.h
 message.highWatermark = value;
 else
 delete message.highWatermark;
+continue;
+}
+case 10: {
+if (wireType !== 0)
+break;
+message.lastStableOffset = $number(reader.int64());
+message._lastStableOffset = "lastStableOffset";
 continue;
 }
 }
@@ -23076,3556 +28578,6 @@ return message;
 };
 return RaftSnapshot;
 })();
-v1.CreateQueueRequest = (function() {
-const CreateQueueRequest = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-CreateQueueRequest.prototype.queue = "";
-CreateQueueRequest.prototype.partitionCount = 0;
-CreateQueueRequest.prototype.replicationFactor = 0;
-CreateQueueRequest.prototype.byKey = false;
-CreateQueueRequest.prototype.priorities = false;
-CreateQueueRequest.create = function(properties) {
-return new CreateQueueRequest(properties);
-};
-CreateQueueRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.partitionCount != null && $Object.hasOwnProperty.call(message, "partitionCount") && message.partitionCount !== 0)
-writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.partitionCount);
-if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "replicationFactor") && message.replicationFactor !== 0)
-writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.replicationFactor);
-if (message.byKey != null && $Object.hasOwnProperty.call(message, "byKey") && message.byKey !== false)
-writer.uint32(/* id 4, wireType 0 =*/32).bool(message.byKey);
-if (message.priorities != null && $Object.hasOwnProperty.call(message, "priorities") && message.priorities !== false)
-writer.uint32(/* id 5, wireType 0 =*/40).bool(message.priorities);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-CreateQueueRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.CreateQueueRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.partitionCount = value;
-else
-delete message.partitionCount;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.replicationFactor = value;
-else
-delete message.replicationFactor;
-continue;
-}
-case 4: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.byKey = value;
-else
-delete message.byKey;
-continue;
-}
-case 5: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.priorities = value;
-else
-delete message.priorities;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return CreateQueueRequest;
-})();
-v1.CreateQueueResponse = (function() {
-const CreateQueueResponse = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-CreateQueueResponse.prototype.created = false;
-CreateQueueResponse.prototype.priorities = false;
-CreateQueueResponse.create = function(properties) {
-return new CreateQueueResponse(properties);
-};
-CreateQueueResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.created != null && $Object.hasOwnProperty.call(message, "created") && message.created !== false)
-writer.uint32(/* id 1, wireType 0 =*/8).bool(message.created);
-if (message.priorities != null && $Object.hasOwnProperty.call(message, "priorities") && message.priorities !== false)
-writer.uint32(/* id 2, wireType 0 =*/16).bool(message.priorities);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-CreateQueueResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.CreateQueueResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.created = value;
-else
-delete message.created;
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.priorities = value;
-else
-delete message.priorities;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return CreateQueueResponse;
-})();
-v1.WorkRequest = (function() {
-const WorkRequest = function (properties) {
-this.results = [];
-this.takes = [];
-this.cancelledTakes = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-WorkRequest.prototype.start = null;
-WorkRequest.prototype.want = 0;
-WorkRequest.prototype.stop = false;
-WorkRequest.prototype.results = $util.emptyArray;
-WorkRequest.prototype.takes = $util.emptyArray;
-WorkRequest.prototype.cancelledTakes = $util.emptyArray;
-WorkRequest.prototype.extend = false;
-WorkRequest.prototype.wantAhead = 0;
-WorkRequest.create = function(properties) {
-return new WorkRequest(properties);
-};
-WorkRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.start != null && $Object.hasOwnProperty.call(message, "start"))
-$root.stratalog.v1.WorkStart.encode(message.start, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
-if (message.want != null && $Object.hasOwnProperty.call(message, "want") && message.want !== 0)
-writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.want);
-if (message.stop != null && $Object.hasOwnProperty.call(message, "stop") && message.stop !== false)
-writer.uint32(/* id 3, wireType 0 =*/24).bool(message.stop);
-if (message.results != null && message.results.length)
-for (let i = 0; i < message.results.length; ++i)
-$root.stratalog.v1.JobResult.encode(message.results[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
-if (message.extend != null && $Object.hasOwnProperty.call(message, "extend") && message.extend !== false)
-writer.uint32(/* id 5, wireType 0 =*/40).bool(message.extend);
-if (message.takes != null && message.takes.length)
-for (let i = 0; i < message.takes.length; ++i)
-$root.stratalog.v1.JobTake.encode(message.takes[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
-if (message.cancelledTakes != null && message.cancelledTakes.length)
-writer.uint32(/* id 7, wireType 2 =*/58).uint32s(message.cancelledTakes);
-if (message.wantAhead != null && $Object.hasOwnProperty.call(message, "wantAhead") && message.wantAhead !== 0)
-writer.uint32(/* id 8, wireType 0 =*/64).uint32(message.wantAhead);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-WorkRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.WorkRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-message.start = $root.stratalog.v1.WorkStart.decode(reader, reader.size(), $undefined, _depth + 1, message.start);
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.want = value;
-else
-delete message.want;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.stop = value;
-else
-delete message.stop;
-continue;
-}
-case 4: {
-if (wireType !== 2)
-break;
-if (!(message.results && message.results.length))
-message.results = [];
-message.results.push($root.stratalog.v1.JobResult.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 6: {
-if (wireType !== 2)
-break;
-if (!(message.takes && message.takes.length))
-message.takes = [];
-message.takes.push($root.stratalog.v1.JobTake.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 7: {
-if (wireType === 2) {
-if (!(message.cancelledTakes && message.cancelledTakes.length))
-message.cancelledTakes = [];
-reader.uint32s(message.cancelledTakes);
-continue;
-}
-if (wireType !== 0)
-break;
-if (!(message.cancelledTakes && message.cancelledTakes.length))
-message.cancelledTakes = [];
-message.cancelledTakes.push(reader.uint32());
-continue;
-}
-case 5: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.extend = value;
-else
-delete message.extend;
-continue;
-}
-case 8: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.wantAhead = value;
-else
-delete message.wantAhead;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return WorkRequest;
-})();
-v1.JobTake = (function() {
-const JobTake = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-JobTake.prototype.id = 0;
-JobTake.prototype.count = 0;
-JobTake.prototype.waitMs = 0;
-JobTake.create = function(properties) {
-return new JobTake(properties);
-};
-JobTake.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== 0)
-writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.id);
-if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
-writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.count);
-if (message.waitMs != null && $Object.hasOwnProperty.call(message, "waitMs") && message.waitMs !== 0)
-writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.waitMs);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-JobTake.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.JobTake();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.id = value;
-else
-delete message.id;
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.count = value;
-else
-delete message.count;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.waitMs = value;
-else
-delete message.waitMs;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return JobTake;
-})();
-v1.WorkStart = (function() {
-const WorkStart = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-WorkStart.prototype.queue = "";
-WorkStart.prototype.group = "";
-WorkStart.prototype.lockMs = 0;
-WorkStart.prototype.exclusive = false;
-WorkStart.create = function(properties) {
-return new WorkStart(properties);
-};
-WorkStart.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
-writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
-if (message.lockMs != null && $Object.hasOwnProperty.call(message, "lockMs") && message.lockMs !== 0)
-writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.lockMs);
-if (message.exclusive != null && $Object.hasOwnProperty.call(message, "exclusive") && message.exclusive !== false)
-writer.uint32(/* id 4, wireType 0 =*/32).bool(message.exclusive);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-WorkStart.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.WorkStart();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.group = value;
-else
-delete message.group;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.lockMs = value;
-else
-delete message.lockMs;
-continue;
-}
-case 4: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.exclusive = value;
-else
-delete message.exclusive;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return WorkStart;
-})();
-v1.WorkResponse = (function() {
-const WorkResponse = function (properties) {
-this.jobs = [];
-this.refusals = [];
-this.lost = [];
-this.taken = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-WorkResponse.prototype.jobs = $util.emptyArray;
-WorkResponse.prototype.settledCount = 0;
-WorkResponse.prototype.refusals = $util.emptyArray;
-WorkResponse.prototype.lost = $util.emptyArray;
-WorkResponse.prototype.idle = false;
-WorkResponse.prototype.taken = $util.emptyArray;
-WorkResponse.prototype.aheadCount = 0;
-WorkResponse.create = function(properties) {
-return new WorkResponse(properties);
-};
-WorkResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.jobs != null && message.jobs.length)
-for (let i = 0; i < message.jobs.length; ++i)
-$root.stratalog.v1.Job.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
-if (message.settledCount != null && $Object.hasOwnProperty.call(message, "settledCount") && message.settledCount !== 0)
-writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.settledCount);
-if (message.refusals != null && message.refusals.length)
-for (let i = 0; i < message.refusals.length; ++i)
-$root.stratalog.v1.JobRefusal.encode(message.refusals[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
-if (message.lost != null && message.lost.length)
-for (let i = 0; i < message.lost.length; ++i)
-$root.stratalog.v1.JobDelivery.encode(message.lost[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
-if (message.idle != null && $Object.hasOwnProperty.call(message, "idle") && message.idle !== false)
-writer.uint32(/* id 5, wireType 0 =*/40).bool(message.idle);
-if (message.taken != null && message.taken.length)
-for (let i = 0; i < message.taken.length; ++i)
-$root.stratalog.v1.JobsTaken.encode(message.taken[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
-if (message.aheadCount != null && $Object.hasOwnProperty.call(message, "aheadCount") && message.aheadCount !== 0)
-writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.aheadCount);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-WorkResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.WorkResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if (!(message.jobs && message.jobs.length))
-message.jobs = [];
-message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.settledCount = value;
-else
-delete message.settledCount;
-continue;
-}
-case 3: {
-if (wireType !== 2)
-break;
-if (!(message.refusals && message.refusals.length))
-message.refusals = [];
-message.refusals.push($root.stratalog.v1.JobRefusal.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 4: {
-if (wireType !== 2)
-break;
-if (!(message.lost && message.lost.length))
-message.lost = [];
-message.lost.push($root.stratalog.v1.JobDelivery.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 5: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.idle = value;
-else
-delete message.idle;
-continue;
-}
-case 6: {
-if (wireType !== 2)
-break;
-if (!(message.taken && message.taken.length))
-message.taken = [];
-message.taken.push($root.stratalog.v1.JobsTaken.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 7: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.aheadCount = value;
-else
-delete message.aheadCount;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return WorkResponse;
-})();
-v1.JobsTaken = (function() {
-const JobsTaken = function (properties) {
-this.jobs = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-JobsTaken.prototype.id = 0;
-JobsTaken.prototype.jobs = $util.emptyArray;
-JobsTaken.create = function(properties) {
-return new JobsTaken(properties);
-};
-JobsTaken.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== 0)
-writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.id);
-if (message.jobs != null && message.jobs.length)
-for (let i = 0; i < message.jobs.length; ++i)
-$root.stratalog.v1.Job.encode(message.jobs[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-JobsTaken.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.JobsTaken();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.id = value;
-else
-delete message.id;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if (!(message.jobs && message.jobs.length))
-message.jobs = [];
-message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return JobsTaken;
-})();
-v1.JobDelivery = (function() {
-const JobDelivery = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-JobDelivery.prototype.partition = 0;
-JobDelivery.prototype.offset = 0;
-JobDelivery.prototype.attempt = 0;
-JobDelivery.prototype.epoch = 0;
-JobDelivery.create = function(properties) {
-return new JobDelivery(properties);
-};
-JobDelivery.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
-writer.uint32(/* id 1, wireType 0 =*/8).int32(message.partition);
-if (message.offset != null && $Object.hasOwnProperty.call(message, "offset") && (typeof message.offset === "object" ? message.offset.low || message.offset.high : message.offset !== 0))
-writer.uint32(/* id 2, wireType 0 =*/16).int64(message.offset);
-if (message.attempt != null && $Object.hasOwnProperty.call(message, "attempt") && message.attempt !== 0)
-writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.attempt);
-if (message.epoch != null && $Object.hasOwnProperty.call(message, "epoch") && message.epoch !== 0)
-writer.uint32(/* id 4, wireType 0 =*/32).int32(message.epoch);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-JobDelivery.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.JobDelivery();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-if (value = reader.int32())
-message.partition = value;
-else
-delete message.partition;
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.offset = value;
-else
-delete message.offset;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.attempt = value;
-else
-delete message.attempt;
-continue;
-}
-case 4: {
-if (wireType !== 0)
-break;
-if (value = reader.int32())
-message.epoch = value;
-else
-delete message.epoch;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return JobDelivery;
-})();
-v1.Job = (function() {
-const Job = function (properties) {
-this.headers = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-Job.prototype.delivery = null;
-Job.prototype.putAtMs = 0;
-Job.prototype.key = null;
-Job.prototype.value = null;
-Job.prototype.headers = $util.emptyArray;
-Job.prototype.lockedUntilMs = 0;
-// OneOf field names bound to virtual getters and setters
-let $oneOfFields;
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(Job.prototype, "_key", {
-get: $util.oneOfGetter($oneOfFields = ["key"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(Job.prototype, "_value", {
-get: $util.oneOfGetter($oneOfFields = ["value"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-Job.create = function(properties) {
-return new Job(properties);
-};
-Job.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.delivery != null && $Object.hasOwnProperty.call(message, "delivery"))
-$root.stratalog.v1.JobDelivery.encode(message.delivery, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
-if (message.putAtMs != null && $Object.hasOwnProperty.call(message, "putAtMs") && (typeof message.putAtMs === "object" ? message.putAtMs.low || message.putAtMs.high : message.putAtMs !== 0))
-writer.uint32(/* id 2, wireType 0 =*/16).int64(message.putAtMs);
-if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
-writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.key);
-if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
-writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.value);
-if (message.headers != null && message.headers.length)
-for (let i = 0; i < message.headers.length; ++i)
-$root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
-if (message.lockedUntilMs != null && $Object.hasOwnProperty.call(message, "lockedUntilMs") && (typeof message.lockedUntilMs === "object" ? message.lockedUntilMs.low || message.lockedUntilMs.high : message.lockedUntilMs !== 0))
-writer.uint32(/* id 6, wireType 0 =*/48).int64(message.lockedUntilMs);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-Job.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.Job();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-message.delivery = $root.stratalog.v1.JobDelivery.decode(reader, reader.size(), $undefined, _depth + 1, message.delivery);
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.putAtMs = value;
-else
-delete message.putAtMs;
-continue;
-}
-case 3: {
-if (wireType !== 2)
-break;
-message.key = reader.bytes();
-message._key = "key";
-continue;
-}
-case 4: {
-if (wireType !== 2)
-break;
-message.value = reader.bytes();
-message._value = "value";
-continue;
-}
-case 5: {
-if (wireType !== 2)
-break;
-if (!(message.headers && message.headers.length))
-message.headers = [];
-message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 6: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.lockedUntilMs = value;
-else
-delete message.lockedUntilMs;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return Job;
-})();
-v1.JobHeader = (function() {
-const JobHeader = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-JobHeader.prototype.key = "";
-JobHeader.prototype.value = null;
-// OneOf field names bound to virtual getters and setters
-let $oneOfFields;
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(JobHeader.prototype, "_value", {
-get: $util.oneOfGetter($oneOfFields = ["value"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-JobHeader.create = function(properties) {
-return new JobHeader(properties);
-};
-JobHeader.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.key);
-if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
-writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.value);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-JobHeader.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.JobHeader();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.key = value;
-else
-delete message.key;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-message.value = reader.bytes();
-message._value = "value";
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return JobHeader;
-})();
-v1.JobResult = (function() {
-const JobResult = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-JobResult.prototype.delivery = null;
-JobResult.prototype.done = null;
-JobResult.prototype.retry = null;
-JobResult.prototype.fail = null;
-JobResult.prototype.extend = null;
-JobResult.prototype.giveBack = null;
-JobResult.prototype.doneWith = null;
-// OneOf field names bound to virtual getters and setters
-let $oneOfFields;
-$Object.defineProperty(JobResult.prototype, "outcome", {
-get: $util.oneOfGetter($oneOfFields = ["done", "retry", "fail", "extend", "giveBack", "doneWith"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-JobResult.create = function(properties) {
-return new JobResult(properties);
-};
-JobResult.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.delivery != null && $Object.hasOwnProperty.call(message, "delivery"))
-$root.stratalog.v1.JobDelivery.encode(message.delivery, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
-if (message.done != null && $Object.hasOwnProperty.call(message, "done"))
-writer.uint32(/* id 2, wireType 0 =*/16).bool(message.done);
-if (message.retry != null && $Object.hasOwnProperty.call(message, "retry"))
-$root.stratalog.v1.JobRetry.encode(message.retry, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
-if (message.fail != null && $Object.hasOwnProperty.call(message, "fail"))
-writer.uint32(/* id 4, wireType 2 =*/34).string(message.fail);
-if (message.extend != null && $Object.hasOwnProperty.call(message, "extend"))
-writer.uint32(/* id 5, wireType 0 =*/40).bool(message.extend);
-if (message.giveBack != null && $Object.hasOwnProperty.call(message, "giveBack"))
-writer.uint32(/* id 6, wireType 0 =*/48).bool(message.giveBack);
-if (message.doneWith != null && $Object.hasOwnProperty.call(message, "doneWith"))
-$root.stratalog.v1.TransactionId.encode(message.doneWith, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-JobResult.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.JobResult();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-message.delivery = $root.stratalog.v1.JobDelivery.decode(reader, reader.size(), $undefined, _depth + 1, message.delivery);
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-message.done = reader.bool();
-message.outcome = "done";
-continue;
-}
-case 3: {
-if (wireType !== 2)
-break;
-message.retry = $root.stratalog.v1.JobRetry.decode(reader, reader.size(), $undefined, _depth + 1, message.retry);
-message.outcome = "retry";
-continue;
-}
-case 4: {
-if (wireType !== 2)
-break;
-message.fail = reader.stringVerify();
-message.outcome = "fail";
-continue;
-}
-case 5: {
-if (wireType !== 0)
-break;
-message.extend = reader.bool();
-message.outcome = "extend";
-continue;
-}
-case 6: {
-if (wireType !== 0)
-break;
-message.giveBack = reader.bool();
-message.outcome = "giveBack";
-continue;
-}
-case 7: {
-if (wireType !== 2)
-break;
-message.doneWith = $root.stratalog.v1.TransactionId.decode(reader, reader.size(), $undefined, _depth + 1, message.doneWith);
-message.outcome = "doneWith";
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return JobResult;
-})();
-v1.JobRetry = (function() {
-const JobRetry = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-JobRetry.prototype.delayMs = null;
-// OneOf field names bound to virtual getters and setters
-let $oneOfFields;
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(JobRetry.prototype, "_delayMs", {
-get: $util.oneOfGetter($oneOfFields = ["delayMs"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-JobRetry.create = function(properties) {
-return new JobRetry(properties);
-};
-JobRetry.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.delayMs != null && $Object.hasOwnProperty.call(message, "delayMs"))
-writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.delayMs);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-JobRetry.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.JobRetry();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-message.delayMs = reader.uint32();
-message._delayMs = "delayMs";
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return JobRetry;
-})();
-v1.JobRefusal = (function() {
-const JobRefusal = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-JobRefusal.prototype.index = 0;
-JobRefusal.prototype.error = null;
-JobRefusal.create = function(properties) {
-return new JobRefusal(properties);
-};
-JobRefusal.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.index != null && $Object.hasOwnProperty.call(message, "index") && message.index !== 0)
-writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.index);
-if (message.error != null && $Object.hasOwnProperty.call(message, "error"))
-$root.stratalog.v1.ErrorDetail.encode(message.error, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-JobRefusal.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.JobRefusal();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.index = value;
-else
-delete message.index;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-message.error = $root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1, message.error);
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return JobRefusal;
-})();
-v1.TakeJobsRequest = (function() {
-const TakeJobsRequest = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-TakeJobsRequest.prototype.start = null;
-TakeJobsRequest.prototype.count = 0;
-TakeJobsRequest.prototype.waitMs = 0;
-TakeJobsRequest.create = function(properties) {
-return new TakeJobsRequest(properties);
-};
-TakeJobsRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.start != null && $Object.hasOwnProperty.call(message, "start"))
-$root.stratalog.v1.WorkStart.encode(message.start, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
-if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
-writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.count);
-if (message.waitMs != null && $Object.hasOwnProperty.call(message, "waitMs") && message.waitMs !== 0)
-writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.waitMs);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-TakeJobsRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.TakeJobsRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-message.start = $root.stratalog.v1.WorkStart.decode(reader, reader.size(), $undefined, _depth + 1, message.start);
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.count = value;
-else
-delete message.count;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.waitMs = value;
-else
-delete message.waitMs;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return TakeJobsRequest;
-})();
-v1.TakeJobsResponse = (function() {
-const TakeJobsResponse = function (properties) {
-this.jobs = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-TakeJobsResponse.prototype.jobs = $util.emptyArray;
-TakeJobsResponse.create = function(properties) {
-return new TakeJobsResponse(properties);
-};
-TakeJobsResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.jobs != null && message.jobs.length)
-for (let i = 0; i < message.jobs.length; ++i)
-$root.stratalog.v1.Job.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-TakeJobsResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.TakeJobsResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if (!(message.jobs && message.jobs.length))
-message.jobs = [];
-message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return TakeJobsResponse;
-})();
-v1.SettleJobsRequest = (function() {
-const SettleJobsRequest = function (properties) {
-this.results = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-SettleJobsRequest.prototype.queue = "";
-SettleJobsRequest.prototype.group = "";
-SettleJobsRequest.prototype.results = $util.emptyArray;
-SettleJobsRequest.create = function(properties) {
-return new SettleJobsRequest(properties);
-};
-SettleJobsRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
-writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
-if (message.results != null && message.results.length)
-for (let i = 0; i < message.results.length; ++i)
-$root.stratalog.v1.JobResult.encode(message.results[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-SettleJobsRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.SettleJobsRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.group = value;
-else
-delete message.group;
-continue;
-}
-case 3: {
-if (wireType !== 2)
-break;
-if (!(message.results && message.results.length))
-message.results = [];
-message.results.push($root.stratalog.v1.JobResult.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return SettleJobsRequest;
-})();
-v1.SettleJobsResponse = (function() {
-const SettleJobsResponse = function (properties) {
-this.refusals = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-SettleJobsResponse.prototype.refusals = $util.emptyArray;
-SettleJobsResponse.create = function(properties) {
-return new SettleJobsResponse(properties);
-};
-SettleJobsResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.refusals != null && message.refusals.length)
-for (let i = 0; i < message.refusals.length; ++i)
-$root.stratalog.v1.JobRefusal.encode(message.refusals[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-SettleJobsResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.SettleJobsResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if (!(message.refusals && message.refusals.length))
-message.refusals = [];
-message.refusals.push($root.stratalog.v1.JobRefusal.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return SettleJobsResponse;
-})();
-v1.DelayJobsRequest = (function() {
-const DelayJobsRequest = function (properties) {
-this.jobs = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-DelayJobsRequest.prototype.queue = "";
-DelayJobsRequest.prototype.jobs = $util.emptyArray;
-DelayJobsRequest.create = function(properties) {
-return new DelayJobsRequest(properties);
-};
-DelayJobsRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.jobs != null && message.jobs.length)
-for (let i = 0; i < message.jobs.length; ++i)
-$root.stratalog.v1.DelayedJob.encode(message.jobs[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-DelayJobsRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.DelayJobsRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if (!(message.jobs && message.jobs.length))
-message.jobs = [];
-message.jobs.push($root.stratalog.v1.DelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return DelayJobsRequest;
-})();
-v1.DelayedJob = (function() {
-const DelayedJob = function (properties) {
-this.headers = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-DelayedJob.prototype.id = "";
-DelayedJob.prototype.delayMs = 0;
-DelayedJob.prototype.everyMs = 0;
-DelayedJob.prototype.key = null;
-DelayedJob.prototype.value = null;
-DelayedJob.prototype.headers = $util.emptyArray;
-DelayedJob.prototype.cron = "";
-DelayedJob.prototype.timeZone = "";
-DelayedJob.prototype.priority = 0;
-DelayedJob.prototype.unlessPut = false;
-DelayedJob.prototype.atMs = 0;
-// OneOf field names bound to virtual getters and setters
-let $oneOfFields;
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(DelayedJob.prototype, "_key", {
-get: $util.oneOfGetter($oneOfFields = ["key"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(DelayedJob.prototype, "_value", {
-get: $util.oneOfGetter($oneOfFields = ["value"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-DelayedJob.create = function(properties) {
-return new DelayedJob(properties);
-};
-DelayedJob.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.id);
-if (message.delayMs != null && $Object.hasOwnProperty.call(message, "delayMs") && (typeof message.delayMs === "object" ? message.delayMs.low || message.delayMs.high : message.delayMs !== 0))
-writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.delayMs);
-if (message.everyMs != null && $Object.hasOwnProperty.call(message, "everyMs") && (typeof message.everyMs === "object" ? message.everyMs.low || message.everyMs.high : message.everyMs !== 0))
-writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.everyMs);
-if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
-writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.key);
-if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
-writer.uint32(/* id 5, wireType 2 =*/42).bytes(message.value);
-if (message.headers != null && message.headers.length)
-for (let i = 0; i < message.headers.length; ++i)
-$root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
-if (message.cron != null && $Object.hasOwnProperty.call(message, "cron") && message.cron !== "")
-writer.uint32(/* id 7, wireType 2 =*/58).string(message.cron);
-if (message.timeZone != null && $Object.hasOwnProperty.call(message, "timeZone") && message.timeZone !== "")
-writer.uint32(/* id 8, wireType 2 =*/66).string(message.timeZone);
-if (message.priority != null && $Object.hasOwnProperty.call(message, "priority") && message.priority !== 0)
-writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.priority);
-if (message.unlessPut != null && $Object.hasOwnProperty.call(message, "unlessPut") && message.unlessPut !== false)
-writer.uint32(/* id 10, wireType 0 =*/80).bool(message.unlessPut);
-if (message.atMs != null && $Object.hasOwnProperty.call(message, "atMs") && (typeof message.atMs === "object" ? message.atMs.low || message.atMs.high : message.atMs !== 0))
-writer.uint32(/* id 11, wireType 0 =*/88).int64(message.atMs);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-DelayedJob.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.DelayedJob();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.id = value;
-else
-delete message.id;
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
-message.delayMs = value;
-else
-delete message.delayMs;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
-message.everyMs = value;
-else
-delete message.everyMs;
-continue;
-}
-case 4: {
-if (wireType !== 2)
-break;
-message.key = reader.bytes();
-message._key = "key";
-continue;
-}
-case 5: {
-if (wireType !== 2)
-break;
-message.value = reader.bytes();
-message._value = "value";
-continue;
-}
-case 6: {
-if (wireType !== 2)
-break;
-if (!(message.headers && message.headers.length))
-message.headers = [];
-message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 7: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.cron = value;
-else
-delete message.cron;
-continue;
-}
-case 8: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.timeZone = value;
-else
-delete message.timeZone;
-continue;
-}
-case 9: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.priority = value;
-else
-delete message.priority;
-continue;
-}
-case 10: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.unlessPut = value;
-else
-delete message.unlessPut;
-continue;
-}
-case 11: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.atMs = value;
-else
-delete message.atMs;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return DelayedJob;
-})();
-v1.DelayJobsResponse = (function() {
-const DelayJobsResponse = function (properties) {
-this.ids = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-DelayJobsResponse.prototype.ids = $util.emptyArray;
-DelayJobsResponse.create = function(properties) {
-return new DelayJobsResponse(properties);
-};
-DelayJobsResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.ids != null && message.ids.length)
-for (let i = 0; i < message.ids.length; ++i)
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.ids[i]);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-DelayJobsResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.DelayJobsResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if (!(message.ids && message.ids.length))
-message.ids = [];
-message.ids.push(reader.stringVerify());
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return DelayJobsResponse;
-})();
-v1.CancelJobRequest = (function() {
-const CancelJobRequest = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-CancelJobRequest.prototype.queue = "";
-CancelJobRequest.prototype.id = "";
-CancelJobRequest.create = function(properties) {
-return new CancelJobRequest(properties);
-};
-CancelJobRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
-writer.uint32(/* id 2, wireType 2 =*/18).string(message.id);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-CancelJobRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.CancelJobRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.id = value;
-else
-delete message.id;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return CancelJobRequest;
-})();
-v1.CancelJobResponse = (function() {
-const CancelJobResponse = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-CancelJobResponse.prototype.cancelled = false;
-CancelJobResponse.create = function(properties) {
-return new CancelJobResponse(properties);
-};
-CancelJobResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.cancelled != null && $Object.hasOwnProperty.call(message, "cancelled") && message.cancelled !== false)
-writer.uint32(/* id 1, wireType 0 =*/8).bool(message.cancelled);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-CancelJobResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.CancelJobResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-if (value = reader.bool())
-message.cancelled = value;
-else
-delete message.cancelled;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return CancelJobResponse;
-})();
-v1.RequestJobRequest = (function() {
-const RequestJobRequest = function (properties) {
-this.headers = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-RequestJobRequest.prototype.queue = "";
-RequestJobRequest.prototype.key = null;
-RequestJobRequest.prototype.value = null;
-RequestJobRequest.prototype.headers = $util.emptyArray;
-RequestJobRequest.prototype.timeoutMs = 0;
-// OneOf field names bound to virtual getters and setters
-let $oneOfFields;
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(RequestJobRequest.prototype, "_key", {
-get: $util.oneOfGetter($oneOfFields = ["key"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(RequestJobRequest.prototype, "_value", {
-get: $util.oneOfGetter($oneOfFields = ["value"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-RequestJobRequest.create = function(properties) {
-return new RequestJobRequest(properties);
-};
-RequestJobRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
-writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.key);
-if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
-writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.value);
-if (message.headers != null && message.headers.length)
-for (let i = 0; i < message.headers.length; ++i)
-$root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
-if (message.timeoutMs != null && $Object.hasOwnProperty.call(message, "timeoutMs") && message.timeoutMs !== 0)
-writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.timeoutMs);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-RequestJobRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.RequestJobRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-message.key = reader.bytes();
-message._key = "key";
-continue;
-}
-case 3: {
-if (wireType !== 2)
-break;
-message.value = reader.bytes();
-message._value = "value";
-continue;
-}
-case 4: {
-if (wireType !== 2)
-break;
-if (!(message.headers && message.headers.length))
-message.headers = [];
-message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 5: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.timeoutMs = value;
-else
-delete message.timeoutMs;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return RequestJobRequest;
-})();
-v1.RequestJobResponse = (function() {
-const RequestJobResponse = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-RequestJobResponse.prototype.value = null;
-// OneOf field names bound to virtual getters and setters
-let $oneOfFields;
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(RequestJobResponse.prototype, "_value", {
-get: $util.oneOfGetter($oneOfFields = ["value"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-RequestJobResponse.create = function(properties) {
-return new RequestJobResponse(properties);
-};
-RequestJobResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
-writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.value);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-RequestJobResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.RequestJobResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-message.value = reader.bytes();
-message._value = "value";
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return RequestJobResponse;
-})();
-v1.AnswerJobRequest = (function() {
-const AnswerJobRequest = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-AnswerJobRequest.prototype.queue = "";
-AnswerJobRequest.prototype.replyTo = "";
-AnswerJobRequest.prototype.correlationId = "";
-AnswerJobRequest.prototype.value = null;
-AnswerJobRequest.prototype.failure = null;
-// OneOf field names bound to virtual getters and setters
-let $oneOfFields;
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(AnswerJobRequest.prototype, "_value", {
-get: $util.oneOfGetter($oneOfFields = ["value"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-// Virtual OneOf for proto3 optional field
-$Object.defineProperty(AnswerJobRequest.prototype, "_failure", {
-get: $util.oneOfGetter($oneOfFields = ["failure"]),
-set: $util.oneOfSetter($oneOfFields)
-});
-AnswerJobRequest.create = function(properties) {
-return new AnswerJobRequest(properties);
-};
-AnswerJobRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.replyTo != null && $Object.hasOwnProperty.call(message, "replyTo") && message.replyTo !== "")
-writer.uint32(/* id 2, wireType 2 =*/18).string(message.replyTo);
-if (message.correlationId != null && $Object.hasOwnProperty.call(message, "correlationId") && message.correlationId !== "")
-writer.uint32(/* id 3, wireType 2 =*/26).string(message.correlationId);
-if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
-writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.value);
-if (message.failure != null && $Object.hasOwnProperty.call(message, "failure"))
-writer.uint32(/* id 5, wireType 2 =*/42).string(message.failure);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-AnswerJobRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.AnswerJobRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.replyTo = value;
-else
-delete message.replyTo;
-continue;
-}
-case 3: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.correlationId = value;
-else
-delete message.correlationId;
-continue;
-}
-case 4: {
-if (wireType !== 2)
-break;
-message.value = reader.bytes();
-message._value = "value";
-continue;
-}
-case 5: {
-if (wireType !== 2)
-break;
-message.failure = reader.stringVerify();
-message._failure = "failure";
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return AnswerJobRequest;
-})();
-v1.AnswerJobResponse = (function() {
-const AnswerJobResponse = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-AnswerJobResponse.create = function(properties) {
-return new AnswerJobResponse(properties);
-};
-AnswerJobResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-AnswerJobResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.AnswerJobResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-reader.skipType(tag & 7, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return AnswerJobResponse;
-})();
-v1.DescribeQueueRequest = (function() {
-const DescribeQueueRequest = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-DescribeQueueRequest.prototype.queue = "";
-DescribeQueueRequest.prototype.group = "";
-DescribeQueueRequest.create = function(properties) {
-return new DescribeQueueRequest(properties);
-};
-DescribeQueueRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
-writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-DescribeQueueRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.DescribeQueueRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.group = value;
-else
-delete message.group;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return DescribeQueueRequest;
-})();
-v1.DescribeQueueResponse = (function() {
-const DescribeQueueResponse = function (properties) {
-this.partitions = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-DescribeQueueResponse.prototype.ready = 0;
-DescribeQueueResponse.prototype.taken = 0;
-DescribeQueueResponse.prototype.delayed = 0;
-DescribeQueueResponse.prototype.dead = 0;
-DescribeQueueResponse.prototype.oldestAtMs = 0;
-DescribeQueueResponse.prototype.waitingWorkers = 0;
-DescribeQueueResponse.prototype.partitions = $util.emptyArray;
-DescribeQueueResponse.prototype.scheduled = 0;
-DescribeQueueResponse.create = function(properties) {
-return new DescribeQueueResponse(properties);
-};
-DescribeQueueResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.ready != null && $Object.hasOwnProperty.call(message, "ready") && (typeof message.ready === "object" ? message.ready.low || message.ready.high : message.ready !== 0))
-writer.uint32(/* id 1, wireType 0 =*/8).int64(message.ready);
-if (message.taken != null && $Object.hasOwnProperty.call(message, "taken") && (typeof message.taken === "object" ? message.taken.low || message.taken.high : message.taken !== 0))
-writer.uint32(/* id 2, wireType 0 =*/16).int64(message.taken);
-if (message.delayed != null && $Object.hasOwnProperty.call(message, "delayed") && (typeof message.delayed === "object" ? message.delayed.low || message.delayed.high : message.delayed !== 0))
-writer.uint32(/* id 3, wireType 0 =*/24).int64(message.delayed);
-if (message.dead != null && $Object.hasOwnProperty.call(message, "dead") && (typeof message.dead === "object" ? message.dead.low || message.dead.high : message.dead !== 0))
-writer.uint32(/* id 4, wireType 0 =*/32).int64(message.dead);
-if (message.oldestAtMs != null && $Object.hasOwnProperty.call(message, "oldestAtMs") && (typeof message.oldestAtMs === "object" ? message.oldestAtMs.low || message.oldestAtMs.high : message.oldestAtMs !== 0))
-writer.uint32(/* id 5, wireType 0 =*/40).int64(message.oldestAtMs);
-if (message.waitingWorkers != null && $Object.hasOwnProperty.call(message, "waitingWorkers") && (typeof message.waitingWorkers === "object" ? message.waitingWorkers.low || message.waitingWorkers.high : message.waitingWorkers !== 0))
-writer.uint32(/* id 6, wireType 0 =*/48).int64(message.waitingWorkers);
-if (message.partitions != null && message.partitions.length)
-for (let i = 0; i < message.partitions.length; ++i)
-$root.stratalog.v1.QueuePartition.encode(message.partitions[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
-if (message.scheduled != null && $Object.hasOwnProperty.call(message, "scheduled") && (typeof message.scheduled === "object" ? message.scheduled.low || message.scheduled.high : message.scheduled !== 0))
-writer.uint32(/* id 8, wireType 0 =*/64).int64(message.scheduled);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-DescribeQueueResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.DescribeQueueResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.ready = value;
-else
-delete message.ready;
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.taken = value;
-else
-delete message.taken;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.delayed = value;
-else
-delete message.delayed;
-continue;
-}
-case 4: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.dead = value;
-else
-delete message.dead;
-continue;
-}
-case 5: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.oldestAtMs = value;
-else
-delete message.oldestAtMs;
-continue;
-}
-case 6: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.waitingWorkers = value;
-else
-delete message.waitingWorkers;
-continue;
-}
-case 7: {
-if (wireType !== 2)
-break;
-if (!(message.partitions && message.partitions.length))
-message.partitions = [];
-message.partitions.push($root.stratalog.v1.QueuePartition.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-case 8: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.scheduled = value;
-else
-delete message.scheduled;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return DescribeQueueResponse;
-})();
-v1.QueuePartition = (function() {
-const QueuePartition = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-QueuePartition.prototype.partition = 0;
-QueuePartition.prototype.firstOpenOffset = 0;
-QueuePartition.prototype.endOffset = 0;
-QueuePartition.create = function(properties) {
-return new QueuePartition(properties);
-};
-QueuePartition.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
-writer.uint32(/* id 1, wireType 0 =*/8).int32(message.partition);
-if (message.firstOpenOffset != null && $Object.hasOwnProperty.call(message, "firstOpenOffset") && (typeof message.firstOpenOffset === "object" ? message.firstOpenOffset.low || message.firstOpenOffset.high : message.firstOpenOffset !== 0))
-writer.uint32(/* id 2, wireType 0 =*/16).int64(message.firstOpenOffset);
-if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
-writer.uint32(/* id 3, wireType 0 =*/24).int64(message.endOffset);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-QueuePartition.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.QueuePartition();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 0)
-break;
-if (value = reader.int32())
-message.partition = value;
-else
-delete message.partition;
-continue;
-}
-case 2: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.firstOpenOffset = value;
-else
-delete message.firstOpenOffset;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
-message.endOffset = value;
-else
-delete message.endOffset;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return QueuePartition;
-})();
-v1.PeekJobsRequest = (function() {
-const PeekJobsRequest = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-PeekJobsRequest.prototype.queue = "";
-PeekJobsRequest.prototype.group = "";
-PeekJobsRequest.prototype.count = 0;
-PeekJobsRequest.create = function(properties) {
-return new PeekJobsRequest(properties);
-};
-PeekJobsRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
-writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
-if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
-writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.count);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-PeekJobsRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.PeekJobsRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.group = value;
-else
-delete message.group;
-continue;
-}
-case 3: {
-if (wireType !== 0)
-break;
-if (value = reader.uint32())
-message.count = value;
-else
-delete message.count;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return PeekJobsRequest;
-})();
-v1.PeekJobsResponse = (function() {
-const PeekJobsResponse = function (properties) {
-this.jobs = [];
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-PeekJobsResponse.prototype.jobs = $util.emptyArray;
-PeekJobsResponse.create = function(properties) {
-return new PeekJobsResponse(properties);
-};
-PeekJobsResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.jobs != null && message.jobs.length)
-for (let i = 0; i < message.jobs.length; ++i)
-$root.stratalog.v1.Job.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-PeekJobsResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.PeekJobsResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if (!(message.jobs && message.jobs.length))
-message.jobs = [];
-message.jobs.push($root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1));
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return PeekJobsResponse;
-})();
-v1.PurgeQueueRequest = (function() {
-const PurgeQueueRequest = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-PurgeQueueRequest.prototype.queue = "";
-PurgeQueueRequest.prototype.group = "";
-PurgeQueueRequest.create = function(properties) {
-return new PurgeQueueRequest(properties);
-};
-PurgeQueueRequest.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
-writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
-if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
-writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-PurgeQueueRequest.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message, value;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.PurgeQueueRequest();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-let wireType = tag & 7;
-switch (tag >>>= 3) {
-case 1: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.queue = value;
-else
-delete message.queue;
-continue;
-}
-case 2: {
-if (wireType !== 2)
-break;
-if ((value = reader.stringVerify()).length)
-message.group = value;
-else
-delete message.group;
-continue;
-}
-}
-reader.skipType(wireType, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return PurgeQueueRequest;
-})();
-v1.PurgeQueueResponse = (function() {
-const PurgeQueueResponse = function (properties) {
-if (properties)
-for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-if (properties[keys[i]] != null && keys[i] !== "__proto__")
-this[keys[i]] = properties[keys[i]];
-};
-PurgeQueueResponse.create = function(properties) {
-return new PurgeQueueResponse(properties);
-};
-PurgeQueueResponse.encode = function (message, writer, _depth) {
-if (!writer)
-writer = $Writer.create();
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $util.recursionLimit)
-throw $Error("max depth exceeded");
-if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-for (let i = 0; i < message.$unknowns.length; ++i)
-writer.raw(message.$unknowns[i]);
-return writer;
-};
-PurgeQueueResponse.decode = function (reader, length, _end, _depth, _target) {
-if (!(reader instanceof $Reader))
-reader = $Reader.create(reader);
-if (_depth === $undefined)
-_depth = 0;
-if (_depth > $Reader.recursionLimit)
-throw $Error("max depth exceeded");
-let end, message;
-if (length === $undefined)
-end = reader.len;
-else {
-end = reader.pos + length;
-if (end > reader.len)
-throw $RangeError("index out of range");
-length = reader.len;
-reader.len = end;
-}
-message = _target || new $root.stratalog.v1.PurgeQueueResponse();
-while (reader.pos < end) {
-let start = reader.pos;
-let tag = reader.tag();
-if (tag === _end) {
-_end = $undefined;
-break;
-}
-reader.skipType(tag & 7, _depth, tag);
-if (!reader.discardUnknown) {
-$util.makeProp(message, "$unknowns", false);
-(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-}
-}
-if (length !== $undefined) {
-if (reader.pos !== end)
-throw $RangeError("index out of range");
-reader.len = length;
-}
-if (_end !== $undefined)
-throw $Error("missing end group");
-return message;
-};
-return PurgeQueueResponse;
-})();
 v1.InitTransactionsRequest = (function() {
 const InitTransactionsRequest = function (properties) {
 if (properties)
@@ -27721,4 +29673,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: ccdaa6778bf3e3a698d952aeef901f2a54100445dc64ffd1207adb4eaa7f0ed1
+// Seal: c0235aba05a0f15507268e0d4d55e7e74244f4ba05d12735d54dbd108ee83c27

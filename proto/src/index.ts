@@ -47,6 +47,7 @@ export { PartReader } from './rpc/part-reader.ts'
 export * from './rpc/services.ts'
 export * from './scram-verifier.ts'
 export { shortText } from './short-text.ts'
+export { type BackupPart, STATE_KINDS, type StateKind, type StateKindInfo } from './state-kinds.ts'
 export {
   asStratalogError,
   isStratalogError,

@@ -267,6 +267,15 @@ export class ActiveCoordinator {
     this.#options.log.confirmLeadership(confirmed)
   }
 
+  /** Resolves when a majority has confirmed, after the call, that this broker leads. Errors: those of {@link end}. */
+  async whenConfirmed(): Promise<void> {
+    if (this.#isOver) throw new StratalogError('NOT_COORDINATOR')
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    this.#endListeners.add(reject)
+    this.confirmLeadership(resolve)
+    await promise.finally(() => this.#endListeners.delete(reject))
+  }
+
   /** Whether the term is over, or the state in memory is dropped. */
   get isOver(): boolean {
     return this.#isOver

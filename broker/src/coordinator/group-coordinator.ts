@@ -234,9 +234,13 @@ export class GroupCoordinator {
   /** Errors: those of CoordinatorPartition.active. */
   activeOf(groupId: string): ActiveCoordinator {
     const hosting = this.#hosting
-    const partition = hosting === null ? null : partitionOfGroup(groupId, hosting.partitionCount)
-    const hosted = partition === null ? undefined : this.#hosted.get(partition)
-    const active = hosted?.coordinator.active ?? this.#notHere(partition)
+    if (hosting === null) throw this.#notHere(null)
+    return this.activeAt(partitionOfGroup(groupId, hosting.partitionCount))
+  }
+
+  /** The coordinator of one partition of the offsets topic. Errors: as {@link activeOf}. */
+  activeAt(partition: number): ActiveCoordinator {
+    const active = this.#hosted.get(partition)?.coordinator.active ?? this.#notHere(partition)
     if (active instanceof StratalogError) throw active
     return active
   }

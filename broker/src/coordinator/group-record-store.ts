@@ -165,6 +165,21 @@ export class GroupRecordStore {
     }
   }
 
+  /** Ids of enqueued jobs count too. Errors: StoreError. */
+  async hasDelayedJobs(groupId: string): Promise<boolean> {
+    for await (const _ of this.storedJobIds(groupId, '')) return true
+    return false
+  }
+
+  /** All stored ids of a queue that follow `afterId`, in the order of their UTF-8 bytes. Errors: StoreError. */
+  async *storedJobIds(groupId: string, afterId: string): AsyncGenerator<string> {
+    const prefix = dueTimesPrefix(this.#prefix, groupId)
+    const afterKey = dueTimeKey(this.#prefix, { groupId, jobId: afterId })
+    for await (const [key] of this.#store.iterate({ ...keysWithPrefix(prefix), from: afterKey })) {
+      if (key !== afterKey) yield Buffer.from(key.slice(prefix.length), 'hex').toString()
+    }
+  }
+
   /** Null for one that was put or cancelled. Errors: as {@link delayedGroups}. */
   async delayedJob(name: DelayedJobName): Promise<DueJob | null> {
     const time = await this.#store.get(dueTimeKey(this.#prefix, name))

@@ -20,6 +20,8 @@ import type { Live } from '../runtime/live.ts'
 import { errorNamer } from '../runtime/name-error.ts'
 import { AccessControl, type RightsSettings } from '../security/access-control.ts'
 import { AuditLog } from '../security/audit-log.ts'
+import { BackupApi } from './backup/backup-api.ts'
+import { serveBackupRequests } from './backup/backup-host.ts'
 import { BalanceApi } from './balance-api.ts'
 import { BrokerAddresses } from './broker-addresses.ts'
 import { ClusterApi } from './cluster-api.ts'
@@ -121,6 +123,7 @@ export class ClientServices {
   readonly errors: LeaderErrors
   readonly produce: ProduceApi
   readonly restore: RestoreApi
+  readonly backup: BackupApi
   readonly fetch: FetchApi
   readonly topics: TopicApi
   readonly cluster: ClusterApi
@@ -196,6 +199,7 @@ export class ClientServices {
     const queueHost = this.#openQueues(options, metadata.lookup, answers, coordinators)
     const withQueues = { ...metadata, groups: this.groups, topics: this.topics, coordinators }
     this.queues = new QueueApi({ ...withQueues, ...settings, host: queueHost, answers })
+    this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, queues: queueHost })
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
     this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
@@ -226,12 +230,14 @@ export class ClientServices {
       isDeleted: (queue) => this.topics.isMissing(queue),
       giveUp: (queue, jobs, error) => deadLetters.addUnput(queue, jobs, error),
     })
-    return new QueueHost({
+    const queues = new QueueHost({
       ...parts,
       answers,
       ...{ deadLetters, delayed, warn, doneJobs: new DoneJobs({ ...options, locator: groups.locator }) },
       read: (request, signal) => fetch.fetchOwn(request, signal),
     })
+    serveBackupRequests({ ...parts, queues, delayed })
+    return queues
   }
 
   /** To be called when the partitions are open: from now on requests that other brokers forward are answered. */

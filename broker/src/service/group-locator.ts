@@ -78,6 +78,12 @@ export class GroupLocator {
     return { partition, ...this.#options.cluster.leaderOf(topic.topicId, partition) }
   }
 
+  /** The broker that coordinates the groups of one partition of the offsets topic; null while there is none. */
+  leaderOfPartition(partition: number): number | null {
+    const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
+    return topic === undefined ? null : this.#options.cluster.leaderOf(topic.topicId, partition).leaderId
+  }
+
   /** Waits until the group has a coordinator. Errors: COORDINATOR_NOT_AVAILABLE; those of creating the offsets topic. */
   async findCoordinator(groupId: string): Promise<CoordinatorPlace> {
     if (this.placeOf(groupId) === null) await this.#createOffsetsTopic()

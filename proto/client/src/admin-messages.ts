@@ -44,6 +44,7 @@ export function toOffsetAnswer(answer: stratalog.v1.OffsetAnswer.$Properties): O
     ...toLeaderAnswer(answer),
     offset: nullIfNegative(answer.offset ?? 0),
     timestamp: nullIfNegative(answer.timestampMs),
+    ...(typeof answer.lastStableOffset === 'number' && { lastStableOffset: answer.lastStableOffset }),
   }
 }
 

@@ -79,6 +79,8 @@ export interface OffsetAnswer extends LeaderAnswer {
   readonly offset: number | null
   /** Timestamp of that record, ms since 1970, or `null`. */
   readonly timestamp: number | null
+  /** The first offset of the oldest open transaction, or the high watermark. Absent with brokers before release 0.3.0. */
+  readonly lastStableOffset?: number
 }
 
 /** A range of a partition, to be cut into splits for parallel readers. */

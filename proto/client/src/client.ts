@@ -4,6 +4,7 @@ import { tracingChannel } from 'node:diagnostics_channel'
 import type { Socket } from 'node:net'
 import {
   AdminService,
+  BackupService,
   checkOptions,
   type ErrorName,
   FetchService,
@@ -55,6 +56,7 @@ const REPEATABLE_CALLS: ReadonlySet<string> = new Set([
   AdminService.listAcls.path,
   AdminService.listQuotas.path,
   AdminService.listUsers.path,
+  ...Object.values(BackupService).map(({ path }) => path),
   FetchService.fetchRecords.path,
   FetchService.listOffsets.path,
   FetchService.planSplits.path,

@@ -12,6 +12,7 @@ const admin = methodsOf('Admin')
 const groups = methodsOf('Groups')
 const queues = methodsOf('Queues')
 const transactions = methodsOf('Transactions')
+const backup = methodsOf('Backup')
 
 /** schema/stratalog/v1/produce.proto */
 export const ProduceService = {
@@ -113,6 +114,15 @@ export const TransactionsService = {
   end: transactions('End', v1.EndTransactionsRequest, v1.EndTransactionsResponse),
   list: transactions('List', v1.ListTransactionsRequest, v1.ListTransactionsResponse),
   abort: transactions('Abort', v1.AbortTransactionRequest, v1.AbortTransactionResponse),
+} as const
+
+/** schema/stratalog/v1/backup.proto */
+export const BackupService = {
+  exportGroups: backup('ExportGroups', v1.ExportGroupsRequest, v1.ExportGroupsResponse),
+  importGroupState: backup('ImportGroupState', v1.ImportGroupStateRequest, v1.ImportGroupStateResponse),
+  exportDelayedJobs: backup('ExportDelayedJobs', v1.ExportDelayedJobsRequest, v1.ExportDelayedJobsResponse),
+  importDelayedJobs: backup('ImportDelayedJobs', v1.ImportDelayedJobsRequest, v1.ImportDelayedJobsResponse),
+  exportSettings: backup('ExportSettings', v1.ExportSettingsRequest, v1.ExportSettingsResponse),
 } as const
 
 const health = grpc.health.v1

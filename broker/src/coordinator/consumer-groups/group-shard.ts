@@ -12,6 +12,7 @@ import { ClassicRequests } from '../classic-groups/classic-requests.ts'
 import { maybeBecomeClassic } from '../classic-groups/conversions.ts'
 import { descriptionOf, summaryOf } from './description.ts'
 import type { Group } from './group.ts'
+import { GroupBackup } from './group-backup.ts'
 import { checkMemberIds } from './group-limits.ts'
 import { type GroupPosition, positionOf } from './group-progress.ts'
 import type { GroupRecord } from './group-records.ts'
@@ -47,6 +48,7 @@ export class GroupShard {
   readonly offsets: OffsetRequests
   readonly classic: ClassicRequests
   readonly queues: QueueRequests
+  readonly backup: GroupBackup
   readonly #config: GroupConfig
   readonly #features: FeatureGate
   readonly #table = new GroupTable()
@@ -61,6 +63,7 @@ export class GroupShard {
     this.offsets = new OffsetRequests(this.#table)
     this.classic = new ClassicRequests(this.#table)
     this.queues = new QueueRequests(this.#table)
+    this.backup = new GroupBackup(this.#table)
   }
 
   /** Estimate of the bytes of all live records. */

@@ -28,11 +28,8 @@ export class QueueRequests {
   progress(groupId: string, topicId: string, partitionCount: number): Result<readonly (QueueProgress | null)[]> {
     const group = this.#table.groups.get(groupId) ?? this.#table.findOrCreate(groupId)
     if (group instanceof StratalogError) return group
-    const isReader = group.memberCount > 0 || group.offsets.size > 0 || group.staged !== null
-    if (isReader && group.queues.size === 0) {
-      const text = `group ${groupId} reads topics as a consumer group does, so it cannot work on a queue`
-      return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group for the queue.' })
-    }
+    const refusal = refuseReaders(group)
+    if (refusal !== null) return refusal
     const response = Array.from({ length: partitionCount }, (_, partition) => group.queues.get(topicId, partition))
     return { records: [], response, wakes: [], events: [] }
   }
@@ -106,4 +103,12 @@ export class QueueRequests {
     for (const each of staged) stageJobs(pending, each)
     return this.#table.finish(pending, null)
   }
+}
+
+/** INCONSISTENT_GROUP_PROTOCOL for a group that has members or offsets; null for one that may work on queues. */
+export function refuseReaders(group: Group): StratalogError | null {
+  const isReader = group.memberCount > 0 || group.offsets.size > 0 || group.staged !== null
+  if (!isReader || group.queues.size > 0) return null
+  const text = `group ${group.groupId} reads topics as a consumer group does, so it cannot work on a queue`
+  return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group for the queue.' })
 }

@@ -28,7 +28,12 @@ export function bindFetchCalls(server: GrpcServer, fetch: FetchApi, assertServin
   })
   server.unary(FetchService.listOffsets, async ({ queries }, context) => {
     const answers = await fetch.listOffsets(context, queries.map(offsetQueryOf))
-    return { answers: answers.map((answer) => withErrorDetail(context, answer)) }
+    return {
+      answers: answers.map((answer) => ({
+        ...withErrorDetail(context, answer),
+        lastStableOffset: answer.readableEnd ?? null,
+      })),
+    }
   })
   server.unary(FetchService.planSplits, async ({ queries }, context) => {
     const answers = await fetch.planSplits(context, queries.map(splitQueryOf))

@@ -12,6 +12,7 @@ import type { DataConnections } from '../data/data-connections.ts'
 import { FetchCall } from '../data/fetch-call.ts'
 import { ProduceCall } from '../data/produce-call.ts'
 import { bindAdmin } from './admin.ts'
+import { bindBackup } from './backup.ts'
 import { bindBalance } from './balance.ts'
 import { bindFetchCalls } from './fetch-calls.ts'
 import { FetchStreamHandler } from './fetch-stream-handler.ts'
@@ -46,6 +47,7 @@ const SERVICE_NAMES: readonly string[] = [
   'stratalog.v1.Admin',
   'stratalog.v1.Groups',
   'stratalog.v1.Queues',
+  'stratalog.v1.Backup',
 ]
 
 /** Most batches in one message of a produce stream. */
@@ -77,6 +79,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindQueues(server, services.queues, assertServing)
     bindTransactions(server, services.transactions.api)
     bindAdmin(server, services.topics, services.cluster)
+    bindBackup(server, services.backup, settings['limits.message.bytes.max'])
     bindBalance(server, services.balance)
     bindSecurity(server, services.security)
     bindSettings(server, services.configs)

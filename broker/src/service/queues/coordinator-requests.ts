@@ -15,11 +15,19 @@ const ELSEWHERE: ReadonlySet<ErrorName> = new Set<ErrorName>([
 const ELECTION_MS = 10_000
 const RETRY_MS = 50
 
+interface AskOptions {
+  readonly timeoutMs?: number
+  readonly isRepeatable?: boolean
+}
+
 export class CoordinatorRequests {
-  readonly #locator: Pick<GroupLocator, 'findCoordinator'>
+  readonly #locator: Pick<GroupLocator, 'findCoordinator' | 'leaderOfPartition'>
   readonly #requests: Pick<PeerRequests, 'ask'>
 
-  constructor(locator: Pick<GroupLocator, 'findCoordinator'>, requests: Pick<PeerRequests, 'ask'>) {
+  constructor(
+    locator: Pick<GroupLocator, 'findCoordinator' | 'leaderOfPartition'>,
+    requests: Pick<PeerRequests, 'ask'>,
+  ) {
     this.#locator = locator
     this.#requests = requests
   }
@@ -32,14 +40,33 @@ export class CoordinatorRequests {
     groupId: string,
     type: PeerRequestType<Request, Answer>,
     request: Request,
-    { timeoutMs, isRepeatable = true }: { readonly timeoutMs?: number; readonly isRepeatable?: boolean } = {},
+    options: AskOptions = {},
+  ): Promise<Answer> {
+    const findLeader = async (): Promise<number | null> => (await this.#locator.findCoordinator(groupId)).leaderId
+    return await this.#askLeader(findLeader, type, request, options)
+  }
+
+  /** Sends a repeatable request to the leader of one partition of the offsets topic. Errors: as {@link ask}. */
+  async askPartition<Request, Answer>(
+    partition: number,
+    type: PeerRequestType<Request, Answer>,
+    request: Request,
+  ): Promise<Answer> {
+    return await this.#askLeader(async () => this.#locator.leaderOfPartition(partition), type, request, {})
+  }
+
+  async #askLeader<Request, Answer>(
+    findLeader: () => Promise<number | null>,
+    type: PeerRequestType<Request, Answer>,
+    request: Request,
+    { timeoutMs, isRepeatable = true }: AskOptions,
   ): Promise<Answer> {
     const endMs = performance.now() + ELECTION_MS
     // Who has just lost a group knows the next coordinator first.
     let namedId: number | null = null
     for (;;) {
       try {
-        const leaderId = namedId ?? (await this.#locator.findCoordinator(groupId)).leaderId
+        const leaderId = namedId ?? (await findLeader())
         namedId = null
         if (leaderId === null) throw new StratalogError('COORDINATOR_NOT_AVAILABLE')
         return await this.#requests.ask(leaderId, type, request, timeoutMs)

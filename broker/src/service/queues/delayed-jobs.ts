@@ -5,6 +5,7 @@
 import { isStratalogError } from '@stratalog/proto'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { DelayedJobImport, DelayedJobPage, ImportProgress } from './delayed-job-backup.ts'
 import { DelayedQueue, type DelayedQueueOptions, type NewDelayedJob } from './delayed-queue.ts'
 
 export interface DelayedJobsOptions extends DelayedQueueOptions {
@@ -43,6 +44,24 @@ export class DelayedJobs {
   /** Errors: those of the coordinator, StoreError. */
   async count(queue: string): Promise<number> {
     return await this.#queueOf(queue).count()
+  }
+
+  /** Errors: those of the coordinator, StoreError. */
+  async export(queue: string, afterId: string): Promise<DelayedJobPage> {
+    const active = this.#options.coordinator.activeOf(queue)
+    await active.whenApplied()
+    const schedule = this.#scheduleOf(active)
+    // A backup asks about every topic, and most have no delayed jobs: they get no DelayedQueue.
+    const isEmpty = !(await active.store.hasDelayedJobs(queue)) && !schedule.has(queue)
+    const page = isEmpty ? { jobs: [], afterId: null } : await this.#queueIn(active, schedule, queue).export(afterId)
+    // The store of a deposed coordinator may be stale.
+    await active.whenConfirmed()
+    return page
+  }
+
+  /** Errors: see {@link DelayedQueue.import}. */
+  async import(queue: string, request: DelayedJobImport): Promise<ImportProgress> {
+    return await this.#queueOf(queue).import(request)
   }
 
   #queueOf(queue: string): DelayedQueue {

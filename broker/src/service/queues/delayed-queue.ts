@@ -20,8 +20,15 @@ import type { DelayedJobTime } from '../../coordinator/group-rows.ts'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
 import type { TopicLookup } from '../topic-lookup.ts'
 import type { BatchAppend } from './batch-append.ts'
+import {
+  type DelayedJobImport,
+  type DelayedJobPage,
+  type ImportProgress,
+  planImport,
+  readPage,
+} from './delayed-job-backup.ts'
 import { JobCount } from './job-count.ts'
-import { nextRunMs } from './job-times.ts'
+import { ID_ONLY, nextRunMs } from './job-times.ts'
 
 export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
   /** ms since 1970. */
@@ -188,6 +195,24 @@ export class DelayedQueue {
       if (job === null || job.value.isPut) return false
       await this.#save({ removed: [job] })
       return true
+    })
+  }
+
+  /** Runs as a step, so every job that the page lacks because it was due is already in the queue. Errors: those of the coordinator. */
+  async export(afterId: string): Promise<DelayedJobPage> {
+    return await this.#alone(async () => {
+      await this.#active.whenApplied()
+      return await readPage(this.#active.store, this.#queue, afterId)
+    })
+  }
+
+  /** Errors: those of {@link planImport} and of the coordinator. */
+  async import(request: DelayedJobImport): Promise<ImportProgress> {
+    return await this.#alone(async () => {
+      await this.#active.whenApplied()
+      const plan = await planImport(this.#active.store, this.#queue, request, this.#options.clock.nowMs())
+      await this.#save(plan)
+      return plan.progress
     })
   }
 
@@ -453,17 +478,7 @@ function targetOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'partiti
 function nextOf({ value, ...job }: DueJob, nowMs: number): DueJob | null {
   const dueMs = nextRunMs(value, job.dueMs, nowMs)
   if (dueMs !== null) return { ...job, dueMs, value }
-  const content = {
-    everyMs: 0,
-    cron: '',
-    timeZone: '',
-    key: null,
-    value: null,
-    headers: [],
-    priority: 0,
-    keepsId: false,
-  }
-  return value.keepsId ? { ...job, dueMs: nowMs + ID_KEPT_MS, value: { ...content, isPut: true } } : null
+  return value.keepsId ? { ...job, dueMs: nowMs + ID_KEPT_MS, value: ID_ONLY } : null
 }
 
 function withinBytes(jobs: readonly DueJob[]): DueJob[] {

@@ -5,6 +5,19 @@ import { invalidField } from '../invalid-field.ts'
 
 export type RunTimes = Pick<DelayedJob, 'everyMs' | 'cron' | 'timeZone'>
 
+/** What is stored in place of an enqueued job until its id expires. */
+export const ID_ONLY: DelayedJob = {
+  everyMs: 0,
+  cron: '',
+  timeZone: '',
+  key: null,
+  value: null,
+  headers: [],
+  priority: 0,
+  keepsId: false,
+  isPut: true,
+}
+
 const EVERY_MS_MIN = 1000
 const UTC = 'UTC'
 

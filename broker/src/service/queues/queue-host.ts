@@ -133,6 +133,11 @@ export class QueueHost {
   /** Ends the work on a queue, so that it goes on from what the group's log has. */
   async reopen({ queue: name, groupId }: QueueName): Promise<void> {
     const { topicId } = await this.#options.lookup.topic(name)
+    await this.discard(groupId, topicId)
+  }
+
+  /** As {@link reopen}. Requests that follow the call get a new Queue, even before it resolves. */
+  async discard(groupId: string, topicId: string): Promise<void> {
     const hosted = this.#hosted.get(`${groupId}/${topicId}`)
     this.#hosted.delete(`${groupId}/${topicId}`)
     const queue = await hosted?.queue.catch(() => null)

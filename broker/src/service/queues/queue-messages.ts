@@ -276,11 +276,11 @@ export const QUEUE_STARTS: PeerRequestType<
   ),
 }
 
-function bytesOf(writer: { finish(): Uint8Array }): Buffer {
+export function bytesOf(writer: { finish(): Uint8Array }): Buffer {
   const bytes = writer.finish()
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-function bufferOf(bytes: Uint8Array | null | undefined): Buffer | null {
+export function bufferOf(bytes: Uint8Array | null | undefined): Buffer | null {
   return bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) : null
 }

@@ -2,6 +2,7 @@
 import {
   ACL_OPERATIONS,
   AdminService,
+  BackupService,
   FetchService,
   GroupsService,
   HealthService,
@@ -227,6 +228,19 @@ const TRANSACTIONS: readonly GrpcRow[] = [
   row([TransactionsService.abort], { transaction: TRANSACTION }, ALTERS_CLUSTER),
 ]
 
+const BACKUP: readonly GrpcRow[] = [
+  row(
+    [BackupService.exportGroups],
+    {},
+    [need('left out', 'describe group'), need('left out', 'describe topic')],
+    ({ entries }) => entries.some(({ offset }) => offset),
+  ),
+  row([BackupService.importGroupState], { groupId: GROUP, settings: {} }, ALTERS_CLUSTER),
+  row([BackupService.exportDelayedJobs], { queue: TOPIC }, [need(29, 'read topic')]),
+  row([BackupService.importDelayedJobs], { queue: TOPIC, importId: 'x' }, ALTERS_CLUSTER),
+  row([BackupService.exportSettings], {}, [need(31, 'describe-configs cluster')]),
+]
+
 export const GRPC_ROWS: readonly GrpcRow[] = [
   ...RECORDS,
   ...METADATA,
@@ -235,4 +249,5 @@ export const GRPC_ROWS: readonly GrpcRow[] = [
   ...GROUPS,
   ...QUEUES,
   ...TRANSACTIONS,
+  ...BACKUP,
 ]

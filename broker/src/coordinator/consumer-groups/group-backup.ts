@@ -1,0 +1,208 @@
+/** Exports the durable state of groups for a backup, and imports it again. Members and open transactions are not part of it. */
+import { StratalogError } from '@stratalog/proto'
+import { featureRefusal } from '../../config/feature-levels.ts'
+import { ClassicGroup } from '../classic-groups/classic-group.ts'
+import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
+import type { Group } from './group.ts'
+import { checkGroupId } from './group-limits.ts'
+import { type GroupRecord, type OpenJob, QUEUE_PAGE_OFFSETS } from './group-records.ts'
+import type { GroupTable } from './group-table.ts'
+import type { Result } from './group-types.ts'
+import type { PendingRecords } from './pending-records.ts'
+import { refuseReaders } from './queue-requests.ts'
+import { checkPartition } from './topic-catalog.ts'
+
+export interface ProtocolState {
+  readonly kind: 'protocol'
+  readonly isClassic: boolean
+  readonly protocolType: string
+}
+
+export interface SettingsState {
+  readonly kind: 'settings'
+  readonly settings: Readonly<Record<string, string>>
+}
+
+export interface OffsetState {
+  readonly kind: 'offset'
+  readonly topicId: string
+  readonly partition: number
+  readonly offset: number
+  /** -1 = unknown. */
+  readonly leaderEpoch: number
+  readonly metadata: string
+}
+
+export interface QueueState {
+  readonly kind: 'queue'
+  readonly topicId: string
+  readonly partition: number
+  readonly endOffset: number
+  /** Ascending, below `endOffset`. */
+  readonly openJobs: readonly OpenJob[]
+}
+
+/** Offsets are imported by an ordinary commit. */
+export type ImportedState = ProtocolState | SettingsState | QueueState
+
+export interface GroupStateEntry {
+  readonly groupId: string
+  readonly state: ImportedState | OffsetState
+}
+
+export interface GroupStatePage {
+  readonly entries: readonly GroupStateEntry[]
+  /** Where the next page starts; null after the last one. */
+  readonly after: string | null
+}
+
+/** A page ends with the entry that takes it beyond this size. */
+const PAGE_BYTES = 1024 * 1024
+const ENTRY_BYTES = 64
+const OPEN_JOB_BYTES = 16
+
+export class GroupBackup {
+  readonly #table: GroupTable
+
+  constructor(table: GroupTable) {
+    this.#table = table
+  }
+
+  /**
+   * Entries are ordered by a key that never changes, so one that exists throughout an export appears exactly once.
+   * @param after from the previous page; empty for the first.
+   */
+  export(after: string, pageBytes: number = PAGE_BYTES): GroupStatePage {
+    const entries: GroupStateEntry[] = []
+    const [firstGroupId = ''] = after.split('\0')
+    let bytes = 0
+    for (const groupId of [...this.#table.groups.keys()].filter((id) => id >= firstGroupId).sort()) {
+      const keyed = statesOf(this.#table.groups.get(groupId)!).map((state) => ({ key: keyOf(groupId, state), state }))
+      for (const { key, state } of keyed.sort((a, b) => (a.key < b.key ? -1 : 1))) {
+        if (key <= after) continue
+        entries.push({ groupId, state })
+        bytes += groupId.length + bytesOf(state)
+        if (bytes >= pageBytes) return { entries, after: key }
+      }
+    }
+    return { entries, after: null }
+  }
+
+  /**
+   * Idempotent: state that the group already has is kept.
+   * @returns whether anything was written. Errors: INVALID_GROUP_ID, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION;
+   * INCONSISTENT_GROUP_PROTOCOL if the group is of another type; INVALID_REQUEST below the feature level of queues.
+   */
+  import(groupId: string, state: ImportedState, nowMs: number): Result<boolean> {
+    const group = this.#table.groups.get(groupId) ?? checkGroupId(groupId) ?? this.#table.create(groupId)
+    if (group instanceof StratalogError) return group
+    const pending = this.#table.pendingOf(group, nowMs)
+    return this.#table.finish(pending, importState(pending, state) ?? pending.records.length > 0)
+  }
+}
+
+function statesOf(group: Group): GroupStateEntry['state'][] {
+  return [...group.records()].flatMap((record) => stateOf(group, record) ?? [])
+}
+
+/** Exhaustive, so that a new type of record cannot be left out of backups by accident. */
+function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | null {
+  if (record.value === null) return null
+  switch (record.type) {
+    case 'group': {
+      const { classic } = group
+      return { kind: 'protocol', isClassic: classic !== null, protocolType: classic?.protocolType ?? CONSUMER_PROTOCOL }
+    }
+    case 'group-settings':
+      return { kind: 'settings', settings: record.value.settings }
+    case 'offset': {
+      const { offset, leaderEpoch, metadata } = record.value
+      return { kind: 'offset', topicId: record.topicId, partition: record.partition, offset, leaderEpoch, metadata }
+    }
+    case 'queue-end': {
+      const { topicId, partition } = record
+      const { endOffset } = record.value
+      const paged = [...group.queues.get(topicId, partition)!.pages.values()].flat()
+      const openJobs = paged.filter(({ offset }) => offset < endOffset).sort((a, b) => a.offset - b.offset)
+      return { kind: 'queue', topicId, partition, endOffset, openJobs }
+    }
+    // Exported with their `queue-end`.
+    case 'queue-page':
+    // Members join the restored group again.
+    case 'member':
+    case 'target':
+    case 'current':
+    // An open transaction counts as aborted.
+    case 'staged-offsets':
+    // Exported from the store: see DelayedQueue.
+    case 'delayed-job':
+    case 'job-dispatch':
+      return null
+  }
+}
+
+/** Group ids contain no control characters, so keys sort by group first. */
+function keyOf(groupId: string, state: GroupStateEntry['state']): string {
+  const partition = 'topicId' in state ? `${state.topicId}/${state.partition}` : ''
+  return `${groupId}\0${state.kind}/${partition}`
+}
+
+function bytesOf(state: GroupStateEntry['state']): number {
+  if (state.kind === 'queue') return ENTRY_BYTES + OPEN_JOB_BYTES * state.openJobs.length
+  return ENTRY_BYTES + (state.kind === 'offset' ? state.metadata.length : 0)
+}
+
+function importState(pending: PendingRecords, state: ImportedState): StratalogError | null {
+  if (state.kind !== 'protocol' && !pending.context.features.allows('queues')) return featureRefusal('queues')
+  switch (state.kind) {
+    case 'protocol':
+      return importProtocol(pending, state)
+    case 'settings':
+      return importSettings(pending, state)
+    case 'queue':
+      return importQueue(pending, state)
+  }
+}
+
+function importProtocol(pending: PendingRecords, { isClassic, protocolType }: ProtocolState): null {
+  const { group, nowMs } = pending
+  if (group.hasRecord || group.classic !== null || group.queues.size > 0) return null
+  const classic = { protocolType, protocol: null, generation: 0, leaderId: null, members: [] }
+  const value = { ...group.value, emptySinceMs: nowMs, ...(isClassic && { classic }) }
+  pending.put({ type: 'group', groupId: group.groupId, value })
+  if (isClassic) group.classic = ClassicGroup.of(classic, nowMs)
+  return null
+}
+
+function importSettings(pending: PendingRecords, { settings }: SettingsState): null {
+  const { groupId, settings: own } = pending.group
+  if (Object.keys(settings).every((name) => own !== null && Object.hasOwn(own, name))) return null
+  pending.put({ type: 'group-settings', groupId, value: { settings: { ...settings, ...own } } })
+  return null
+}
+
+/** Progress only moves forward: a group that is at the saved end or beyond has been restored already, or has worked since. */
+function importQueue(pending: PendingRecords, state: QueueState): StratalogError | null {
+  const { group, context } = pending
+  const { topicId, partition, endOffset, openJobs } = state
+  const topic = context.topics.byId.get(topicId)
+  if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
+  const refusal = checkPartition(topic, partition) ?? refuseReaders(group)
+  if (refusal !== null) return refusal
+  const present = group.queues.get(topicId, partition)
+  if ((present?.endOffset ?? -1) >= endOffset) return null
+  const place = { groupId: group.groupId, topicId, partition }
+  const pages = new Map<number, OpenJob[]>()
+  for (const job of openJobs) {
+    const page = Math.floor(job.offset / QUEUE_PAGE_OFFSETS)
+    if (!pages.has(page)) pages.set(page, [])
+    pages.get(page)!.push(job)
+  }
+  for (const page of [...(present?.pages.keys() ?? [])]) {
+    if (!pages.has(page)) pending.put({ type: 'queue-page', ...place, page, value: null })
+  }
+  // The end comes last: if only some of these records are committed, no open job counts as done.
+  for (const [page, jobs] of pages) pending.put({ type: 'queue-page', ...place, page, value: { jobs } })
+  pending.put({ type: 'queue-end', ...place, value: { endOffset } })
+  return null
+}

@@ -1,0 +1,45 @@
+/** The Backup service. */
+import { BackupService } from '@stratalog/proto'
+import type { BackupApi } from '../../service/backup/backup-api.ts'
+import {
+  entryMessage,
+  groupExportOf,
+  groupImportOf,
+  jobPageMessage,
+  queueImportOf,
+} from '../../service/backup/backup-messages.ts'
+import type { GrpcServer } from './grpc-server.ts'
+import type { RequestLimits } from './request-limits.ts'
+
+/** Room for the 200,000 open jobs of a partition. */
+const GROUP_STATE: RequestLimits = { bytesMax: 8 * 1024 * 1024, fieldCountMax: 1000, depth: 2 }
+
+/** @param messageBytesMax also limits the size of a delayed job. */
+export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMax: number): void {
+  server.unary(BackupService.exportGroups, async (request, context) => {
+    const { entries, next, deniedGroups } = await backup.exportGroups(context, groupExportOf(request))
+    return { entries: entries.map(entryMessage), next, deniedGroups: [...deniedGroups] }
+  })
+  server.unary(
+    BackupService.importGroupState,
+    async (request, context) => {
+      await backup.importGroupState(context, groupImportOf(request))
+      return {}
+    },
+    GROUP_STATE,
+  )
+  server.unary(BackupService.exportDelayedJobs, async ({ queue, afterId }, context) => {
+    return jobPageMessage(await backup.exportDelayedJobs(context, { queue, afterId }))
+  })
+  server.unary(
+    BackupService.importDelayedJobs,
+    (request, context) => backup.importDelayedJobs(context, queueImportOf(request)),
+    { bytesMax: messageBytesMax, fieldCountMax: 200_000, depth: 2 },
+  )
+  server.unary(BackupService.exportSettings, async (_, context) => {
+    const scopes = Array.from(await backup.exportSettings(context), ([scope, settings]) => {
+      return { brokerId: scope === 'all' ? null : scope, settings: Object.fromEntries(settings) }
+    })
+    return { scopes }
+  })
+}

@@ -1,0 +1,185 @@
+/**
+ * Exports and imports the state of groups, delayed jobs and dynamic settings, for `stratalog backup` and `stratalog restore`.
+ *
+ * An export needs the permissions that reading the same state needs elsewhere. An import needs Alter on the cluster, like the restore
+ * of records, because it writes state that no other request can.
+ */
+import { checkGroupSetting } from '../../config/group-settings.ts'
+import type { StoredSettings } from '../../config/stored-settings.ts'
+import type { GroupStateEntry, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'
+import { ID_CHARS_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
+import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
+import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
+import {
+  type DelayedJobPage,
+  type ImportProgress,
+  PAGE_JOBS_MAX,
+  type StoredJob,
+} from '../queues/delayed-job-backup.ts'
+import { firstRunMs } from '../queues/job-times.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import {
+  EXPORT_DELAYED_JOBS,
+  EXPORT_GROUPS,
+  type GroupCursor,
+  type GroupExport,
+  type GroupImport,
+  IMPORT_DELAYED_JOBS,
+  IMPORT_GROUP_STATE,
+  type QueueExport,
+  type QueueImport,
+} from './backup-messages.ts'
+
+export interface BackupApiOptions {
+  readonly access: AccessControl
+  readonly image: () => MetadataImage
+  readonly lookup: TopicLookup
+  readonly coordinators: CoordinatorRequests
+}
+
+export interface ExportedGroups {
+  readonly entries: readonly GroupStateEntry[]
+  /** Null after the last page. */
+  readonly next: GroupCursor | null
+  /** Groups that the caller may list, but not export completely. */
+  readonly deniedGroups: readonly string[]
+}
+
+const TRANSACTION_WAIT_MS_MAX = 5000
+const IMPORT_ID_CHARS_MAX = 64
+/** The ids of dead letters contain a group id and a job id. */
+const JOB_ID_CHARS_MAX = 1024
+
+export class BackupApi {
+  readonly #options: BackupApiOptions
+
+  constructor(options: BackupApiOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Asks for one partition of the offsets topic at a time, so that a change of coordinator cannot hide groups.
+   * Errors: INVALID_REQUEST; those of the coordinator.
+   */
+  async exportGroups(context: RequestContext, request: GroupExport): Promise<ExportedGroups> {
+    const { coordinators, image, lookup } = this.#options
+    const { partition, transactionWaitMs } = request
+    checkRange('transaction_wait_ms', transactionWaitMs, TRANSACTION_WAIT_MS_MAX)
+    const partitionCount = await this.#offsetsPartitionCount()
+    if (partitionCount === 0) return { entries: [], next: null, deniedGroups: [] }
+    checkRange('cursor.partition', partition, partitionCount - 1)
+    const { entries, after } = await coordinators.askPartition(partition, EXPORT_GROUPS, request)
+    if (entries.some(({ state }) => 'topicId' in state && !image().topicsById.has(state.topicId)))
+      await lookup.catchUp()
+    const following = partition + 1 < partitionCount ? { partition: partition + 1, after: '' } : null
+    return { ...this.#authorized(context, entries), next: after === null ? following : { partition, after } }
+  }
+
+  /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_CONFIG; those of GroupBackup.import and of the coordinator. */
+  async importGroupState(context: RequestContext, request: GroupImport): Promise<void> {
+    const { access, coordinators } = this.#options
+    access.assertOnCluster(context, 'alter')
+    checkState(request.state)
+    await coordinators.ask(request.groupId, IMPORT_GROUP_STATE, request)
+  }
+
+  /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator. */
+  async exportDelayedJobs(context: RequestContext, request: QueueExport): Promise<DelayedJobPage> {
+    const { access, coordinators, lookup } = this.#options
+    access.assert(context, 'read', 'topic', request.queue)
+    await lookup.topic(request.queue)
+    if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
+    return await coordinators.ask(request.queue, EXPORT_DELAYED_JOBS, request)
+  }
+
+  /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator. */
+  async importDelayedJobs(context: RequestContext, request: QueueImport): Promise<ImportProgress> {
+    const { access, coordinators, lookup } = this.#options
+    const { queue, importId, firstIndex, jobs } = request
+    access.assertOnCluster(context, 'alter')
+    checkRange('length of import_id', importId.length, IMPORT_ID_CHARS_MAX, 1)
+    checkRange('first_index', firstIndex)
+    checkRange('number of jobs', jobs.length, PAGE_JOBS_MAX)
+    for (const job of jobs) checkJob(job)
+    // The topic may have been re-created through another broker a moment ago.
+    if (firstIndex === 0) await lookup.catchUp()
+    const { topicId, partitions, configs } = await lookup.topic(queue)
+    if (configs.get('queue.priorities') === 'yes') {
+      for (const { value } of jobs) checkRange('priority', value.priority, partitions.length - 1)
+    }
+    return await coordinators.ask(queue, IMPORT_DELAYED_JOBS, { ...request, importId: `${topicId}/${importId}` })
+  }
+
+  /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
+  async exportSettings(context: RequestContext): Promise<StoredSettings> {
+    const { access, lookup, image } = this.#options
+    access.assertOnCluster(context, 'describe-configs')
+    await lookup.catchUp()
+    return image().brokerSettings
+  }
+
+  /** 0 before the first group exists. An export does not create the topic. */
+  async #offsetsPartitionCount(): Promise<number> {
+    const { image, lookup } = this.#options
+    if (!image().topicsByName.has(OFFSETS_TOPIC)) await lookup.catchUp()
+    return image().topicsByName.get(OFFSETS_TOPIC)?.partitions.length ?? 0
+  }
+
+  #authorized(context: RequestContext, all: readonly GroupStateEntry[]): Omit<ExportedGroups, 'next'> {
+    const { access, image } = this.#options
+    const listsAllGroups = access.allows(context, 'describe', 'cluster', CLUSTER)
+    const denied = new Set<string>()
+    const entries = all.filter(({ groupId, state }) => {
+      if ('topicId' in state) {
+        const topic = image().topicsById.get(state.topicId)
+        if (topic === undefined || !access.allows(context, 'describe', 'topic', topic.name)) return false
+      }
+      const isDescribable = access.allows(context, 'describe', 'group', groupId)
+      const isAllowed =
+        state.kind === 'settings' ? access.allows(context, 'describe-configs', 'group', groupId) : isDescribable
+      if (!isAllowed && (listsAllGroups || isDescribable)) denied.add(groupId)
+      return isAllowed
+    })
+    return { entries, deniedGroups: [...denied] }
+  }
+}
+
+function checkState(state: ImportedState): void {
+  switch (state.kind) {
+    case 'protocol':
+      checkRange('length of protocol_type', state.protocolType.length, ID_CHARS_MAX)
+      return
+    case 'settings':
+      for (const [name, value] of Object.entries(state.settings)) checkGroupSetting(name, value)
+      return
+    case 'queue': {
+      checkRange('end_offset', state.endOffset)
+      let nextOffset = 0
+      for (const { offset, notBeforeMs } of state.openJobs) {
+        checkRange('open_offsets', offset, state.endOffset - 1, nextOffset)
+        checkRange('not_before_ms', notBeforeMs)
+        nextOffset = offset + 1
+      }
+    }
+  }
+}
+
+function checkJob({ jobId, dueMs, value }: StoredJob): void {
+  checkRange('length of id', jobId.length, JOB_ID_CHARS_MAX, 1)
+  checkRange('due_ms', dueMs, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER)
+  checkRange('every_ms', value.everyMs)
+  checkRange('priority', value.priority, PRIORITY_COUNT - 1)
+  // A schedule that the coordinator cannot evaluate would block the queue's other delayed jobs.
+  firstRunMs(value, 0)
+}
+
+/** @param label the field, which may be preceded by words such as `length of`. */
+function checkRange(label: string, value: number, max = Number.MAX_SAFE_INTEGER, min = 0): void {
+  if (Number.isSafeInteger(value) && value >= min && value <= max) return
+  throw invalidField(label.split(' ').at(-1)!, `${label} is ${value}; it must be ${min} to ${max}`)
+}

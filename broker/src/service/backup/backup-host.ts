@@ -1,0 +1,74 @@
+/** The coordinator's side of backup and restore: serves the requests that BackupApi forwards. */
+import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
+import type { GroupStatePage } from '../../coordinator/consumer-groups/group-backup.ts'
+import type { StagedListing } from '../../coordinator/consumer-groups/group-types.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import type { DelayedJobs } from '../queues/delayed-jobs.ts'
+import type { QueueHost } from '../queues/queue-host.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import {
+  EXPORT_DELAYED_JOBS,
+  EXPORT_GROUPS,
+  type GroupExport,
+  type GroupImport,
+  IMPORT_DELAYED_JOBS,
+  IMPORT_GROUP_STATE,
+} from './backup-messages.ts'
+
+export interface BackupHostOptions {
+  readonly coordinator: Pick<GroupCoordinator, 'activeAt' | 'run'>
+  readonly queues: Pick<QueueHost, 'discard'>
+  readonly delayed: Pick<DelayedJobs, 'export' | 'import'>
+  readonly lookup: Pick<TopicLookup, 'topicOfId'>
+  readonly requests: Pick<PeerRequests, 'serve'>
+  readonly clock: Clock
+}
+
+const POLL_MS = 10
+
+export function serveBackupRequests(options: BackupHostOptions): void {
+  const { requests, delayed } = options
+  requests.serve(EXPORT_GROUPS, (request) => exportGroups(options, request))
+  requests.serve(IMPORT_GROUP_STATE, (request) => importGroupState(options, request))
+  requests.serve(EXPORT_DELAYED_JOBS, ({ queue, afterId }) => delayed.export(queue, afterId))
+  requests.serve(IMPORT_DELAYED_JOBS, ({ queue, ...request }) => delayed.import(queue, request))
+}
+
+async function exportGroups({ coordinator, clock }: BackupHostOptions, request: GroupExport): Promise<GroupStatePage> {
+  const active = coordinator.activeAt(request.partition)
+  // A deposed coordinator would export stale state.
+  await active.whenConfirmed()
+  await awaitStagedTransactions(active, clock, request.transactionWaitMs)
+  return await active.run('', (shard) => {
+    return { records: [], response: shard.backup.export(request.after), wakes: [], events: [] }
+  })
+}
+
+/** A commit is acknowledged before its markers reach the groups, so staged offsets and jobs may already be committed. */
+async function awaitStagedTransactions(active: ActiveCoordinator, clock: Clock, waitMs: number): Promise<void> {
+  const keyOf = ({ groupId, producerId, producerEpoch }: StagedListing): string =>
+    `${producerId}/${producerEpoch}/${groupId}`
+  const awaited = new Set(active.staged().map(keyOf))
+  const deadlineMs = clock.monotonicMs() + waitMs
+  while (
+    !active.isOver &&
+    clock.monotonicMs() < deadlineMs &&
+    active.staged().some((each) => awaited.has(keyOf(each)))
+  ) {
+    await pauseOn(clock, POLL_MS)
+  }
+}
+
+async function importGroupState(options: BackupHostOptions, { groupId, state }: GroupImport): Promise<null> {
+  const { coordinator, queues, lookup } = options
+  if (state.kind === 'queue') await lookup.topicOfId(state.topicId)
+  await coordinator.run(groupId, (shard, nowMs) => {
+    const result = shard.backup.import(groupId, state, nowMs)
+    // An open queue would overwrite the imported progress with what it has in memory.
+    if (state.kind === 'queue' && 'response' in result && result.response) void queues.discard(groupId, state.topicId)
+    return result
+  })
+  return null
+}

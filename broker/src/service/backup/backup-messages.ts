@@ -1,0 +1,186 @@
+/** The protobuf messages of the Backup service, which clients and peers share, and the peer requests that carry them to coordinators. */
+import { stratalog } from '@stratalog/proto'
+import type { GroupStateEntry, GroupStatePage, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'
+import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { hexOf } from '../group-topics.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { DelayedJobImport, DelayedJobPage, ImportProgress, StoredJob } from '../queues/delayed-job-backup.ts'
+import { bufferOf, bytesOf } from '../queues/queue-messages.ts'
+
+const v1 = stratalog.v1
+
+export interface GroupCursor {
+  /** Of the offsets topic. */
+  readonly partition: number
+  /** See GroupBackup.export. */
+  readonly after: string
+}
+
+export interface GroupExport extends GroupCursor {
+  readonly transactionWaitMs: number
+}
+
+export interface GroupImport {
+  readonly groupId: string
+  readonly state: ImportedState
+}
+
+export interface QueueExport {
+  readonly queue: string
+  /** Empty for the first page. */
+  readonly afterId: string
+}
+
+export interface QueueImport extends DelayedJobImport {
+  readonly queue: string
+}
+
+type EntryMessage = stratalog.v1.GroupStateEntry.$Properties
+
+const TIMEOUT_MS = 15_000
+
+export function entryMessage({ groupId, state }: GroupStateEntry): EntryMessage {
+  switch (state.kind) {
+    case 'protocol':
+      return { groupId, protocol: { isClassic: state.isClassic, protocolType: state.protocolType } }
+    case 'settings':
+      return { groupId, settings: { settings: state.settings } }
+    case 'offset': {
+      const { partition, offset, leaderEpoch, metadata } = state
+      return {
+        groupId,
+        offset: { topicId: Buffer.from(state.topicId, 'hex'), partition, offset, leaderEpoch, metadata },
+      }
+    }
+    case 'queue': {
+      const { partition, endOffset, openJobs } = state
+      const queue = {
+        topicId: Buffer.from(state.topicId, 'hex'),
+        partition,
+        endOffset,
+        openOffsets: openJobs.map(({ offset }) => offset),
+        attempts: openJobs.map(({ attempts }) => attempts),
+        notBeforeMs: openJobs.map(({ notBeforeMs }) => notBeforeMs),
+      }
+      return { groupId, queue }
+    }
+  }
+}
+
+function entryOf(message: EntryMessage): GroupStateEntry {
+  if (!message.offset) return groupImportOf(message)
+  const { topicId, partition, offset, leaderEpoch, metadata } = v1.GroupOffset.create(message.offset)
+  const state = { kind: 'offset', topicId: hexOf(topicId), partition, offset, leaderEpoch, metadata } as const
+  return { groupId: message.groupId ?? '', state }
+}
+
+/** Errors: INVALID_REQUEST. */
+export function groupImportOf(message: Omit<EntryMessage, 'state'>): GroupImport {
+  const groupId = message.groupId ?? ''
+  if (message.protocol) {
+    const { isClassic, protocolType } = v1.GroupProtocol.create(message.protocol)
+    return { groupId, state: { kind: 'protocol', isClassic, protocolType } }
+  }
+  if (message.settings) return { groupId, state: { kind: 'settings', settings: { ...message.settings.settings } } }
+  if (!message.queue) throw invalidField('state', 'state is missing; it must be protocol, settings or queue')
+  const { topicId, partition, endOffset, openOffsets, attempts, notBeforeMs } = v1.QueueProgress.create(message.queue)
+  if (attempts.length !== openOffsets.length || notBeforeMs.length !== openOffsets.length) {
+    const text = `attempts and not_before_ms must each have ${openOffsets.length} entries, as open_offsets has`
+    throw invalidField('attempts', text)
+  }
+  const openJobs = openOffsets.map((offset, i) => ({ offset, attempts: attempts[i]!, notBeforeMs: notBeforeMs[i]! }))
+  return { groupId, state: { kind: 'queue', topicId: hexOf(topicId), partition, endOffset, openJobs } }
+}
+
+function jobMessage({ jobId, dueMs, value }: StoredJob): stratalog.v1.StoredDelayedJob.$Properties {
+  return { id: jobId, dueMs, ...value, headers: [...value.headers] }
+}
+
+function jobOf(message: stratalog.v1.StoredDelayedJob.$Properties): StoredJob {
+  const { id, dueMs, everyMs, cron, timeZone, priority, keepsId, isPut } = v1.StoredDelayedJob.create(message)
+  const content = {
+    key: bufferOf(message.key),
+    value: bufferOf(message.value),
+    headers: (message.headers ?? []).map(({ key, value }) => ({ key: key ?? '', value: bufferOf(value) })),
+  }
+  return { jobId: id, dueMs, value: { everyMs, cron, timeZone, priority, keepsId, isPut, ...content } }
+}
+
+export function jobPageMessage({ jobs, afterId }: DelayedJobPage): stratalog.v1.ExportDelayedJobsResponse.$Properties {
+  return { jobs: jobs.map(jobMessage), nextAfterId: afterId ?? '' }
+}
+
+export function queueImportOf({
+  queue,
+  importId,
+  firstIndex,
+  jobs,
+}: stratalog.v1.ImportDelayedJobsRequest): QueueImport {
+  return { queue, importId, firstIndex, jobs: jobs.map(jobOf) }
+}
+
+export const EXPORT_GROUPS: PeerRequestType<GroupExport, GroupStatePage> = {
+  kind: 'export-groups',
+  timeoutMs: TIMEOUT_MS,
+  request: {
+    encode: ({ transactionWaitMs, ...cursor }) => bytesOf(v1.ExportGroupsRequest.encode({ cursor, transactionWaitMs })),
+    decode: (bytes) => groupExportOf(v1.ExportGroupsRequest.decode(bytes)),
+  },
+  answer: {
+    encode: ({ entries, after }) => {
+      const next = after === null ? null : { after }
+      return bytesOf(v1.ExportGroupsResponse.encode({ entries: entries.map(entryMessage), next }))
+    },
+    decode: (bytes) => {
+      const { entries, next } = v1.ExportGroupsResponse.decode(bytes)
+      return { entries: entries.map(entryOf), after: next?.after ?? null }
+    },
+  },
+}
+
+export function groupExportOf({ cursor, transactionWaitMs }: stratalog.v1.ExportGroupsRequest): GroupExport {
+  return { partition: cursor?.partition ?? 0, after: cursor?.after ?? '', transactionWaitMs }
+}
+
+export const IMPORT_GROUP_STATE: PeerRequestType<GroupImport, null> = {
+  kind: 'import-group-state',
+  timeoutMs: TIMEOUT_MS,
+  request: {
+    encode: (entry) => bytesOf(v1.GroupStateEntry.encode(entryMessage(entry))),
+    decode: (bytes) => groupImportOf(v1.GroupStateEntry.decode(bytes)),
+  },
+  answer: EMPTY_BODY,
+}
+
+export const EXPORT_DELAYED_JOBS: PeerRequestType<QueueExport, DelayedJobPage> = {
+  kind: 'export-delayed-jobs',
+  timeoutMs: TIMEOUT_MS,
+  request: {
+    encode: (request) => bytesOf(v1.ExportDelayedJobsRequest.encode(request)),
+    decode: (bytes) => v1.ExportDelayedJobsRequest.decode(bytes),
+  },
+  answer: {
+    encode: (page) => bytesOf(v1.ExportDelayedJobsResponse.encode(jobPageMessage(page))),
+    decode: (bytes) => {
+      const { jobs, nextAfterId } = v1.ExportDelayedJobsResponse.decode(bytes)
+      return { jobs: jobs.map(jobOf), afterId: nextAfterId || null }
+    },
+  },
+}
+
+export const IMPORT_DELAYED_JOBS: PeerRequestType<QueueImport, ImportProgress> = {
+  kind: 'import-delayed-jobs',
+  timeoutMs: TIMEOUT_MS,
+  request: {
+    encode: (request) =>
+      bytesOf(v1.ImportDelayedJobsRequest.encode({ ...request, jobs: request.jobs.map(jobMessage) })),
+    decode: (bytes) => queueImportOf(v1.ImportDelayedJobsRequest.decode(bytes)),
+  },
+  answer: {
+    encode: (progress) => bytesOf(v1.ImportDelayedJobsResponse.encode(progress)),
+    decode: (bytes) => {
+      const { hasBegun, importedCount } = v1.ImportDelayedJobsResponse.decode(bytes)
+      return { hasBegun, importedCount }
+    },
+  },
+}

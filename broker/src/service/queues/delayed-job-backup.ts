@@ -1,0 +1,106 @@
+/**
+ * Exports a queue's delayed jobs page by page, and plans their import.
+ *
+ * An import records its progress as one more stored id (the marker), which expires like the id of an enqueued job. Without it, a retried
+ * import would bring back jobs that have run or were cancelled since.
+ */
+import type { DueJob, GroupRecordStore } from '../../coordinator/group-record-store.ts'
+import { invalidField } from '../invalid-field.ts'
+import { ID_ONLY } from './job-times.ts'
+
+export type StoredJob = Omit<DueJob, 'groupId'>
+
+export interface DelayedJobPage {
+  readonly jobs: readonly StoredJob[]
+  /** Where the next page starts; null after the last one. */
+  readonly afterId: string | null
+}
+
+export interface DelayedJobImport {
+  /** Unique for the list of jobs and the topic that it is imported into. */
+  readonly importId: string
+  /** Position of the first job in that list. */
+  readonly firstIndex: number
+  readonly jobs: readonly StoredJob[]
+}
+
+export interface ImportProgress {
+  readonly hasBegun: boolean
+  readonly importedCount: number
+}
+
+export interface ImportPlan {
+  readonly removed: readonly DueJob[]
+  /** In the order in which they must be written. */
+  readonly added: readonly DueJob[]
+  /** Once the change is committed. */
+  readonly progress: ImportProgress
+}
+
+type JobStore = Pick<GroupRecordStore, 'delayedJob' | 'storedJobIds'>
+
+export const PAGE_JOBS_MAX = 1000
+/** A page ends with the job that takes it beyond this size. */
+const PAGE_BYTES = 1024 * 1024
+const FIELD_BYTES = 16
+const MARKER_PREFIX = '\0import/'
+const MARKER_KEPT_MS = 7 * 24 * 3_600_000
+
+/** No job may be rescheduled or removed while this runs. Errors: StoreError. */
+export async function readPage(store: JobStore, groupId: string, afterId: string): Promise<DelayedJobPage> {
+  const jobs: StoredJob[] = []
+  let bytes = 0
+  for await (const jobId of store.storedJobIds(groupId, afterId)) {
+    const job = jobId.startsWith(MARKER_PREFIX) ? null : await store.delayedJob({ groupId, jobId })
+    if (job === null) continue
+    jobs.push({ jobId, dueMs: job.dueMs, value: job.value })
+    bytes += bytesOf(job)
+    if (jobs.length >= PAGE_JOBS_MAX || bytes >= PAGE_BYTES) return { jobs, afterId: jobId }
+  }
+  return { jobs, afterId: null }
+}
+
+/** The store must be current, and stay unchanged until the plan is saved. Errors: INVALID_REQUEST if pages were skipped; StoreError. */
+export async function planImport(
+  store: JobStore,
+  groupId: string,
+  { importId, firstIndex, jobs }: DelayedJobImport,
+  nowMs: number,
+): Promise<ImportPlan> {
+  const markerId = MARKER_PREFIX + importId
+  const marker = await store.delayedJob({ groupId, jobId: markerId })
+  const doneCount = Number(marker?.value.value?.toString() ?? 0)
+  const importedCount = firstIndex + jobs.length
+  if (jobs.length === 0 || importedCount <= doneCount) {
+    return { removed: [], added: [], progress: { hasBegun: marker !== null, importedCount: doneCount } }
+  }
+  if (firstIndex > doneCount) {
+    throw invalidField('first_index', `first_index is ${firstIndex}, but only ${doneCount} jobs have been imported`)
+  }
+  const markerAt = (count: number): DueJob => ({
+    groupId,
+    jobId: markerId,
+    dueMs: marker?.dueMs ?? nowMs + MARKER_KEPT_MS,
+    value: { ...ID_ONLY, value: Buffer.from(String(count)) },
+  })
+  const rest = [...new Map(jobs.slice(doneCount - firstIndex).map((job) => [job.jobId, job])).values()]
+  const removed: DueJob[] = []
+  const added: DueJob[] = marker === null ? [markerAt(0)] : []
+  for (const job of rest) {
+    const present = await store.delayedJob({ groupId, jobId: job.jobId })
+    // An id that is left from an earlier topic with this name must not suppress a job.
+    if (present !== null && (!present.value.isPut || job.value.isPut)) continue
+    if (present !== null) removed.push(present)
+    added.push({ groupId, ...job })
+  }
+  added.push(markerAt(importedCount))
+  return { removed, added, progress: { hasBegun: true, importedCount } }
+}
+
+function bytesOf({ jobId, value: job }: DueJob): number {
+  const headerBytes = job.headers.reduce(
+    (sum, { key, value }) => sum + FIELD_BYTES + key.length + (value?.length ?? 0),
+    0,
+  )
+  return jobId.length + (job.key?.length ?? 0) + (job.value?.length ?? 0) + headerBytes
+}

@@ -1,0 +1,88 @@
+/**
+ * The registry of everything that a cluster stores for its clients.
+ *
+ * Code that must handle every kind is keyed by {@link StateKind} or {@link BackupPart}, so a new kind does not compile until the broker's
+ * record types, backup, restore and the random backup test cover it. docs/backup.md shows this table.
+ */
+
+export type StateKind =
+  | 'topic'
+  | 'compacted-topic'
+  | 'transaction'
+  | 'consumer-group'
+  | 'classic-group'
+  | 'share-group'
+  | 'queue'
+  | 'dead-letter'
+  | 'delayed-job'
+  | 'schedule'
+  | 'user'
+  | 'acl'
+  | 'quota'
+  | 'dynamic-setting'
+
+/** A part of a backup that is saved and restored as a unit. */
+export type BackupPart = 'records' | 'groups' | 'delayed-jobs' | 'access' | 'settings'
+
+export interface StateKindInfo {
+  /** Singular, for messages. */
+  readonly noun: string
+  /** The parts of a backup that hold it. */
+  readonly backup: readonly [BackupPart, ...BackupPart[]]
+  /** The CLI command that shows it. */
+  readonly listCommand: string
+  /** The CLI command that deletes it; null if only the client API can. */
+  readonly deleteCommand: string | null
+}
+
+export const STATE_KINDS: Readonly<Record<StateKind, StateKindInfo>> = {
+  topic: { noun: 'topic', backup: ['records'], listCommand: 'topic list', deleteCommand: 'topic delete' },
+  'compacted-topic': {
+    noun: 'compacted topic',
+    backup: ['records'],
+    listCommand: 'topic list',
+    deleteCommand: 'topic delete',
+  },
+  transaction: {
+    noun: 'transaction',
+    backup: ['records', 'groups'],
+    listCommand: 'transaction list',
+    deleteCommand: 'transaction abort',
+  },
+  'consumer-group': {
+    noun: 'consumer group',
+    backup: ['groups'],
+    listCommand: 'group list',
+    deleteCommand: 'group delete',
+  },
+  'classic-group': {
+    noun: 'classic group',
+    backup: ['groups'],
+    listCommand: 'group list',
+    deleteCommand: 'group delete',
+  },
+  'share-group': { noun: 'share group', backup: ['groups'], listCommand: 'group list', deleteCommand: 'group delete' },
+  queue: { noun: 'queue', backup: ['records', 'groups'], listCommand: 'queue stats', deleteCommand: 'queue purge' },
+  'dead-letter': {
+    noun: 'dead letter',
+    backup: ['records', 'groups'],
+    listCommand: 'queue peek',
+    deleteCommand: 'queue purge',
+  },
+  'delayed-job': {
+    noun: 'delayed job',
+    backup: ['delayed-jobs'],
+    listCommand: 'queue stats',
+    deleteCommand: null,
+  },
+  schedule: { noun: 'schedule', backup: ['delayed-jobs'], listCommand: 'queue stats', deleteCommand: null },
+  user: { noun: 'user', backup: ['access'], listCommand: 'user list', deleteCommand: 'user remove' },
+  acl: { noun: 'ACL', backup: ['access'], listCommand: 'acl list', deleteCommand: 'acl remove' },
+  quota: { noun: 'quota', backup: ['access'], listCommand: 'quota list', deleteCommand: 'quota remove' },
+  'dynamic-setting': {
+    noun: 'dynamic setting',
+    backup: ['settings'],
+    listCommand: 'broker config',
+    deleteCommand: 'broker config',
+  },
+}
