@@ -11,13 +11,19 @@ import { counted, formatBytes, formatCount, formatRate } from '../output/quantit
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupFolder } from './backup-folder.ts'
+import type { BackupProgress } from './backup-run.ts'
+import { countState, countsText, summarize } from './backup-summary.ts'
+import { currentFiles, recordFiles } from './manifest.ts'
 import type { MissedRange } from './partition-copy.ts'
-import { type BackupProgress, type BackupReport, takeBackup } from './take-backup.ts'
+import { type BackupReport, takeBackup } from './take-backup.ts'
 
 export interface BackupCommandOptions extends ClusterOptions {
   readonly topic?: readonly string[]
-  /** False with `--no-access`. */
+  /** False with `--no-access`, `--no-settings`. */
   readonly access: boolean
+  readonly settings: boolean
+  /** In ms. */
+  readonly transactionWait: number
   readonly prune?: true
   readonly parallel: number
   readonly rateLimit?: number
@@ -25,9 +31,7 @@ export interface BackupCommandOptions extends ClusterOptions {
   readonly quiet?: true
 }
 
-const PROBLEMS_MAX = 5
-
-/** Errors: INCOMPLETE (status 6) when a partition could not be saved to its end; INTERRUPTED; those of the cluster and the folder. */
+/** Errors: INCOMPLETE (status 6) when a partition or other state could not be saved; INTERRUPTED; those of the cluster and the folder. */
 export async function runBackup(path: string, options: BackupCommandOptions): Promise<void> {
   const shutdown = new ShutdownSignal()
   const bar = new ProgressLine(process.stderr, options.output)
@@ -39,6 +43,8 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
       takeBackup(client, folder, {
         topics: options.topic ?? [],
         withAccess: options.access && options.topic === undefined,
+        withSettings: options.settings && options.topic === undefined,
+        transactionWaitMs: options.transactionWait,
         prune: options.prune === true,
         parallelism: options.parallel,
         bytesPerSecondMax: options.rateLimit ?? null,
@@ -52,6 +58,7 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
       }),
     )
     bar.stop()
+    for (const omission of report.omissions) if (omission.code !== 'INCOMPLETE') printWarning(omission, options.output)
     if (options.quiet !== true) printReport(report, path, performance.now() - startedMs, options.output)
     if (report.failures.length > 0) throw incomplete(report)
   } catch (error) {
@@ -72,12 +79,14 @@ function progressText(progress: BackupProgress, elapsedMs: number): string {
 function printReport(report: BackupReport, path: string, elapsedMs: number, output: OutputFormat): void {
   const { manifest, failures, recordCount, bytes } = report
   const { topics, groups, asOf, access } = manifest
-  const files = topics.flatMap(({ partitions }) => partitions.flatMap((partition) => partition.files))
+  const files = topics.flatMap(({ partitions }) => partitions.flatMap(currentFiles))
+  const counts = countState(topics, manifest.settings)
   const total = {
     topicCount: topics.length,
     groupCount: groups.length,
     recordCount: files.reduce((sum, file) => sum + file.recordCount, 0),
-    bytes: files.reduce((sum, file) => sum + file.bytes, 0),
+    bytes: topics.flatMap(recordFiles).reduce((sum, file) => sum + file.bytes, 0),
+    ...counts,
   }
   const data = {
     asOf,
@@ -92,6 +101,7 @@ function printReport(report: BackupReport, path: string, elapsedMs: number, outp
       counted(total.topicCount, 'topic'),
       counted(total.recordCount, 'record'),
       counted(total.groupCount, 'group'),
+      ...countsText(counts),
     ]
     const users = access === null ? 'no users or ACLs' : 'users, ACLs and quotas'
     return `${added}\n${path} has ${parts.join(', ')} and ${users}: ${formatBytes(total.bytes)}, as of ${asOf}\n`
@@ -123,14 +133,12 @@ function missedWarning({
 }
 
 function incomplete({ failures }: BackupReport): CommandError {
-  const texts = failures.slice(0, PROBLEMS_MAX).map(({ code, message }) => `${code}: ${message}`)
-  const more = failures.length > PROBLEMS_MAX ? `; and ${failures.length - PROBLEMS_MAX} more` : ''
-  const message = `${counted(failures.length, 'partition')} could not be saved to the end: ${texts.join('; ')}${more}`
+  const message = `the backup is incomplete: ${summarize(failures.map(({ code, message }) => `${code}: ${message}`))}`
   const hint = failures[0]?.hint ?? 'run the command again'
   return new CommandError('INCOMPLETE', message, hint, EXIT_STATUS.unhealthy)
 }
 
 function interrupted(progress: BackupProgress | null): CommandError {
   const { recordCount = 0 } = progress ?? {}
-  return interruptedError(`stopped after ${counted(recordCount, 'record')}`, 'the same command goes on from there')
+  return interruptedError(`stopped after ${counted(recordCount, 'record')}`, 'the same command continues from there')
 }

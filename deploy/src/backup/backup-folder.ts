@@ -6,17 +6,30 @@
  * ```
  * So a run that is killed at any point leaves the last manifest valid, with all files that it names.
  */
-import { lockFolder, NODE_PROCESSES, withOutputErrors, writeWholeFile } from '@stratalog/consumer/output'
+import { createHash, randomBytes } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { dirname } from 'node:path'
+import {
+  lockFolder,
+  NODE_PROCESSES,
+  TEMPORARY_ENDING,
+  withOutputErrors,
+  writeWholeFile,
+} from '@stratalog/consumer/output'
 import { CommandError, fileError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { BACKUP_FILES, type BackupFiles } from './backup-files.ts'
-import { type BackupManifest, MANIFEST_FILE, TOPICS_FOLDER } from './manifest.ts'
-import { decodeManifest, encodeManifest } from './manifest-json.ts'
+import { type BackupManifest, MANIFEST_FILE, recordFiles, type StoredFile, TOPICS_FOLDER } from './manifest.ts'
+import { damagedBackup, decodeManifest, encodeManifest } from './manifest-json.ts'
+import type { StateStore } from './state-store.ts'
 
-const USERS_FILE = /^users-[0-9a-f]{16}\.json$/
-const RECORD_FILE = /^\d{20}\.log(\.tmp)?$/
+/** Files that a run writes at the top level before a manifest names them, and those that it writes below `topics`. */
+const TOP_FILE = /^(users-[0-9a-f]{16}\.json(\.tmp)?|state-[0-9a-f]{16}\.tmp|backup\.json\.tmp)$/
+const TOPIC_FILE = /^(\d{20}\.log(\.tmp)?|delayed-jobs-[0-9a-f]{16}\.jsonl)$/
+/** Neither makes a directory unusable for a first run: the second is in the root of every ext4 file system. */
+const HARMLESS: ReadonlySet<string> = new Set(['_lock', 'lost+found'])
 
-export class BackupFolder implements Disposable {
+export class BackupFolder implements StateStore, Disposable {
   readonly path: string
   readonly files: BackupFiles
   #unlock: () => void = () => {}
@@ -39,7 +52,7 @@ export class BackupFolder implements Disposable {
       return files.list(path).map(({ name }) => name)
     })
     const hasManifest = names.includes(MANIFEST_FILE)
-    const foreign = names.filter((name) => name !== `${MANIFEST_FILE}.tmp` && name !== '_lock')
+    const foreign = names.filter((name) => !TOP_FILE.test(name) && !HARMLESS.has(name))
     if (!hasManifest && foreign.length > 0) {
       const message = `${path} is no backup, and not empty: it holds ${foreign.slice(0, 3).join(', ')}`
       throw new CommandError(
@@ -50,7 +63,8 @@ export class BackupFolder implements Disposable {
       )
     }
     this.#unlock = lockFolder(files, path, NODE_PROCESSES)
-    return hasManifest ? this.read() : null
+    // Another run may have completed between the listing and the lock.
+    return files.exists(this.pathOf(MANIFEST_FILE)) ? this.read() : null
   }
 
   /** Errors: FILE_NOT_FOUND, FILE_UNREADABLE, BACKUP_DAMAGED, UNSUPPORTED_BACKUP. */
@@ -67,23 +81,76 @@ export class BackupFolder implements Disposable {
 
   /** Once this returns, the manifest and all files that it names survive a power loss. */
   save(manifest: BackupManifest): void {
-    this.write(MANIFEST_FILE, encodeManifest(manifest))
+    withOutputErrors(this.path, () => writeWholeFile(this.files, this.path, MANIFEST_FILE, encodeManifest(manifest)))
   }
 
-  /** Writes a whole file; one that exists is replaced at once. */
-  write(name: string, text: string): void {
-    withOutputErrors(this.path, () => writeWholeFile(this.files, this.path, name, text))
+  async writeText(
+    pathOf: (sha256: string) => string,
+    chunks: Iterable<string> | AsyncIterable<string>,
+  ): Promise<StoredFile> {
+    const { files } = this
+    const temporary = this.pathOf(`state-${randomBytes(8).toString('hex')}${TEMPORARY_ENDING}`)
+    const output = <Result>(step: () => Result): Result => withOutputErrors(this.path, step)
+    const hash = createHash('sha256')
+    let bytes = 0
+    const fd = output(() => files.create(temporary))
+    try {
+      for await (const chunk of chunks) {
+        const buffer = Buffer.from(chunk)
+        output(() => files.write(fd, buffer))
+        hash.update(buffer)
+        bytes += buffer.length
+      }
+      output(() => files.sync(fd))
+    } catch (error) {
+      files.remove(temporary)
+      throw error
+    } finally {
+      files.close(fd)
+    }
+    const sha256 = hash.digest('hex')
+    const path = pathOf(sha256)
+    const target = this.pathOf(path)
+    output(() => {
+      files.makeFolder(dirname(target))
+      files.rename(temporary, target, dirname(target))
+    })
+    return { path, bytes, sha256 }
+  }
+
+  async verifyText({ path, sha256 }: StoredFile): Promise<void> {
+    const whole = this.pathOf(path)
+    if (!this.files.exists(whole)) throw damagedBackup(`${whole} is missing`)
+    const hash = createHash('sha256')
+    try {
+      for await (const chunk of createReadStream(whole)) hash.update(chunk)
+    } catch (cause) {
+      throw fileError(whole, cause)
+    }
+    if (hash.digest('hex') !== sha256)
+      throw damagedBackup(`${whole} has changed since it was written: its SHA-256 differs`)
+  }
+
+  async *readLines(file: StoredFile): AsyncGenerator<string> {
+    await this.verifyText(file)
+    let rest = ''
+    // Not `readline`, which also splits at the Unicode line separators that JSON leaves unescaped.
+    for await (const chunk of createReadStream(this.pathOf(file.path), { encoding: 'utf8' })) {
+      const lines = (chunk as string).split('\n')
+      lines[0] = rest + lines[0]
+      rest = lines.pop()!
+      yield* lines
+    }
+    if (rest !== '') yield rest
   }
 
   /** Removes files that the saved manifest does not name: of runs that were killed, and of what was left out since. */
   removeUnnamed({ topics, access }: BackupManifest): void {
-    const named = new Set(
-      topics.flatMap(({ partitions }) => partitions.flatMap(({ files }) => files.map(({ path }) => path))),
-    )
-    if (access !== null) named.add(access.users.path)
+    const stored = [access?.users, ...topics.flatMap((topic) => [topic.delayedJobs, ...recordFiles(topic)])]
+    const named = new Set(stored.flatMap((file) => file?.path ?? []))
     withOutputErrors(this.path, () => {
       for (const { name } of this.files.list(this.path)) {
-        if (USERS_FILE.test(name) && !named.has(name)) this.files.remove(this.pathOf(name))
+        if (TOP_FILE.test(name) && !named.has(name)) this.files.remove(this.pathOf(name))
       }
       if (this.files.exists(this.pathOf(TOPICS_FOLDER))) this.#removeUnnamedIn(TOPICS_FOLDER, named)
     })
@@ -103,7 +170,7 @@ export class BackupFolder implements Disposable {
       if (isFolder) {
         this.#removeUnnamedIn(path, named)
         if (this.files.list(this.pathOf(path)).length === 0) this.files.removeFolder(this.pathOf(path))
-      } else if (RECORD_FILE.test(name) && !named.has(path)) this.files.remove(this.pathOf(path))
+      } else if (TOPIC_FILE.test(name) && !named.has(path)) this.files.remove(this.pathOf(path))
     }
   }
 }

@@ -5,10 +5,11 @@ import { test } from 'node:test'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import { type BatchView, iterateBatches, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
+import { killedAt } from '../test/backup/failing-files.ts'
 import { TemporaryFolder } from '../test/temporary-folder.ts'
 import { BACKUP_FILES, type BackupFiles } from './backup-files.ts'
 import { BackupFolder } from './backup-folder.ts'
-import type { BackupManifest, BackupPartition } from './manifest.ts'
+import { type BackupManifest, newPartition } from './manifest.ts'
 import { decodeManifest, encodeManifest } from './manifest-json.ts'
 import { PartitionCopy } from './partition-copy.ts'
 import { readBatches } from './record-file-reader.ts'
@@ -62,33 +63,19 @@ class FakeLog {
   }
 }
 
-/** Throws at one of its changes, and at all after it, as if the process were gone. */
-function killedAt(operation: number): BackupFiles {
-  let count = 0
-  const step = <Args extends unknown[], Result>(run: (...args: Args) => Result): ((...args: Args) => Result) => {
-    return (...args) => {
-      if (count++ >= operation) throw Object.assign(new Error('killed'), { code: 'EIO' })
-      return run(...args)
-    }
-  }
-  const { makeFolder, create, write, sync, rename, remove } = BACKUP_FILES
-  return {
-    ...BACKUP_FILES,
-    makeFolder: step(makeFolder),
-    create: step(create),
-    write: step(write),
-    sync: step(sync),
-    rename: step(rename),
-    remove: step(remove),
-  }
-}
-
 function newManifest(): BackupManifest {
-  const partitions: BackupPartition[] = [{ partition: 0, logStartOffset: 0, endOffset: 0, lastBatch: null, files: [] }]
-  const topic = { name: 'orders', topicId: TOPIC_ID, missingSince: null, replicationFactor: 1, configs: {}, partitions }
-  const now = new Date(0).toISOString()
-  const head = { format: 'stratalog-backup', version: 1, release: '0.2.0', clusterId: 'c', createdAt: now } as const
-  return { ...head, asOf: null, topics: [topic], groups: [], access: null }
+  const settings = { replicationFactor: 1, configs: {}, inheritedConfigs: {} }
+  const topic = {
+    name: 'orders',
+    topicId: TOPIC_ID,
+    missingSince: null,
+    ...settings,
+    delayedJobs: null,
+    partitions: [newPartition(0)],
+  }
+  const head = { format: 'stratalog-backup', version: 2, release: '0.3.0', clusterId: 'c', foundingId: null } as const
+  const state = { groups: [], access: null, settings: null, omissions: [] }
+  return { ...head, createdAt: new Date(0).toISOString(), asOf: null, topics: [topic], ...state }
 }
 
 /** What takeBackup does with one partition. */

@@ -1,5 +1,5 @@
 /**
- * What a backup folder holds. docs/backup.md describes the files for readers without this program.
+ * What a backup holds. docs/backup.md describes the files for readers without this program.
  *
  * Invariant: at any time the manifest in the folder names only whole files with these checksums; a file may be longer than it says,
  * as a run that was interrupted has added batches. Invariant: no committed offset lies beyond the saved end of its partition.
@@ -8,8 +8,8 @@
 import type { Acl, EntityQuotas } from '@stratalog/client'
 
 export const BACKUP_FORMAT = 'stratalog-backup'
-/** Later versions are refused. */
-export const BACKUP_VERSION = 1
+/** Later versions are refused; version 1 is upgraded when it is read. */
+export const BACKUP_VERSION = 2
 export const MANIFEST_FILE = 'backup.json'
 export const TOPICS_FOLDER = 'topics'
 
@@ -19,6 +19,8 @@ export interface BackupManifest {
   /** Release of the program that wrote the manifest. */
   readonly release: string
   readonly clusterId: string
+  /** Distinguishes clusters that were founded with the same `clusterId`; null if the cluster has none. */
+  readonly foundingId: string | null
   readonly createdAt: string
   /** Start of the last run that reached its end, as of which the backup is; null before the first. */
   readonly asOf: string | null
@@ -26,6 +28,54 @@ export interface BackupManifest {
   readonly groups: readonly BackupGroup[]
   /** Null when a run was never allowed to read them. */
   readonly access: BackupAccess | null
+  /** Null when no run has saved them. */
+  readonly settings: readonly BackupSettings[] | null
+  /** What the last run could not save. */
+  readonly omissions: readonly Omission[]
+}
+
+export interface Omission {
+  readonly code: string
+  /** Null if it does not concern one topic. */
+  readonly topicId: string | null
+  readonly message: string
+  readonly hint: string
+}
+
+/** The dynamic settings of one broker, or with a null `brokerId` those of all brokers. */
+export interface BackupSettings {
+  readonly brokerId: number | null
+  readonly settings: Readonly<Record<string, string>>
+}
+
+/** A file that the manifest names. */
+export interface StoredFile {
+  /** Relative to the backup. */
+  readonly path: string
+  readonly bytes: number
+  /** Of the first `bytes` bytes. */
+  readonly sha256: string
+}
+
+/** One {@link BackupJob} per line. */
+export interface DelayedJobsFile extends StoredFile {
+  readonly delayedJobCount: number
+  readonly scheduleCount: number
+}
+
+/** A StoredDelayedJob of backup.proto, with bytes in base64. */
+export interface BackupJob {
+  readonly id: string
+  readonly dueMs: number
+  readonly everyMs: number
+  readonly cron: string
+  readonly timeZone: string
+  readonly priority: number
+  readonly keepsId: boolean
+  readonly isPut: boolean
+  readonly key: string | null
+  readonly value: string | null
+  readonly headers: readonly { readonly key: string; readonly value: string | null }[]
 }
 
 /** Changed while a run adds to it. */
@@ -35,8 +85,12 @@ export interface BackupTopic {
   /** When a run first did not find the topic in the cluster; null while it is there. */
   missingSince: string | null
   replicationFactor: number
-  /** Settings that differ from the cluster's defaults. */
+  /** The topic's own settings. */
   configs: Readonly<Record<string, string>>
+  /** The effective values of all other settings; empty if no run could read them. */
+  inheritedConfigs: Readonly<Record<string, string>>
+  /** Null if the topic has neither delayed jobs, nor schedules, nor job ids that are kept for deduplication. */
+  delayedJobs: DelayedJobsFile | null
   /** In order, from 0. */
   readonly partitions: BackupPartition[]
 }
@@ -51,6 +105,16 @@ export interface BackupPartition {
   lastBatch: BatchPlace | null
   /** By offset. Where one does not begin at the end of the one before, the offsets between were deleted before they were saved. */
   readonly files: BackupFile[]
+  /** Replaces `files` below its end in a restore. Invariant: no file in `files` has batches on both sides of that end. */
+  compacted: CompactedCopy | null
+  /** Whether the saved records may include keys whose tombstones the cluster removed before they were saved. */
+  hasStaleKeys: boolean
+}
+
+/** A second copy of a partition from its log start, which lacks what compaction has removed since the first one. */
+export interface CompactedCopy {
+  readonly endOffset: number
+  readonly files: readonly BackupFile[]
 }
 
 export interface BatchPlace {
@@ -59,21 +123,29 @@ export interface BatchPlace {
 }
 
 /** Record batches one after another, byte for byte as on the brokers, but for the log's own control batches. */
-export interface BackupFile {
-  /** In the folder; follows from topic, partition and `startOffset`. */
-  readonly path: string
+export interface BackupFile extends StoredFile {
   readonly startOffset: number
   readonly endOffset: number
   readonly batchCount: number
   readonly recordCount: number
-  readonly bytes: number
-  /** Of the first `bytes` bytes. */
-  readonly sha256: string
 }
 
 export interface BackupGroup {
   readonly groupId: string
+  /** Null for a group that never had members. */
+  readonly protocol: { readonly isClassic: boolean; readonly protocolType: string } | null
+  readonly settings: Readonly<Record<string, string>>
   readonly offsets: readonly BackupOffset[]
+  readonly queues: readonly BackupQueueProgress[]
+}
+
+/** A QueueProgress of backup.proto. */
+export interface BackupQueueProgress {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  readonly endOffset: number
+  readonly openJobs: readonly (readonly [offset: number, attempts: number, notBeforeMs: number])[]
 }
 
 export interface BackupOffset {
@@ -88,7 +160,7 @@ export interface BackupOffset {
 
 export interface BackupAccess {
   /** The file with what checks the passwords. */
-  readonly users: Pick<BackupFile, 'path' | 'bytes' | 'sha256'>
+  readonly users: StoredFile
   readonly acls: readonly Acl[]
   readonly quotas: readonly EntityQuotas[]
 }
@@ -103,9 +175,47 @@ export interface BackupCredential {
   readonly serverKey: string
 }
 
-/** `topics/orders/<topic id>/3`: a topic that was deleted and created again has two folders. */
-export function partitionFolder({ name, topicId }: Pick<BackupTopic, 'name' | 'topicId'>, partition: number): string {
+type TopicName = Pick<BackupTopic, 'name' | 'topicId'>
+
+export function newPartition(partition: number): BackupPartition {
+  return {
+    partition,
+    logStartOffset: 0,
+    endOffset: 0,
+    lastBatch: null,
+    files: [],
+    compacted: null,
+    hasStaleKeys: false,
+  }
+}
+
+export function newGroup(groupId: string): BackupGroup {
+  return { groupId, protocol: null, settings: {}, offsets: [], queues: [] }
+}
+
+/** The value that applies to the topic; undefined if no run could read it. */
+export function effectiveConfig({ configs, inheritedConfigs }: BackupTopic, key: string): string | undefined {
+  return configs[key] ?? inheritedConfigs[key]
+}
+
+/** The files that hold the partition as the cluster had it at the last run. */
+export function currentFiles({ files, compacted }: BackupPartition): readonly BackupFile[] {
+  if (compacted === null) return files
+  return [...compacted.files, ...files.filter(({ startOffset }) => startOffset >= compacted.endOffset)]
+}
+
+/** Every record file of a topic, including those that a restore uses only with `--with-deleted`. */
+export function recordFiles({ partitions }: BackupTopic): readonly BackupFile[] {
+  return partitions.flatMap(({ files, compacted }) => [...files, ...(compacted?.files ?? [])])
+}
+
+/** `topics/orders/<topic id>/3`: a topic that was deleted and re-created has two directories. */
+export function partitionFolder({ name, topicId }: TopicName, partition: number): string {
   return `${TOPICS_FOLDER}/${name}/${topicId}/${partition}`
+}
+
+export function delayedJobsPath({ name, topicId }: TopicName, sha256: string): string {
+  return `${TOPICS_FOLDER}/${name}/${topicId}/delayed-jobs-${sha256.slice(0, 16)}.jsonl`
 }
 
 /** Named as a segment of Kafka is, so that tools for segments read it. */

@@ -11,9 +11,16 @@
 import { isStratalogError, StratalogError } from '@stratalog/client'
 import { type ReplaySource, type ReplaySplit, type SourceChunk, splitId } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
-import type { BatchView } from '@stratalog/proto/records'
+import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
 import type { BackupFolder } from './backup-folder.ts'
-import { type BackupPartition, type BackupTopic, type BatchPlace, partitionFolder, recordFileName } from './manifest.ts'
+import {
+  type BackupFile,
+  type BackupPartition,
+  type BackupTopic,
+  type BatchPlace,
+  partitionFolder,
+  recordFileName,
+} from './manifest.ts'
 import { CONTINUED_BYTES, RecordFileWriter } from './record-file.ts'
 
 /** Bytes that are read ahead for each partition. */
@@ -42,16 +49,30 @@ export interface MissedRange {
   readonly cause: 'deleted' | 'corrupt'
 }
 
+export interface CopyOptions {
+  /** Of the files; default: the partition's directory. */
+  readonly directory?: string
+  /**
+   * Until this `performance.now()`, a tombstone that compaction has removed cannot belong to a value that this copy has saved.
+   * Default: any removed tombstone may.
+   */
+  readonly tombstonesSafeUntilMs?: number
+}
+
 export class PartitionCopy {
+  /** Whether compaction had removed records from the range, possibly in favour of records beyond its end. */
+  sawCompaction = false
   readonly #context: CopyContext
   readonly #topic: BackupTopic
   readonly #partition: BackupPartition
+  readonly #options: CopyOptions
   #writer: RecordFileWriter | null = null
   /** Up to where batches are in the open file or in whole ones, and the last of them. */
   #position: number
   #lastBatch: BatchPlace | null
 
-  constructor(context: CopyContext, topic: BackupTopic, partition: BackupPartition) {
+  constructor(context: CopyContext, topic: BackupTopic, partition: BackupPartition, options: CopyOptions = {}) {
+    this.#options = options
     this.#context = context
     this.#topic = topic
     this.#partition = partition
@@ -105,7 +126,12 @@ export class PartitionCopy {
       this.#skipTo(Math.min(chunk.nextOffset, end), 'corrupt')
       return
     }
-    const batches = chunk.batches.filter((batch) => this.#isNew(batch))
+    const unseen = chunk.batches.filter((batch) => batch.header.baseOffset < end && this.#isUnseen(batch))
+    for (const batch of unseen) this.#noteCompaction(chunk.bytes, batch)
+    // A merged batch may reach beyond the range on either side. It has no records, and a restore fills the gap.
+    const batches = unseen.filter(
+      ({ header }) => header.recordCount > 0 || (header.baseOffset >= before && header.lastOffset < end),
+    )
     const last = batches.at(-1)
     if (last !== undefined) {
       this.#openWriter(batches[0]!.header.baseOffset).add(chunk.bytes, batches)
@@ -118,22 +144,46 @@ export class PartitionCopy {
     if (limiter !== null) await limiter.pace(chunk.bytes.length, signal)
   }
 
-  /** Whether the batch follows what is saved. Throws if it is another than the one that was saved there. */
-  #isNew({ header }: BatchView): boolean {
+  /**
+   * Whether the batch has offsets beyond what is saved. Throws if it contradicts the last saved batch.
+   *
+   * Replicas merge empty batches at different times, so only a batch with records has fixed boundaries. A merge keeps the leader epoch.
+   */
+  #isUnseen({ header }: BatchView): boolean {
     const last = this.#lastBatch
-    if (last === null || header.baseOffset > last.baseOffset) return header.lastOffset >= this.#position
-    if (header.baseOffset === last.baseOffset && header.leaderEpoch === last.leaderEpoch) return false
-    throw this.#rewritten(last.baseOffset)
+    const { baseOffset, lastOffset, leaderEpoch, recordCount } = header
+    const isUnseen = lastOffset >= this.#position
+    if (last === null) return isUnseen
+    const coversLast = baseOffset <= last.baseOffset && lastOffset >= last.baseOffset
+    const isSameEpoch = coversLast ? leaderEpoch === last.leaderEpoch : leaderEpoch >= last.leaderEpoch
+    const crossesBoundary = baseOffset < last.baseOffset || (baseOffset < this.#position && isUnseen)
+    if (!isSameEpoch || (recordCount > 0 && crossesBoundary)) throw this.#rewritten(last.baseOffset)
+    return isUnseen
+  }
+
+  #noteCompaction(bytes: Buffer, { header, position }: BatchView): void {
+    if (header.recordCount <= header.lastOffsetDelta) this.sawCompaction = true
+    const { tombstonesSafeUntilMs = Number.NEGATIVE_INFINITY } = this.#options
+    if (lacksTombstones(bytes, position) && performance.now() >= tombstonesSafeUntilMs) {
+      this.#partition.hasStaleKeys = true
+    }
+  }
+
+  /** The last file, if the next offset follows it directly and a restore reads it. */
+  #extensibleFile(): BackupFile | null {
+    const { files, endOffset, compacted } = this.#partition
+    const last = files.at(-1)
+    return last?.endOffset === endOffset && last.startOffset >= (compacted?.endOffset ?? 0) ? last : null
   }
 
   #openWriter(baseOffset: number): RecordFileWriter {
     if (this.#writer !== null) return this.#writer
-    const { files, endOffset } = this.#partition
-    const last = files.at(-1)
-    const isContinued = last !== undefined && last.bytes < CONTINUED_BYTES && last.endOffset === endOffset
+    const { endOffset, partition } = this.#partition
+    const last = this.#extensibleFile()
+    const isContinued = last !== null && last.bytes < CONTINUED_BYTES
     // The first batch begins before the log does when records were deleted up to its middle.
     const name = recordFileName(Math.min(baseOffset, endOffset))
-    const path = `${partitionFolder(this.#topic, this.#partition.partition)}/${name}`
+    const path = `${this.#options.directory ?? partitionFolder(this.#topic, partition)}/${name}`
     this.#writer = isContinued
       ? RecordFileWriter.continuing(this.#context.folder, last)
       : new RecordFileWriter(this.#context.folder, path, Math.min(baseOffset, endOffset))
@@ -146,12 +196,12 @@ export class PartitionCopy {
     this.#writer = null
     const partition = this.#partition
     const { files, endOffset } = partition
-    const last = files.at(-1)
+    const last = this.#extensibleFile()
     if (writer !== null) {
       const file = writer.complete(this.#position)
       if (last?.path === file.path) files.pop()
       files.push(file)
-    } else if (last?.endOffset === endOffset) {
+    } else if (last !== null) {
       // Only control batches came, which are not saved.
       files.splice(-1, 1, { ...last, endOffset: this.#position })
     }

@@ -9,19 +9,20 @@ import { type Column, left, renderTable, right } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupFolder } from './backup-folder.ts'
+import { countState, countsText, summarize } from './backup-summary.ts'
 import type { BackupManifest } from './manifest.ts'
 import { restorePlan } from './restore.ts'
-import { type RestoredAccess, restoreAccess } from './restore-access.ts'
 import { type PlannedTopic, planRestore, type RestorePlan } from './restore-plan.ts'
-import { readUsers } from './verify-backup.ts'
+import type { RestoredAccess } from './restore-run.ts'
 
 export interface RestoreCommandOptions extends ClusterOptions {
   readonly topic?: readonly string[]
   readonly rename?: Readonly<Record<string, string>>
   readonly withDeleted?: true
   readonly replicationFactor?: number
-  /** False with `--no-access`, `--no-groups`. */
+  /** False with `--no-access`, `--no-groups`, `--no-settings`. */
   readonly access: boolean
+  readonly settings: boolean
   readonly groups: boolean
   readonly parallel: number
   readonly rateLimit?: number
@@ -29,12 +30,12 @@ export interface RestoreCommandOptions extends ClusterOptions {
   readonly quiet?: true
 }
 
-/** Errors: INCOMPLETE (status 6) when offsets of a group could not be restored; INTERRUPTED; those of the cluster and the folder. */
+/** Errors: INCOMPLETE (status 6) when some state could not be restored; INTERRUPTED; those of the cluster and the folder. */
 export async function runRestore(path: string, options: RestoreCommandOptions): Promise<void> {
   const folder = new BackupFolder(path)
   const manifest = folder.read()
   if (manifest.asOf === null) {
-    const hint = 'complete it with `stratalog backup`, which goes on where it was stopped'
+    const hint = 'complete it with `stratalog backup`, which continues where it was stopped'
     throw new CommandError(
       'INCOMPLETE',
       `no run of the backup in ${path} has reached its end`,
@@ -43,10 +44,11 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
     )
   }
   const { topic: topics = [], rename: renamed = {}, withDeleted = false } = options
-  const plan = planRestore(manifest, { topics, renamed, withDeleted })
-  const wanted = options.groups ? plan : { ...plan, groups: [] }
+  const { groups: withGroups, access: withAccess, settings: withSettings } = options
+  const plan = planRestore(manifest, { topics, renamed, withDeleted, withGroups, withAccess, withSettings })
+  for (const warning of plan.warnings) printWarning(warning, options.output)
   if (options.dryRun === true) {
-    printDocument(planData(wanted), () => planText(wanted), options.output)
+    printDocument(planData(plan), () => planText(plan), options.output)
     return
   }
   const shutdown = new ShutdownSignal()
@@ -54,40 +56,30 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   try {
     await withClient(options, async (client) => {
       const startedMs = performance.now()
-      const ofBytes = wanted.topics.reduce((sum, { bytes }) => sum + bytes, 0)
-      const failures = await restorePlan(client, folder, wanted, {
+      const ofBytes = plan.topics.reduce((sum, { bytes }) => sum + bytes, 0)
+      const { failures, access } = await restorePlan(client, folder, plan, {
         replicationFactor: options.replicationFactor ?? null,
         parallelism: options.parallel,
         bytesPerSecondMax: options.rateLimit ?? null,
         signal: shutdown.signal,
-        onRepeated: (topic) => {
-          const message = `a partition of ${topic} has changed its leader, which took an offset that the backup needs`
-          const hint = 'the topic is restored from the beginning; leave the brokers alone until then'
-          printWarning({ code: 'RESTORE_REPEATED', message, hint }, options.output)
-        },
+        onWarning: (warning) => printWarning(warning, options.output),
         onProgress: ({ recordCount, bytes }) => {
           const rate = formatRate(recordCount, bytes, performance.now() - startedMs)
           const line = `restored ${formatBytes(bytes)} of ${formatBytes(ofBytes)}, ${rate}`
           if (options.quiet !== true) bar.show(line, { recordCount, bytes, ofBytes })
         },
       })
-      const users = options.access && topics.length === 0 ? readUsers(folder, manifest) : null
-      const access = users === null ? null : await restoreAccess(client, manifest.access!, users, shutdown.signal)
       bar.stop()
-      if (options.quiet !== true) printResult(wanted, access, manifest, performance.now() - startedMs, options)
+      if (options.quiet !== true) printResult(plan, access, manifest, performance.now() - startedMs, options)
       if (failures.length === 0) return
-      const message = failures.map((failure) => failure.message).join('; ')
-      throw new CommandError(
-        'INCOMPLETE',
-        message,
-        'stop their members, and run the command again',
-        EXIT_STATUS.unhealthy,
-      )
+      const hint = failures[0]!.hint ?? 'fix the cause, and run the command again'
+      const message = summarize(failures.map((failure) => failure.message))
+      throw new CommandError('INCOMPLETE', message, hint, EXIT_STATUS.unhealthy)
     })
   } catch (error) {
     bar.stop()
     throw shutdown.signal.aborted
-      ? interruptedError('stopped before all was restored', 'the same command goes on from there')
+      ? interruptedError('stopped before all was restored', 'the same command continues from there')
       : error
   } finally {
     shutdown.release()
@@ -101,19 +93,18 @@ function printResult(
   elapsedMs: number,
   { output }: RestoreCommandOptions,
 ): void {
-  if (access !== null && access.keptUsers.length > 0) {
-    const message = `${counted(access.keptUsers.length, 'user')} of the backup existed and keep their passwords: ${access.keptUsers.join(', ')}`
-    printWarning(
-      { code: 'USERS_KEPT', message, hint: 'give them others with `stratalog user add NAME --replace`' },
-      output,
-    )
-  }
   const text = (): string => {
     const recordCount = plan.topics.reduce((sum, topic) => sum + topic.recordCount, 0)
     const parts = [
       counted(plan.topics.length, 'topic'),
       counted(recordCount, 'record'),
       counted(plan.groups.length, 'group'),
+      ...countsText(
+        countState(
+          plan.topics.map(({ saved }) => saved),
+          plan.settings,
+        ),
+      ),
     ]
     const { userCount = 0, aclCount = 0, quotaCount = 0 } = access ?? {}
     const others =
@@ -123,7 +114,7 @@ function printResult(
   printDocument({ ...planData(plan), access, asOf }, text, output)
 }
 
-function planData({ topics, groups }: RestorePlan) {
+function planData({ topics, groups, settings }: RestorePlan): Record<string, unknown> {
   return {
     topics: topics.map(({ name, saved, partitions, recordCount, bytes }) => {
       return {
@@ -136,6 +127,10 @@ function planData({ topics, groups }: RestorePlan) {
       }
     }),
     groups: groups.map(({ groupId }) => groupId),
+    ...countState(
+      topics.map(({ saved }) => saved),
+      settings,
+    ),
   }
 }
 
@@ -147,7 +142,16 @@ const COLUMNS: readonly Column<PlannedTopic>[] = [
   right('SIZE', ({ bytes }) => formatBytes(bytes)),
 ]
 
-function planText({ topics, groups }: RestorePlan): string {
+function planText({ topics, groups, settings }: RestorePlan): string {
   const names = groups.length === 0 ? 'no groups' : `groups ${groups.map(({ groupId }) => groupId).join(', ')}`
-  return `${renderTable(COLUMNS, topics)}${names}\nnothing was restored (--dry-run)\n`
+  const lines = [
+    names,
+    ...countsText(
+      countState(
+        topics.map(({ saved }) => saved),
+        settings,
+      ),
+    ),
+  ]
+  return `${renderTable(COLUMNS, topics)}${lines.join('\n')}\nnothing was restored (--dry-run)\n`
 }

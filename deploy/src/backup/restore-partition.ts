@@ -12,10 +12,10 @@ import { type Client, delay, isStratalogError, leaderBackoffDelayMs, StratalogEr
 import { clusterSource, splitId } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
 import { ProduceService } from '@stratalog/proto'
-import { ATTRIBUTES_POSITION, type BatchView, recordCountOf } from '@stratalog/proto/records'
+import { ATTRIBUTES_POSITION, type BatchView, recordCountOf, removeProducer } from '@stratalog/proto/records'
 import type { BackupFolder } from './backup-folder.ts'
 import type { BackupFile } from './manifest.ts'
-import { type BatchPiece, readBatches } from './record-file-reader.ts'
+import { type BatchPiece, checkRecordFile, readBatches } from './record-file-reader.ts'
 
 const PIECE_BYTES = 1024 * 1024
 /** For how long requests may fail in a row. */
@@ -59,9 +59,10 @@ export class PartitionRestore {
   async run(endOffset: number): Promise<void> {
     for (const file of this.#files) {
       if (file.endOffset <= this.position) continue
-      for (const piece of readBatches(this.#context.folder.pathOf(file.path), file.bytes, PIECE_BYTES)) {
-        await this.#writePiece(piece)
-      }
+      const path = this.#context.folder.pathOf(file.path)
+      // Before any of it is written: the CRC of a batch does not cover its offset, and a restore cannot be undone.
+      checkRecordFile(path, file)
+      for (const piece of readBatches(path, file.bytes, PIECE_BYTES)) await this.#writePiece(piece)
     }
     await this.#write({ bytes: Buffer.alloc(0), batches: [] }, endOffset)
   }
@@ -205,10 +206,12 @@ const PRODUCER_ID_POSITION = 43
 const RECORD_COUNT_POSITION = 57
 
 /**
- * Whether a batch is the restored one: leader epoch, producer and with them the CRC are others. Of one whose first records were deleted,
- * the cluster sends only the rest.
+ * Whether a batch is the restored one, which has another leader epoch and CRC, and neither a producer nor a transaction. Of one whose first
+ * records were deleted, the cluster sends only the rest.
  */
-function isSameBatch(stored: Buffer, found: Buffer): boolean {
+function isSameBatch(saved: Buffer, found: Buffer): boolean {
+  const stored = Buffer.from(saved)
+  removeProducer(stored, 0)
   const isSame = (start: number, end?: number): boolean =>
     stored.subarray(start, end).equals(found.subarray(start, end))
   if (!isSame(0, BASE_OFFSET_BYTES) || !isSame(LAST_OFFSET_DELTA_POSITION, MAX_TIMESTAMP_POSITION)) return false

@@ -1,7 +1,22 @@
 /** Decides what of a backup is restored, and under which names. Pure. */
 import { StratalogError } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
-import type { BackupFile, BackupManifest, BackupOffset, BackupTopic } from './manifest.ts'
+import type { Warning } from '../output/warning.ts'
+import {
+  type BackupAccess,
+  type BackupFile,
+  type BackupGroup,
+  type BackupManifest,
+  type BackupQueueProgress,
+  type BackupSettings,
+  type BackupTopic,
+  currentFiles,
+  newGroup,
+} from './manifest.ts'
+import { hasState } from './merge-manifest.ts'
+
+/** Appended to the name of a queue, it names the topic of its dead letters. */
+export const DEAD_SUFFIX = '.dead'
 
 export interface RestoreChoice {
   /** Names, or ids for topics that were deleted and created again. Empty: all that the cluster had at the last run. */
@@ -10,6 +25,10 @@ export interface RestoreChoice {
   readonly renamed: Readonly<Record<string, string>>
   /** Also records that the cluster had deleted by the last run, as far as the backup has them. */
   readonly withDeleted: boolean
+  readonly withGroups: boolean
+  /** These two apply only to a restore of all topics. */
+  readonly withAccess: boolean
+  readonly withSettings: boolean
 }
 
 export interface PlannedTopic {
@@ -29,15 +48,14 @@ export interface PlannedPartition {
   readonly files: readonly BackupFile[]
 }
 
-export interface PlannedGroup {
-  readonly groupId: string
-  /** Under the new names of the topics. */
-  readonly offsets: readonly BackupOffset[]
-}
-
 export interface RestorePlan {
   readonly topics: readonly PlannedTopic[]
-  readonly groups: readonly PlannedGroup[]
+  /** With the new names of topics and groups. */
+  readonly groups: readonly BackupGroup[]
+  readonly access: BackupAccess | null
+  readonly settings: readonly BackupSettings[]
+  /** What the backup lacks of the restored state. */
+  readonly warnings: readonly Warning[]
 }
 
 /** Errors: USAGE for a new name that two topics would have; UNKNOWN_TOPIC_OR_PARTITION. */
@@ -49,15 +67,64 @@ export function planRestore(manifest: BackupManifest, choice: RestoreChoice): Re
   const twice = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
   if (twice !== undefined)
     throw usageError(`two topics would have the name ${twice.name}`, 'restore them one by one, with --rename')
+  const isAll = choice.topics.length === 0
+  return {
+    topics,
+    groups: choice.withGroups ? plannedGroups(manifest.groups, topics, isAll) : [],
+    access: isAll && choice.withAccess ? manifest.access : null,
+    settings: isAll && choice.withSettings ? (manifest.settings ?? []) : [],
+    warnings: warningsOf(manifest, saved),
+  }
+}
+
+/** What a backup lacks of these topics, and of the state that belongs to no topic. */
+export function warningsOf({ omissions }: BackupManifest, topics: readonly BackupTopic[]): Warning[] {
+  const ids = new Set(topics.map(({ topicId }) => topicId))
+  const omitted = omissions.filter(({ topicId }) => topicId === null || ids.has(topicId))
+  const stale = topics.filter(({ partitions }) => partitions.some(({ hasStaleKeys }) => hasStaleKeys))
+  return [
+    ...omitted.map(({ code, message, hint }) => ({ code, message, hint })),
+    ...stale.map(({ name }) => ({
+      code: 'STALE_KEYS',
+      message: `the backup of ${name} may have keys that were deleted between two runs`,
+      hint: 'the next complete run of `stratalog backup` removes them',
+    })),
+  ]
+}
+
+/** @param isAll whether groups without a position in the topics are restored too. */
+function plannedGroups(saved: readonly BackupGroup[], topics: readonly PlannedTopic[], isAll: boolean): BackupGroup[] {
   const names = new Map(topics.map((topic) => [topic.saved.topicId, topic.name]))
-  const groups = manifest.groups.flatMap(({ groupId, offsets }) => {
-    const left = offsets.flatMap((each) => {
-      const topic = names.get(each.topicId)
-      return topic === undefined ? [] : [{ ...each, topic }]
+  const renamed = <Each extends { readonly topicId: string }>(all: readonly Each[]): (Each & { topic: string })[] =>
+    all.flatMap((each) => (names.has(each.topicId) ? [{ ...each, topic: names.get(each.topicId)! }] : []))
+  const groups = new Map<string, BackupGroup>()
+  const add = (group: BackupGroup): void => {
+    const { offsets, queues, settings, protocol } = groups.get(group.groupId) ?? newGroup(group.groupId)
+    groups.set(group.groupId, {
+      groupId: group.groupId,
+      protocol: group.protocol ?? protocol,
+      settings: { ...settings, ...group.settings },
+      offsets: [...offsets, ...group.offsets],
+      queues: [...queues, ...group.queues],
     })
-    return left.length === 0 ? [] : [{ groupId, offsets: left }]
-  })
-  return { topics, groups }
+  }
+  const partitionsById = new Map(topics.map(({ saved, partitions }) => [saved.topicId, partitions]))
+  // A queue skips deleted jobs, but until its first worker comes it would count their offsets as waiting jobs.
+  const fromLogStart = (progress: BackupQueueProgress): BackupQueueProgress => {
+    const start = partitionsById.get(progress.topicId)?.[progress.partition]?.startOffset ?? 0
+    const openJobs = progress.openJobs.filter(([offset]) => offset >= start)
+    return { ...progress, endOffset: Math.max(progress.endOffset, start), openJobs }
+  }
+  for (const group of saved.map((each) => ({ ...each, queues: each.queues.map(fromLogStart) }))) {
+    const { groupId } = group
+    // A queue's own group has the queue's name, so it is renamed with it.
+    const own = renamed(group.queues.filter(({ topic }) => topic === groupId))
+    if (own[0] !== undefined) add({ ...group, groupId: own[0].topic, offsets: [], queues: own })
+    const offsets = renamed(group.offsets)
+    const queues = renamed(group.queues.filter(({ topic }) => topic !== groupId))
+    if (offsets.length + queues.length > 0 || (isAll && own.length === 0)) add({ ...group, offsets, queues })
+  }
+  return [...groups.values()].filter(hasState)
 }
 
 function chosenTopics({ topics }: BackupManifest, names: readonly string[]): readonly BackupTopic[] {
@@ -78,16 +145,26 @@ function byEnd(a: BackupTopic, b: BackupTopic): number {
 }
 
 function plannedTopic(saved: BackupTopic, { renamed, withDeleted }: RestoreChoice): PlannedTopic {
-  const partitions = saved.partitions.map(({ partition, logStartOffset, endOffset, files }) => {
-    const startOffset = withDeleted ? (files[0]?.startOffset ?? logStartOffset) : Math.min(logStartOffset, endOffset)
+  const partitions = saved.partitions.map((each) => {
+    const { partition, logStartOffset, endOffset } = each
+    const files = withDeleted ? each.files : currentFiles(each)
+    const savedStart = Math.min(logStartOffset, endOffset)
+    const startOffset = withDeleted ? (files[0]?.startOffset ?? savedStart) : savedStart
     return { partition, startOffset, endOffset, files: files.filter((file) => file.endOffset > startOffset) }
   })
   const files = partitions.flatMap((partition) => partition.files)
   return {
-    name: renamed[saved.name] ?? saved.name,
+    name: newName(saved.name, renamed),
     saved,
     partitions,
     recordCount: files.reduce((sum, file) => sum + file.recordCount, 0),
     bytes: files.reduce((sum, file) => sum + file.bytes, 0),
   }
+}
+
+/** Dead letters follow their queue, unless they are renamed themselves. */
+function newName(name: string, renamed: RestoreChoice['renamed']): string {
+  if (Object.hasOwn(renamed, name)) return renamed[name]!
+  const queue = name.slice(0, -DEAD_SUFFIX.length)
+  return name.endsWith(DEAD_SUFFIX) && Object.hasOwn(renamed, queue) ? renamed[queue] + DEAD_SUFFIX : name
 }

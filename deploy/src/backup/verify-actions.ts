@@ -6,12 +6,12 @@ import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { counted, formatBytes, formatCount } from '../output/quantity.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
+import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupFolder } from './backup-folder.ts'
+import { countsText, summarize } from './backup-summary.ts'
 import { type BackupVerdict, type VerifiedTopic, verifyFolder } from './verify-backup.ts'
 import { type DataFolderVerdict, isDataFolder, type VerifiedPartition, verifyDataFolder } from './verify-data-folder.ts'
-
-const PROBLEMS_MAX = 5
 
 export interface VerifyCommandOptions {
   readonly output: OutputFormat
@@ -28,8 +28,7 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
       ? await verifyCopy(folder, shutdown.signal, bar, options)
       : await verifyFiles(folder, shutdown.signal, bar, options)
     if (problems.length === 0) return
-    const more = problems.length > PROBLEMS_MAX ? `; and ${problems.length - PROBLEMS_MAX} more` : ''
-    const message = problems.slice(0, PROBLEMS_MAX).join('; ') + more
+    const message = summarize(problems)
     throw new CommandError('BACKUP_DAMAGED', message, 'use another copy, or make a new one', EXIT_STATUS.unhealthy)
   } catch (error) {
     bar.stop()
@@ -50,6 +49,7 @@ async function verifyFiles(
     if (quiet !== true) bar.show(`checked ${formatBytes(bytes)} of ${formatBytes(ofBytes)}`, { bytes, ofBytes })
   })
   bar.stop()
+  for (const warning of verdict.warnings) printWarning(warning, output)
   printDocument(verdict, () => verdictText(verdict), output)
   return verdict.problems
 }
@@ -91,7 +91,9 @@ const COLUMNS: readonly Column<VerifiedTopic>[] = [
   }),
 ]
 
-function verdictText({ topics, clusterId, asOf, groupCount }: BackupVerdict): string {
+function verdictText(verdict: BackupVerdict): string {
+  const { topics, clusterId, asOf, groupCount } = verdict
+  const contents = [counted(groupCount, 'group'), ...countsText(verdict)].join(', ')
   const when = asOf === null ? 'no run has reached its end yet' : `as of ${asOf}`
-  return `${renderTable(COLUMNS, topics)}cluster ${clusterId}, ${counted(groupCount, 'group')}, ${when}\n`
+  return `${renderTable(COLUMNS, topics)}cluster ${clusterId}, ${contents}, ${when}\n`
 }

@@ -1,10 +1,11 @@
 /** Checks a backup without a cluster: every file that its manifest names. */
-import { createHash } from 'node:crypto'
 import { CommandError } from '../command-error.ts'
+import type { Warning } from '../output/warning.ts'
 import type { BackupFolder } from './backup-folder.ts'
-import type { BackupManifest, BackupTopic } from './manifest.ts'
-import { damagedBackup } from './manifest-json.ts'
+import { countState, type StateCounts } from './backup-summary.ts'
+import { type BackupTopic, currentFiles, recordFiles } from './manifest.ts'
 import { checkRecordFile } from './record-file-reader.ts'
+import { warningsOf } from './restore-plan.ts'
 
 export interface VerifiedTopic {
   readonly topic: string
@@ -17,7 +18,7 @@ export interface VerifiedTopic {
   readonly problems: readonly string[]
 }
 
-export interface BackupVerdict {
+export interface BackupVerdict extends StateCounts {
   readonly isSound: boolean
   readonly clusterId: string
   readonly asOf: string | null
@@ -25,6 +26,8 @@ export interface BackupVerdict {
   readonly topics: readonly VerifiedTopic[]
   /** Those of the topics and of the other files. */
   readonly problems: readonly string[]
+  /** What the backup lacks, although its files are intact. */
+  readonly warnings: readonly Warning[]
 }
 
 /** Errors: BACKUP_DAMAGED for a manifest that cannot be used; CANCELLED. Other faults are in the answer. */
@@ -39,49 +42,47 @@ export async function verifyFolder(
   const topics: VerifiedTopic[] = []
   for (const topic of manifest.topics) {
     const problems: string[] = []
-    for (const file of topic.partitions.flatMap(({ files }) => files)) {
+    for (const file of recordFiles(topic)) {
       signal.throwIfAborted()
-      collect(problems, () => checkRecordFile(folder.pathOf(file.path), file))
+      await collect(problems, () => checkRecordFile(folder.pathOf(file.path), file))
       bytes += file.bytes
       onFile(bytes, ofBytes)
       // Signals are handled between files.
       await new Promise((resolve) => setImmediate(resolve))
     }
-    const { name, topicId, missingSince } = topic
+    const { name, topicId, missingSince, delayedJobs } = topic
+    if (delayedJobs !== null) await collect(problems, () => folder.verifyText(delayedJobs))
     topics.push({ topic: name, topicId, missingSince, ...totalOf(topic), problems })
   }
   const problems = topics.flatMap((topic) => topic.problems)
-  collect(problems, () => readUsers(folder, manifest))
-  const { clusterId, asOf, groups } = manifest
-  return { isSound: problems.length === 0, clusterId, asOf, groupCount: groups.length, topics, problems }
+  const { clusterId, asOf, groups, access, settings } = manifest
+  if (access !== null) await collect(problems, () => folder.verifyText(access.users))
+  return {
+    isSound: problems.length === 0,
+    clusterId,
+    asOf,
+    groupCount: groups.length,
+    ...countState(manifest.topics, settings),
+    topics,
+    problems,
+    warnings: warningsOf(manifest, manifest.topics),
+  }
 }
 
-/** The text of the file of users; null when the backup has none. Errors: BACKUP_DAMAGED, FILE_UNREADABLE. */
-export function readUsers(folder: BackupFolder, { access }: BackupManifest): string | null {
-  if (access === null) return null
-  const { path, sha256 } = access.users
-  const whole = folder.pathOf(path)
-  if (!folder.files.exists(whole)) throw damagedBackup(`${whole} is missing`)
-  const text = folder.files.read(whole).toString()
-  if (createHash('sha256').update(text).digest('hex') === sha256) return text
-  throw damagedBackup(`${whole} has changed since it was written: its SHA-256 is another`)
-}
-
-function totalOf({
-  partitions,
-}: BackupTopic): Pick<VerifiedTopic, 'partitionCount' | 'fileCount' | 'recordCount' | 'bytes'> {
-  const files = partitions.flatMap((partition) => partition.files)
+function totalOf(topic: BackupTopic): Pick<VerifiedTopic, 'partitionCount' | 'fileCount' | 'recordCount' | 'bytes'> {
+  const { partitions } = topic
+  const files = recordFiles(topic)
   return {
     partitionCount: partitions.length,
     fileCount: files.length,
-    recordCount: files.reduce((sum, { recordCount }) => sum + recordCount, 0),
+    recordCount: partitions.flatMap(currentFiles).reduce((sum, { recordCount }) => sum + recordCount, 0),
     bytes: files.reduce((sum, file) => sum + file.bytes, 0),
   }
 }
 
-function collect(problems: string[], check: () => unknown): void {
+async function collect(problems: string[], check: () => unknown): Promise<void> {
   try {
-    check()
+    await check()
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
     problems.push(error.message)

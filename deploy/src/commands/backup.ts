@@ -1,8 +1,9 @@
 /** `stratalog backup` and `stratalog restore`: a cluster's records and state in a folder, and back. */
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import {
   actionsOf,
   byteCountArgument,
+  durationArgument,
   integerArgument,
   listArgument,
   pairArgument,
@@ -11,10 +12,10 @@ import {
 } from './shared-options.ts'
 
 const BACKUP_HELP = `
-The folder is made by the first run; each further one adds what is new. A run that was stopped is continued by the next. What the cluster
-has deleted since stays in the backup, unless --prune is given.
+The first run creates the directory, and later runs are incremental. A run that was stopped is continued by the next. Records and topics
+that the cluster has deleted stay in the backup, unless --prune is given.
 
-The folder holds records and what checks the passwords of users: only its owner can read it. Keep it so.
+The directory holds records and password verifiers, so only its owner can read it.
 
 Examples:
   stratalog backup /backup/main
@@ -25,10 +26,18 @@ const run = actionsOf(() => import('../backup/backup-actions.ts'))
 
 export function backupCommand(): Command {
   const backup = new Command('backup')
-    .description('save topics, committed offsets, users, ACLs and quotas into a folder, while the cluster serves')
+    .description(
+      'save topics, groups, queues, users, ACLs, quotas and settings to a directory, while the cluster serves',
+    )
     .argument('<folder>', 'a new one, or that of an earlier backup')
-    .option('--topic <name>', 'only this topic and the offsets in it, without users; repeat for more', listArgument)
-    .option('--no-access', 'without users, ACLs and quotas, which take the right to alter the cluster')
+    .option('--topic <name>', 'only this topic with its groups and delayed jobs; repeat for more', listArgument)
+    .option('--no-access', 'without users, ACLs and quotas, which need Alter on the cluster')
+    .option('--no-settings', 'without dynamic broker settings')
+    .addOption(
+      new Option('--transaction-wait <duration>', 'longest wait for open transactions')
+        .argParser(durationArgument)
+        .default(10_000, '10s'),
+    )
     .option('--prune', 'remove from the backup what the cluster does not have any more')
     .option('--parallel <number>', 'partitions that are read at once', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'bytes read per second, all together, such as 50MiB', byteCountArgument())
@@ -48,7 +57,7 @@ export function backupCommand(): Command {
 
 const RESTORE_HELP = `
 Every record gets the offset that it had, so the committed offsets of groups mean the same records. Topics must not exist, or be empty, or
-come from a run of this command that was stopped, which the next one continues. Keep producers and consumers away until it is done.
+come from a run of this command that was stopped, which the next one continues. Keep producers, consumers and workers away until it is done.
 
 Examples:
   stratalog restore /backup/main --dry-run
@@ -58,13 +67,14 @@ Examples:
 
 export function restoreCommand(): Command {
   const restore = new Command('restore')
-    .description('bring topics, committed offsets, users, ACLs and quotas of a backup into a cluster')
+    .description('restore the topics, groups, queues, users, ACLs, quotas and settings of a backup')
     .argument('<folder>', 'of `stratalog backup`')
-    .option('--topic <name>', 'only this topic and the offsets in it, without users; repeat for more', listArgument)
+    .option('--topic <name>', 'only this topic with its groups and delayed jobs; repeat for more', listArgument)
     .option('--rename <old=new>', 'restore the topic under another name; repeat for more', pairArgument)
     .option('--with-deleted', 'also records that the cluster had deleted and the backup has kept')
     .option('--replication-factor <number>', 'replicas of each partition (default: as it was)', integerArgument(1, 100))
-    .option('--no-groups', 'without committed offsets')
+    .option('--no-groups', 'without groups, their offsets and their queue progress')
+    .option('--no-settings', 'without dynamic broker settings')
     .option('--no-access', 'without users, ACLs and quotas')
     .option('--parallel <number>', 'partitions that are written at once', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'bytes written per second, all together, such as 50MiB', byteCountArgument())

@@ -1,8 +1,7 @@
 /** `stratalog group`: consumer groups, their lag and their committed offsets. */
 import type { GroupState } from '@stratalog/client'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { parseDuration } from '../input/duration.ts'
-import { actionsOf, integerArgument, listArgument, withClusterOptions } from './shared-options.ts'
+import { actionsOf, durationArgument, integerArgument, listArgument, withClusterOptions } from './shared-options.ts'
 
 const STATES: readonly GroupState[] = ['empty', 'assigning', 'reconciling', 'stable']
 const INTERVAL_MS_MIN = 100
@@ -64,10 +63,4 @@ function stateArgument(text: string, previous: GroupState[] = []): GroupState[] 
   const state = STATES.find((name) => name === text)
   if (state === undefined) throw new InvalidArgumentError(`It must be one of ${STATES.join(', ')}.`)
   return [...previous, state]
-}
-
-function durationArgument(text: string): number {
-  const durationMs = parseDuration(text)
-  if (durationMs === null) throw new InvalidArgumentError('It must be a duration such as 500ms, 90s, 15m, 2h or 1d.')
-  return durationMs
 }

@@ -1,5 +1,6 @@
 /** Options and parsers that several commands share. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { parseDuration } from '../input/duration.ts'
 
 /** Returns the actions of a module by name. The module is loaded when a command runs, so that `--help` need not wait for it. */
 export function actionsOf<Module>(
@@ -65,6 +66,13 @@ export function integerArgument(min: number, max: number): (text: string) => num
 }
 
 /** Above 0, also with a fraction. */
+/** In ms. */
+export function durationArgument(text: string): number {
+  const durationMs = parseDuration(text)
+  if (durationMs === null) throw new InvalidArgumentError('It must be a duration such as 500ms, 90s, 15m, 2h or 1d.')
+  return durationMs
+}
+
 export function numberArgument(text: string): number {
   const value = Number(text)
   if (!/^\d+(\.\d+)?$/.test(text) || value <= 0) throw new InvalidArgumentError('It must be a number above 0.')

@@ -1,0 +1,115 @@
+/** What the parts of one backup run share: its options, and the state that it has read but not yet committed to the manifest. */
+import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
+import { type BackupPart, STATE_KINDS } from '@stratalog/proto'
+import type {
+  BackupAccess,
+  BackupGroup,
+  BackupManifest,
+  BackupSettings,
+  DelayedJobsFile,
+  Omission,
+} from './manifest.ts'
+import type { MissedRange } from './partition-copy.ts'
+import type { StateStore } from './state-store.ts'
+
+export interface BackupOptions {
+  /** Empty: all. */
+  readonly topics: readonly string[]
+  /** Whether users, ACLs and quotas are saved too. */
+  readonly withAccess: boolean
+  /** Whether dynamic broker settings are saved too. */
+  readonly withSettings: boolean
+  /** Remove what the cluster does not have any more. */
+  readonly prune: boolean
+  readonly parallelism: number
+  readonly bytesPerSecondMax: number | null
+  readonly skipCorrupt: boolean
+  /** How long to wait for transactions that are open when the run begins. */
+  readonly transactionWaitMs: number
+  readonly signal: AbortSignal
+  readonly onProgress: (progress: BackupProgress) => void
+  readonly onMissed: (missed: MissedRange) => void
+}
+
+export interface BackupProgress {
+  readonly offsetCount: number
+  readonly doneOffsetCount: number
+  readonly recordCount: number
+  readonly bytes: number
+  readonly partitionCount: number
+  readonly donePartitionCount: number
+}
+
+/** The result of one pass over all parts. Where a part could not be read, the manifest keeps what the previous run saved. */
+export class BackupPass {
+  access: BackupAccess | null = null
+  settings: readonly BackupSettings[] | null = null
+  /** By group id; null if they could not be read. */
+  groups: ReadonlyMap<string, BackupGroup> | null = null
+  /** By topic id; null for a topic that has none. */
+  readonly delayedJobs: Map<string, DelayedJobsFile | null> = new Map()
+  /** Ids of the topics that the pass has saved. */
+  readonly topicIds: Set<string> = new Set()
+  /** Errors that leave the backup incomplete, and that another run may not meet. */
+  readonly failures: StratalogError[] = []
+  /** Includes the failures. */
+  readonly omissions: Omission[] = []
+  /** Whether another pass may be more consistent. */
+  isOvertaken = false
+
+  fail(error: StratalogError, topicId: string | null): void {
+    this.failures.push(error)
+    const hint = 'run `stratalog backup` again'
+    this.omissions.push({ code: 'INCOMPLETE', topicId, message: `${error.code}: ${error.message}`, hint })
+  }
+
+  /** Brokers of an earlier release cannot export this part. */
+  omitUnsupported(part: BackupPart, what = nounsOf(part)): void {
+    const message = `${what} were not saved, because a broker runs an earlier release`
+    this.omissions.push({ code: 'OLD_BROKERS', topicId: null, message, hint: 'run the backup again after the upgrade' })
+  }
+}
+
+export interface BackupRun {
+  readonly client: Client
+  readonly store: StateStore
+  readonly options: BackupOptions
+  /** As last committed; only the records part changes it during a pass. */
+  manifest: BackupManifest
+  progress: BackupProgress
+}
+
+/** Errors after which the next request would fail too. */
+const FATAL: ReadonlySet<string> = new Set(['OUTPUT_FAILED', 'CANCELLED', 'CLIENT_CLOSED', 'BROKER_NOT_AVAILABLE'])
+
+/** Returns an error that concerns one item, after which the run continues. Throws any other. */
+export function itemError(error: unknown): StratalogError {
+  if (!isStratalogError(error) || FATAL.has(error.code)) throw error
+  return error
+}
+
+export function isTopicDeleted({ code }: StratalogError): boolean {
+  return code === 'UNKNOWN_TOPIC_OR_PARTITION' || code === 'UNKNOWN_TOPIC_ID'
+}
+
+/** Whether the broker, or the coordinator that it forwarded to, runs a release without the request. */
+export function isUnsupported(error: unknown): boolean {
+  return isStratalogError(error, 'INVALID_REQUEST') && /does not offer this call|knows no request/.test(error.message)
+}
+
+/** The topics of the run as the cluster has them now. Errors: UNKNOWN_TOPIC_OR_PARTITION for a name in the options. */
+export async function listChosenTopics({ client, options }: BackupRun): Promise<readonly TopicMetadata[]> {
+  const { topics: names, signal } = options
+  const found = (await client.admin.listTopics({ signal })).filter(({ internal }) => !internal)
+  if (names.length === 0) return found
+  return [...new Set(names)].map((name) => {
+    const topic = found.find((each) => each.name === name)
+    if (topic !== undefined) return topic
+    throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`, { topic: name })
+  })
+}
+
+function nounsOf(part: BackupPart): string {
+  const nouns = Object.values(STATE_KINDS).flatMap(({ noun, backup }) => (backup.includes(part) ? [`${noun}s`] : []))
+  return new Intl.ListFormat('en-GB').format(nouns)
+}

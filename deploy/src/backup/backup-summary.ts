@@ -1,0 +1,32 @@
+/** Counts and texts that the reports of `backup`, `backup verify` and `restore` share. */
+import { counted } from '../output/quantity.ts'
+import type { BackupSettings, BackupTopic } from './manifest.ts'
+
+export interface StateCounts {
+  readonly delayedJobCount: number
+  readonly scheduleCount: number
+  readonly settingCount: number
+}
+
+const PROBLEMS_MAX = 5
+
+export function countState(topics: readonly BackupTopic[], settings: readonly BackupSettings[] | null): StateCounts {
+  const files = topics.flatMap(({ delayedJobs }) => delayedJobs ?? [])
+  return {
+    delayedJobCount: files.reduce((sum, file) => sum + file.delayedJobCount, 0),
+    scheduleCount: files.reduce((sum, file) => sum + file.scheduleCount, 0),
+    settingCount: (settings ?? []).reduce((sum, scope) => sum + Object.keys(scope.settings).length, 0),
+  }
+}
+
+/** Such as `2 schedules`, for each count that is not 0. */
+export function countsText({ delayedJobCount, scheduleCount, settingCount }: StateCounts): string[] {
+  const counts = { 'delayed job': delayedJobCount, schedule: scheduleCount, 'dynamic setting': settingCount }
+  return Object.entries(counts).flatMap(([noun, count]) => (count === 0 ? [] : [counted(count, noun)]))
+}
+
+/** The first problems in one line. */
+export function summarize(problems: readonly string[]): string {
+  const more = problems.length > PROBLEMS_MAX ? `; and ${problems.length - PROBLEMS_MAX} more` : ''
+  return problems.slice(0, PROBLEMS_MAX).join('; ') + more
+}

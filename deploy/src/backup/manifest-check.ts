@@ -1,0 +1,216 @@
+/** Validates a parsed manifest of any supported version. */
+import {
+  BACKUP_FORMAT,
+  BACKUP_VERSION,
+  type BackupPartition,
+  delayedJobsPath,
+  partitionFolder,
+  recordFileName,
+  usersFileName,
+} from './manifest.ts'
+
+export type Refuse = (reason: string) => never
+
+type Fields = Readonly<Record<string, unknown>>
+
+const TOPIC_NAME = /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/
+const TOPIC_ID = /^[0-9a-f]{32}$/
+const SHA256 = /^[0-9a-f]{64}$/
+const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/
+/** The subdirectory of a compacted copy. */
+const COMPACTED_DIRECTORY = /\/compacted-[0-9a-f]{8}(?=\/[^/]+$)/
+
+/** Paths are checked too: a manifest from an untrusted source must not name files outside the backup. */
+export function checkManifest(json: unknown, refuse: Refuse): void {
+  const manifest = fieldsOf(json, 'the file', refuse)
+  const { version } = manifest
+  const check = new FieldCheck(refuse, version === BACKUP_VERSION)
+  check.that(manifest['format'] === BACKUP_FORMAT, 'format', manifest['format'])
+  check.that(version === 1 || version === BACKUP_VERSION, 'version', version)
+  for (const name of ['release', 'clusterId']) check.text(manifest[name], name)
+  check.matches(TIME, manifest['createdAt'], 'createdAt')
+  if (manifest['asOf'] !== null) check.matches(TIME, manifest['asOf'], 'asOf')
+  for (const [index, topic] of check.list(manifest['topics'], 'topics').entries()) {
+    checkTopic(check, check.object(topic, `topics[${index}]`), `topics[${index}]`)
+  }
+  for (const [index, value] of check.list(manifest['groups'], 'groups').entries()) {
+    checkGroup(check, check.object(value, `groups[${index}]`), `groups[${index}]`)
+  }
+  if (check.isCurrent) checkClusterState(check, manifest)
+  if (manifest['access'] === null) return
+  const access = check.object(manifest['access'], 'access')
+  check.list(access['acls'], 'access.acls')
+  check.list(access['quotas'], 'access.quotas')
+  checkStoredFile(check, access['users'], 'access.users', usersFileName)
+}
+
+function checkClusterState(check: FieldCheck, { foundingId, settings, omissions }: Fields): void {
+  if (foundingId !== null) check.text(foundingId, 'foundingId')
+  for (const [index, value] of (settings === null ? [] : check.list(settings, 'settings')).entries()) {
+    const scope = check.object(value, `settings[${index}]`)
+    if (scope['brokerId'] !== null) check.integer(scope['brokerId'], `settings[${index}].brokerId`)
+    check.texts(scope['settings'], `settings[${index}].settings`)
+  }
+  for (const [index, value] of check.list(omissions, 'omissions').entries()) {
+    const { topicId, ...texts } = check.object(value, `omissions[${index}]`)
+    if (topicId !== null) check.matches(TOPIC_ID, topicId, `omissions[${index}].topicId`)
+    for (const name of ['code', 'message', 'hint']) check.text(texts[name], `omissions[${index}].${name}`)
+  }
+}
+
+function checkStoredFile(check: FieldCheck, value: unknown, field: string, pathOf: (sha256: string) => string): void {
+  const { path, bytes, sha256 } = check.object(value, field)
+  check.matches(SHA256, sha256, `${field}.sha256`)
+  check.integer(bytes, `${field}.bytes`)
+  check.that(path === pathOf(String(sha256)), `${field}.path`, path)
+}
+
+function checkTopic(check: FieldCheck, topic: Fields, field: string): void {
+  check.matches(TOPIC_NAME, topic['name'], `${field}.name`)
+  check.matches(TOPIC_ID, topic['topicId'], `${field}.topicId`)
+  if (topic['missingSince'] !== null) check.matches(TIME, topic['missingSince'], `${field}.missingSince`)
+  check.integer(topic['replicationFactor'], `${field}.replicationFactor`)
+  check.texts(topic['configs'], `${field}.configs`)
+  const place = { name: String(topic['name']), topicId: String(topic['topicId']) }
+  if (check.isCurrent) check.texts(topic['inheritedConfigs'], `${field}.inheritedConfigs`)
+  if (check.isCurrent && topic['delayedJobs'] !== null) {
+    const file = check.object(topic['delayedJobs'], `${field}.delayedJobs`)
+    checkStoredFile(check, file, `${field}.delayedJobs`, (sha256) => delayedJobsPath(place, sha256))
+    for (const name of ['delayedJobCount', 'scheduleCount']) check.integer(file[name], `${field}.delayedJobs.${name}`)
+  }
+  for (const [index, value] of check.list(topic['partitions'], `${field}.partitions`).entries()) {
+    const partition = check.object(value, `${field}.partitions[${index}]`) as unknown as BackupPartition
+    checkPartition(check, partition, partitionFolder(place, index), index, `${field}.partitions[${index}]`)
+  }
+}
+
+function checkPartition(
+  check: FieldCheck,
+  partition: BackupPartition,
+  folder: string,
+  index: number,
+  field: string,
+): void {
+  check.that(partition.partition === index, `${field}.partition`, partition.partition)
+  check.integer(partition.logStartOffset, `${field}.logStartOffset`)
+  check.integer(partition.endOffset, `${field}.endOffset`)
+  if (partition.lastBatch !== null) {
+    const { baseOffset, leaderEpoch } = check.object(partition.lastBatch, `${field}.lastBatch`)
+    check.integer(baseOffset, `${field}.lastBatch.baseOffset`)
+    check.integer(leaderEpoch, `${field}.lastBatch.leaderEpoch`)
+  }
+  checkRecordFiles(check, partition, folder, field)
+  if (!check.isCurrent) return
+  check.that(typeof partition.hasStaleKeys === 'boolean', `${field}.hasStaleKeys`, partition.hasStaleKeys)
+  if (partition.compacted === null) return
+  const compacted = check.object(partition.compacted, `${field}.compacted`)
+  const endOffset = check.integer(compacted['endOffset'], `${field}.compacted.endOffset`)
+  check.that(endOffset <= partition.endOffset, `${field}.compacted.endOffset`, endOffset)
+  checkRecordFiles(check, { endOffset, files: compacted['files'] }, folder, `${field}.compacted`)
+}
+
+function checkRecordFiles(
+  check: FieldCheck,
+  copy: { readonly endOffset: number; readonly files: unknown },
+  folder: string,
+  field: string,
+): void {
+  let end = 0
+  for (const [at, file] of check.list(copy.files, `${field}.files`).entries()) {
+    const name = `${field}.files[${at}]`
+    const fields = check.object(file, name)
+    for (const each of ['batchCount', 'recordCount', 'bytes']) check.integer(fields[each], `${name}.${each}`)
+    const startOffset = check.integer(fields['startOffset'], `${name}.startOffset`)
+    const endOffset = check.integer(fields['endOffset'], `${name}.endOffset`)
+    check.that(startOffset >= end, `${name}.startOffset`, startOffset)
+    check.that(endOffset > startOffset && endOffset <= copy.endOffset, `${name}.endOffset`, endOffset)
+    check.matches(SHA256, fields['sha256'], `${name}.sha256`)
+    const plainPath = String(fields['path']).replace(COMPACTED_DIRECTORY, '')
+    check.that(plainPath === `${folder}/${recordFileName(startOffset)}`, `${name}.path`, fields['path'])
+    end = endOffset
+  }
+}
+
+function checkGroup(check: FieldCheck, group: Fields, field: string): void {
+  check.text(group['groupId'], `${field}.groupId`)
+  for (const [at, offset] of check.list(group['offsets'], `${field}.offsets`).entries()) {
+    checkOffset(check, offset, `${field}.offsets[${at}]`)
+  }
+  if (!check.isCurrent) return
+  check.texts(group['settings'], `${field}.settings`)
+  if (group['protocol'] !== null) {
+    const { isClassic, protocolType } = check.object(group['protocol'], `${field}.protocol`)
+    check.that(typeof isClassic === 'boolean', `${field}.protocol.isClassic`, isClassic)
+    check.text(protocolType, `${field}.protocol.protocolType`)
+  }
+  for (const [at, progress] of check.list(group['queues'], `${field}.queues`).entries()) {
+    const name = `${field}.queues[${at}]`
+    const { endOffset, openJobs } = checkTopicPartition(check, progress, name)
+    check.integer(endOffset, `${name}.endOffset`)
+    for (const job of check.list(openJobs, `${name}.openJobs`)) {
+      check.that(Array.isArray(job) && job.length === 3 && job.every(Number.isSafeInteger), `${name}.openJobs`, job)
+    }
+  }
+}
+
+/** @returns all fields of the value. */
+function checkTopicPartition(check: FieldCheck, value: unknown, field: string): Fields {
+  const fields = check.object(value, field)
+  check.matches(TOPIC_NAME, fields['topic'], `${field}.topic`)
+  check.matches(TOPIC_ID, fields['topicId'], `${field}.topicId`)
+  check.integer(fields['partition'], `${field}.partition`)
+  return fields
+}
+
+function checkOffset(check: FieldCheck, value: unknown, field: string): void {
+  const { offset, leaderEpoch, metadata } = checkTopicPartition(check, value, field)
+  check.integer(offset, `${field}.offset`)
+  if (leaderEpoch !== null) check.integer(leaderEpoch, `${field}.leaderEpoch`)
+  check.text(metadata, `${field}.metadata`)
+}
+
+export function fieldsOf(value: unknown, field: string, refuse: Refuse): Fields {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
+  return refuse(`${field} is no JSON object`)
+}
+
+class FieldCheck {
+  /** False for version 1, which lacks some fields. */
+  readonly isCurrent: boolean
+  readonly #refuse: Refuse
+
+  constructor(refuse: Refuse, isCurrent: boolean) {
+    this.isCurrent = isCurrent
+    this.#refuse = refuse
+  }
+
+  that(holds: boolean, field: string, value: unknown): void {
+    if (!holds) this.#refuse(`${field} cannot be ${JSON.stringify(value)?.slice(0, 100) ?? 'missing'}`)
+  }
+
+  object(value: unknown, field: string): Fields {
+    return fieldsOf(value, field, this.#refuse)
+  }
+
+  list(value: unknown, field: string): readonly unknown[] {
+    this.that(Array.isArray(value), field, value)
+    return value as readonly unknown[]
+  }
+
+  text(value: unknown, field: string): void {
+    this.that(typeof value === 'string', field, value)
+  }
+
+  texts(value: unknown, field: string): void {
+    for (const [key, each] of Object.entries(this.object(value, field))) this.text(each, `${field}.${key}`)
+  }
+
+  matches(pattern: RegExp, value: unknown, field: string): void {
+    this.that(typeof value === 'string' && pattern.test(value), field, value)
+  }
+
+  integer(value: unknown, field: string): number {
+    this.that(Number.isSafeInteger(value) && Number(value) >= 0, field, value)
+    return Number(value)
+  }
+}

@@ -1,0 +1,33 @@
+/** Upgrades a manifest of version 1, which release 0.2.0 wrote. Its files stay as they are. */
+import { BACKUP_VERSION, type BackupManifest, type BackupTopic, newGroup, type Omission } from './manifest.ts'
+
+const OLD_FORMAT: Omission = {
+  code: 'OLD_BACKUP',
+  topicId: null,
+  message:
+    'release 0.2.0 saved no delayed jobs, schedules, group settings, dynamic settings or inherited topic settings; ' +
+    "restored topics inherit the target cluster's defaults, including retention",
+  hint: 'check the retention of restored topics; the next complete run of `stratalog backup` saves all of this',
+}
+
+/** @param old lacks the fields that version 2 has added. */
+export function upgradeManifest(old: BackupManifest): BackupManifest {
+  return {
+    ...old,
+    version: BACKUP_VERSION,
+    foundingId: null,
+    topics: old.topics.map(upgradeTopic),
+    groups: old.groups.map(({ groupId, offsets }) => ({ ...newGroup(groupId), offsets })),
+    settings: null,
+    omissions: [OLD_FORMAT],
+  }
+}
+
+function upgradeTopic(topic: BackupTopic): BackupTopic {
+  // Release 0.2.0 did not notice tombstones that were removed between two runs.
+  const isCompacted = topic.configs['cleanup.policy']?.includes('compact') ?? false
+  const partitions = topic.partitions.map((partition) => {
+    return { ...partition, compacted: null, hasStaleKeys: isCompacted && partition.files.length > 0 }
+  })
+  return { ...topic, inheritedConfigs: {}, delayedJobs: null, partitions }
+}

@@ -1,0 +1,99 @@
+/** Combines what a run has read with what earlier runs have saved. Pure. */
+import type { BackupPass } from './backup-run.ts'
+import {
+  type BackupGroup,
+  type BackupManifest,
+  type BackupPartition,
+  type BackupTopic,
+  currentFiles,
+  newGroup,
+} from './manifest.ts'
+
+interface InTopic {
+  readonly topicId: string
+  readonly partition: number
+}
+
+/** @param isComplete whether the run was for all topics; otherwise the state of the others stays. */
+export function withPass(manifest: BackupManifest, pass: BackupPass, isComplete: boolean): BackupManifest {
+  const topics = manifest.topics.map((topic) => {
+    const delayedJobs = pass.delayedJobs.get(topic.topicId)
+    return delayedJobs === undefined ? topic : { ...topic, delayedJobs }
+  })
+  const keptOmissions = manifest.omissions.filter(({ topicId }) =>
+    topicId === null ? !isComplete : !pass.topicIds.has(topicId),
+  )
+  const omissions = new Map(
+    [...keptOmissions, ...pass.omissions].map((each) => [`${each.topicId} ${each.message}`, each]),
+  )
+  return {
+    ...manifest,
+    topics,
+    groups: withinTopics(mergeGroups(manifest.groups, pass, isComplete), topics),
+    access: pass.access ?? manifest.access,
+    settings: pass.settings ?? manifest.settings,
+    omissions: [...omissions.values()],
+  }
+}
+
+/** A group keeps its saved positions in topics that the run did not read, including deleted ones. */
+function mergeGroups(saved: readonly BackupGroup[], pass: BackupPass, isComplete: boolean): readonly BackupGroup[] {
+  const found = pass.groups
+  if (found === null) return saved
+  const isFresh = ({ topicId }: InTopic): boolean => pass.topicIds.has(topicId)
+  const merged = <Each extends InTopic>(fresh: readonly Each[], old: readonly Each[]): Each[] => [
+    ...fresh.filter(isFresh),
+    ...old.filter((each) => !isFresh(each)),
+  ]
+  const savedById = new Map(saved.map((group) => [group.groupId, group]))
+  return [...new Set([...savedById.keys(), ...found.keys()])].sort().map((groupId) => {
+    const fresh = found.get(groupId) ?? newGroup(groupId)
+    const old = savedById.get(groupId) ?? newGroup(groupId)
+    const isInRun = isComplete || [...fresh.offsets, ...fresh.queues].some(isFresh)
+    return {
+      ...(isInRun ? fresh : old),
+      offsets: merged(fresh.offsets, old.offsets),
+      queues: merged(fresh.queues, old.queues),
+    }
+  })
+}
+
+/** Limits positions to the saved records, since a restored partition continues at their end. Drops groups that have nothing left. */
+function withinTopics(groups: readonly BackupGroup[], topics: readonly BackupTopic[]): BackupGroup[] {
+  const partitionsById = new Map(topics.map(({ topicId, partitions }) => [topicId, partitions]))
+  const limited = <Each extends InTopic>(all: readonly Each[], limit: (each: Each, end: number) => Each): Each[] =>
+    all.flatMap((each) => {
+      const end = partitionsById.get(each.topicId)?.[each.partition]?.endOffset
+      return end === undefined ? [] : [limit(each, end)]
+    })
+  return groups
+    .map((group) => ({
+      ...group,
+      offsets: limited(group.offsets, (each, end) => ({ ...each, offset: Math.min(each.offset, end) })),
+      queues: limited(group.queues, (each, end) => ({
+        ...each,
+        endOffset: Math.min(each.endOffset, end),
+        openJobs: each.openJobs.filter(([offset]) => offset < end),
+      })),
+    }))
+    .filter(hasState)
+}
+
+export function hasState({ protocol, settings, offsets, queues }: BackupGroup): boolean {
+  return protocol !== null || Object.keys(settings).length + offsets.length + queues.length > 0
+}
+
+/** Without topics that are gone, and without files whose records the cluster has deleted or that a compacted copy has replaced. */
+export function pruned(manifest: BackupManifest): BackupManifest {
+  const topics = manifest.topics
+    .filter(({ missingSince }) => missingSince === null)
+    .map((topic) => ({ ...topic, partitions: topic.partitions.map(prunedPartition) }))
+  const ids = new Set(topics.map(({ topicId }) => topicId))
+  const omissions = manifest.omissions.filter(({ topicId }) => topicId === null || ids.has(topicId))
+  return { ...manifest, topics, groups: withinTopics(manifest.groups, topics), omissions }
+}
+
+function prunedPartition(partition: BackupPartition): BackupPartition {
+  const files = currentFiles(partition).filter(({ endOffset }) => endOffset > partition.logStartOffset)
+  return { ...partition, files, compacted: null }
+}

@@ -1,0 +1,79 @@
+/**
+ * Brings the backup of one partition up to date, so that a restore gives every key the value that it has in the cluster.
+ *
+ * Appending the new batches is not enough once a log is compacted:
+ * - A tombstone may have been removed before it was saved, while the backup has the value that it deleted. The broker flags the batch, and
+ *   the partition is then copied again from its start.
+ * - A value may have been removed in favour of a record beyond the end that the run has planned. The copy then continues to the new end.
+ */
+import { randomBytes } from 'node:crypto'
+import {
+  type BackupFile,
+  type BackupPartition,
+  type BackupTopic,
+  effectiveConfig,
+  newPartition,
+  partitionFolder,
+} from './manifest.ts'
+import { type CopyContext, PartitionCopy } from './partition-copy.ts'
+
+const ROUNDS_MAX = 8
+
+/**
+ * @param end of the log, exclusive.
+ * @returns false if compaction has overtaken every round. Errors: those of {@link PartitionCopy.run}.
+ */
+export async function backUpPartition(
+  context: CopyContext,
+  topic: BackupTopic,
+  partition: BackupPartition,
+  end: number,
+): Promise<boolean> {
+  const { source, signal } = context
+  let targetEnd = end
+  let previousCount = -1
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    const isFirstCopy = partition.endOffset <= partition.logStartOffset
+    const options = isFirstCopy ? { tombstonesSafeUntilMs: tombstonesSafeUntilMs(topic) } : {}
+    const copy = new PartitionCopy(context, topic, partition, options)
+    await copy.run(targetEnd)
+    if (!partition.hasStaleKeys && !copy.sawCompaction) return true
+    for (let attempt = 0; partition.hasStaleKeys && attempt < ROUNDS_MAX; attempt++) {
+      const count = await copyAgain(context, topic, partition)
+      // Compaction only removes records, so two copies of equal size show a log that did not change in between.
+      if (attempt > 0 && count === previousCount) partition.hasStaleKeys = false
+      previousCount = count
+      context.onFile()
+    }
+    const [bounds] = await source.bounds([{ topic: topic.name, partition: partition.partition }], { signal })
+    targetEnd = bounds!.visibleEnd
+    if (targetEnd <= partition.endOffset) return !partition.hasStaleKeys
+  }
+  return false
+}
+
+/** Replaces the partition's compacted copy. @returns its number of records. */
+async function copyAgain(context: CopyContext, topic: BackupTopic, partition: BackupPartition): Promise<number> {
+  const { endOffset } = partition
+  const copy = { ...newPartition(partition.partition), logStartOffset: Math.min(partition.logStartOffset, endOffset) }
+  const options = {
+    directory: `${partitionFolder(topic, partition.partition)}/compacted-${randomBytes(4).toString('hex')}`,
+    tombstonesSafeUntilMs: tombstonesSafeUntilMs(topic),
+  }
+  const quiet: CopyContext = {
+    ...context,
+    onRead: () => undefined,
+    // The first copy has what the cluster deletes meanwhile.
+    onMissed: (missed) => (missed.cause === 'corrupt' ? context.onMissed(missed) : undefined),
+  }
+  await new PartitionCopy(quiet, topic, copy, options).run(endOffset)
+  partition.compacted = { endOffset, files: copy.files }
+  partition.logStartOffset = Math.max(partition.logStartOffset, copy.logStartOffset)
+  partition.hasStaleKeys = copy.hasStaleKeys
+  return copy.files.reduce((sum: number, { recordCount }: BackupFile) => sum + recordCount, 0)
+}
+
+/** A tombstone outlives the values that it deletes by `delete.retention.ms`, so a copy from the start that is faster sees both or neither. */
+function tombstonesSafeUntilMs(topic: BackupTopic): number {
+  return performance.now() + Number(effectiveConfig(topic, 'delete.retention.ms') ?? 0)
+}

@@ -1,0 +1,106 @@
+/** Saves and restores users, ACLs and quotas. A restore keeps what the cluster already has. */
+import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
+import { AdminService, nameOfCode, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
+import { usageError } from '../../command-error.ts'
+import { counted } from '../../output/quantity.ts'
+import type { BackupPass, BackupRun } from '../backup-run.ts'
+import { type BackupCredential, usersFileName } from '../manifest.ts'
+import { listed, type RestoreRun } from '../restore-run.ts'
+
+/** ACLs of one request. */
+const ACLS_AT_ONCE = 1_000
+
+/** Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST from a broker of release 0.1.0. */
+export async function saveAccess({ client, store, options }: BackupRun, pass: BackupPass): Promise<void> {
+  if (!options.withAccess) return
+  const { signal } = options
+  const { security } = client.admin
+  try {
+    const credentials = await readCredentials(client, signal)
+    const acls = await security.listAcls({}, { signal })
+    const quotas = await security.listQuotas({ signal })
+    const users = await store.writeText(usersFileName, [`${JSON.stringify(credentials, null, 1)}\n`])
+    pass.access = { users, acls, quotas }
+  } catch (error) {
+    if (!isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED') && !isStratalogError(error, 'INVALID_REQUEST'))
+      throw error
+    const hint =
+      'Saving users needs Alter on the cluster, and brokers of release 0.2.0 or later. Omit them with --no-access.'
+    throw new StratalogError(error.code, error.message, { cause: error, hint })
+  }
+}
+
+async function readCredentials(client: Client, signal: AbortSignal): Promise<BackupCredential[]> {
+  const { users } = await client.call(AdminService.exportUsers, {}, { signal })
+  return users.flatMap(({ name, verifiers }) =>
+    (verifiers ?? []).map(({ mechanism, iterations, salt, storedKey, serverKey }) => ({
+      user: name ?? '',
+      mechanism: nameOfCode(SCRAM_MECHANISMS, mechanism) ?? `unknown-${mechanism}`,
+      iterations: iterations ?? 0,
+      salt: base64(salt),
+      storedKey: base64(storedKey),
+      serverKey: base64(serverKey),
+    })),
+  )
+}
+
+function base64(bytes: Uint8Array | null | undefined): string {
+  return Buffer.from(bytes ?? []).toString('base64')
+}
+
+/** Errors: CLUSTER_AUTHORIZATION_FAILED and others of the cluster; BACKUP_DAMAGED. */
+export async function restoreAccess(run: RestoreRun): Promise<void> {
+  const { client, store, plan, options } = run
+  if (plan.access === null) return
+  const { users, acls, quotas } = plan.access
+  const { signal } = options
+  const lines: string[] = []
+  for await (const line of store.readLines(users)) lines.push(line)
+  const { security } = client.admin
+  const known = new Set((await security.listUsers([], { signal })).map(({ name }) => name))
+  const credentials = new Map<string, BackupCredential[]>()
+  for (const credential of JSON.parse(lines.join('')) as BackupCredential[]) {
+    credentials.set(credential.user, [...(credentials.get(credential.user) ?? []), credential])
+  }
+  for (const [user, each] of credentials) {
+    if (known.has(user)) continue
+    await client.call(AdminService.setPassword, { user, verifiers: each.map(verifierOf) }, { signal })
+  }
+  for (let at = 0; at < acls.length; at += ACLS_AT_ONCE) {
+    await security.createAcls(acls.slice(at, at + ACLS_AT_ONCE), { signal })
+  }
+  const present = await security.listQuotas({ signal })
+  for (const { entity, quotas: saved } of quotas) {
+    const own = present.find((other) => JSON.stringify(other.entity) === JSON.stringify(entity))?.quotas ?? {}
+    const set = Object.fromEntries(Object.entries(saved).filter(([key]) => !Object.hasOwn(own, key)))
+    if (Object.keys(set).length > 0) await security.setQuotas(entity, { set }, { signal })
+  }
+  const keptUsers = [...credentials.keys()].filter((user) => known.has(user))
+  const userCount = credentials.size - keptUsers.length
+  run.access = { userCount, keptUsers, aclCount: acls.length, quotaCount: quotas.length }
+  if (keptUsers.length === 0) return
+  options.onWarning({
+    code: 'USERS_KEPT',
+    message: `${counted(keptUsers.length, 'user')} of the backup existed and keep their passwords: ${listed(keptUsers)}`,
+    hint: 'change a password with `stratalog user add NAME --replace`',
+  })
+}
+
+function verifierOf({
+  user,
+  mechanism,
+  iterations,
+  salt,
+  storedKey,
+  serverKey,
+}: BackupCredential): stratalog.v1.PasswordVerifier.$Properties {
+  const code = Object.entries(SCRAM_MECHANISMS).find(([name]) => name === mechanism)?.[1]
+  if (code === undefined) {
+    throw usageError(
+      `this release does not know ${mechanism}, with which ${user} authenticates`,
+      'use a later release, or --no-access',
+    )
+  }
+  const bytes = (text: string): Buffer => Buffer.from(text, 'base64')
+  return { mechanism: code, iterations, salt: bytes(salt), storedKey: bytes(storedKey), serverKey: bytes(serverKey) }
+}

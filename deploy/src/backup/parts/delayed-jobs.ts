@@ -1,0 +1,144 @@
+/** Saves and restores delayed jobs, schedules, and the job ids that queues keep for deduplication. Memory holds one page of them. */
+import { StratalogError, type TopicMetadata } from '@stratalog/client'
+import { BackupService, stratalog } from '@stratalog/proto'
+import {
+  type BackupPass,
+  type BackupRun,
+  isTopicDeleted,
+  isUnsupported,
+  itemError,
+  listChosenTopics,
+} from '../backup-run.ts'
+import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
+import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
+import { DEAD_SUFFIX, type PlannedTopic } from '../restore-plan.ts'
+import { type RestoreRun, restoreItem } from '../restore-run.ts'
+
+type JobMessage = stratalog.v1.StoredDelayedJob.$Properties
+
+/** Limits of one import request. */
+const PAGE_JOBS_MAX = 1000
+const PAGE_CHARS_MAX = 1024 * 1024
+
+export async function saveDelayedJobs(run: BackupRun, pass: BackupPass): Promise<void> {
+  // The same coordinators have just failed.
+  if (pass.groups === null) return
+  const topics = await listChosenTopics(run)
+  // A job that its queue rejects moves to the dead letters, so those are read afterwards.
+  const isDead = ({ name }: TopicMetadata): boolean => name.endsWith(DEAD_SUFFIX)
+  try {
+    for (const round of [topics.filter((topic) => !isDead(topic)), topics.filter(isDead)]) {
+      await eachOf(round, REQUESTS_IN_FLIGHT, (topic) => saveQueue(run, pass, topic))
+    }
+  } catch (error) {
+    if (!isUnsupported(error)) throw error
+    pass.omitUnsupported('delayed-jobs')
+  }
+}
+
+async function saveQueue(run: BackupRun, pass: BackupPass, topic: TopicMetadata): Promise<void> {
+  const topicId = topic.topicId.toString('hex')
+  try {
+    pass.delayedJobs.set(topicId, await exportJobs(run, topic.name, topicId))
+  } catch (error) {
+    if (isUnsupported(error)) throw error
+    const cause = itemError(error)
+    if (isTopicDeleted(cause)) return
+    const text = `the delayed jobs of ${topic.name} could not be read: ${cause.message}`
+    pass.fail(new StratalogError(cause.code, text, { cause }), topicId)
+  }
+}
+
+async function exportJobs(
+  { client, store, options }: BackupRun,
+  name: string,
+  topicId: string,
+): Promise<DelayedJobsFile | null> {
+  const pageAfter = (afterId: string): Promise<stratalog.v1.ExportDelayedJobsResponse> =>
+    client.call(BackupService.exportDelayedJobs, { queue: name, afterId }, { signal: options.signal })
+  const first = await pageAfter('')
+  if (first.jobs.length === 0) return null
+  const counts = { delayedJobCount: 0, scheduleCount: 0 }
+  async function* chunks(): AsyncGenerator<string> {
+    for (let page = first; ; page = await pageAfter(page.nextAfterId)) {
+      const jobs = page.jobs.map(savedJob)
+      for (const { isPut, everyMs, cron } of jobs) {
+        if (!isPut) counts[everyMs > 0 || cron !== '' ? 'scheduleCount' : 'delayedJobCount']++
+      }
+      yield jobs.map((job) => `${JSON.stringify(job)}\n`).join('')
+      if (page.nextAfterId === '') return
+    }
+  }
+  const file = await store.writeText((sha256) => delayedJobsPath({ name, topicId }, sha256), chunks())
+  return { ...file, ...counts }
+}
+
+export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
+  await eachOf(run.plan.topics, REQUESTS_IN_FLIGHT, async ({ name, saved }) => {
+    const file = saved.delayedJobs
+    if (file !== null) await restoreItem(run, `the delayed jobs of ${name}`, () => importJobs(run, name, file))
+  })
+}
+
+/** Whether an earlier run has reached the topic's delayed jobs. Its records are then complete, and due jobs may follow them. */
+export async function hasImportBegun(run: RestoreRun, { name, saved }: PlannedTopic): Promise<boolean> {
+  return saved.delayedJobs !== null && (await importPage(run, name, saved.delayedJobs, 0, [])).hasBegun
+}
+
+async function importJobs(run: RestoreRun, queue: string, file: DelayedJobsFile): Promise<void> {
+  let firstIndex = 0
+  let jobs: JobMessage[] = []
+  let chars = 0
+  const flush = async (): Promise<void> => {
+    if (jobs.length > 0) await importPage(run, queue, file, firstIndex, jobs)
+    firstIndex += jobs.length
+    jobs = []
+    chars = 0
+  }
+  for await (const line of run.store.readLines(file)) {
+    if (jobs.length >= PAGE_JOBS_MAX || chars + line.length > PAGE_CHARS_MAX) await flush()
+    jobs.push(jobMessage(JSON.parse(line) as BackupJob))
+    chars += line.length
+  }
+  await flush()
+}
+
+function importPage(
+  { client, options }: RestoreRun,
+  queue: string,
+  { sha256: importId }: DelayedJobsFile,
+  firstIndex: number,
+  jobs: JobMessage[],
+): Promise<stratalog.v1.ImportDelayedJobsResponse> {
+  return client.call(BackupService.importDelayedJobs, { queue, importId, firstIndex, jobs }, { signal: options.signal })
+}
+
+function savedJob(message: JobMessage): BackupJob {
+  const text = (bytes: Uint8Array | null | undefined): string | null =>
+    bytes ? Buffer.from(bytes).toString('base64') : null
+  const { id, dueMs, everyMs, cron, timeZone, priority, keepsId, isPut, key, value, headers } =
+    stratalog.v1.StoredDelayedJob.create(message)
+  return {
+    id,
+    dueMs,
+    everyMs,
+    cron,
+    timeZone,
+    priority,
+    keepsId,
+    isPut,
+    key: text(key),
+    value: text(value),
+    headers: headers.map((header) => ({ key: header.key ?? '', value: text(header.value) })),
+  }
+}
+
+function jobMessage({ key, value, headers, ...job }: BackupJob): JobMessage {
+  const bytes = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text, 'base64'))
+  return {
+    ...job,
+    key: bytes(key),
+    value: bytes(value),
+    headers: headers.map((header) => ({ key: header.key, value: bytes(header.value) })),
+  }
+}

@@ -1,0 +1,165 @@
+/** Saves and restores groups of every type: their protocol, settings, committed offsets and queue progress. */
+import { isStratalogError, StratalogError } from '@stratalog/client'
+import { BackupService, stratalog } from '@stratalog/proto'
+import { type BackupPass, type BackupRun, isUnsupported, itemError, listChosenTopics } from '../backup-run.ts'
+import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
+import { type BackupGroup, type BackupOffset, type BackupQueueProgress, newGroup } from '../manifest.ts'
+import { listed, type RestoreRun, restoreItem } from '../restore-run.ts'
+
+const v1 = stratalog.v1
+
+/** Longest wait of one request for open transactions. It only has to outlast the delivery of commit markers. */
+const TRANSACTION_WAIT_MS_MAX = 2000
+
+type GroupDraft = { -readonly [Field in keyof BackupGroup]: BackupGroup[Field] } & {
+  offsets: BackupOffset[]
+  queues: BackupQueueProgress[]
+}
+
+export async function saveGroups(run: BackupRun, pass: BackupPass): Promise<void> {
+  try {
+    pass.groups = await exportGroups(run, pass).catch((error: unknown) => {
+      if (isUnsupported(error)) return fetchOffsets(run, pass)
+      throw error
+    })
+  } catch (error) {
+    const cause = itemError(error)
+    // A topic that the options name does not exist.
+    if (cause.code === 'UNKNOWN_TOPIC_OR_PARTITION') throw cause
+    const text = `groups and delayed jobs could not be read: ${cause.message}`
+    pass.fail(new StratalogError(cause.code, text, { cause }), null)
+  }
+}
+
+async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<string, BackupGroup>> {
+  const { client, options } = run
+  const transactionWaitMs = Math.min(options.transactionWaitMs, TRANSACTION_WAIT_MS_MAX)
+  const call = { signal: options.signal, timeoutMs: client.options.requestTimeoutMs + transactionWaitMs }
+  const entries: stratalog.v1.GroupStateEntry.$Properties[] = []
+  const denied = new Set<string>()
+  for (let cursor: stratalog.v1.GroupCursor.$Properties | null | undefined = {}; cursor; ) {
+    const request: stratalog.v1.ExportGroupsRequest.$Properties = { cursor, transactionWaitMs }
+    const page = await client.call(BackupService.exportGroups, request, call)
+    for (const entry of page.entries) entries.push(entry)
+    for (const groupId of page.deniedGroups) denied.add(groupId)
+    cursor = page.next
+  }
+  const names = new Map((await listChosenTopics(run)).map(({ name, topicId }) => [topicId.toString('hex'), name]))
+  const groups = new Map<string, GroupDraft>()
+  for (const entry of entries) {
+    const groupId = entry.groupId ?? ''
+    const group = groups.get(groupId) ?? { ...newGroup(groupId), offsets: [], queues: [] }
+    groups.set(groupId, group)
+    addEntry(group, entry, names)
+  }
+  if (denied.size === 0) return groups
+  pass.omissions.push({
+    code: 'NOT_AUTHORIZED',
+    topicId: null,
+    message: `the state or the settings of these groups were not saved: ${listed([...denied])}`,
+    hint: 'grant Describe and DescribeConfigs on the groups',
+  })
+  return withSavedState(run, groups, (groupId) => denied.has(groupId))
+}
+
+/** @param names of the run's topics, by id. State in other topics is ignored. */
+function addEntry(
+  group: GroupDraft,
+  { protocol, settings, offset, queue }: stratalog.v1.GroupStateEntry.$Properties,
+  names: ReadonlyMap<string, string>,
+): void {
+  if (protocol) group.protocol = { isClassic: protocol.isClassic ?? false, protocolType: protocol.protocolType ?? '' }
+  if (settings) group.settings = { ...settings.settings }
+  const topicId = Buffer.from((offset ?? queue)?.topicId ?? []).toString('hex')
+  const topic = names.get(topicId)
+  if (topic === undefined) return
+  if (offset) {
+    const { partition, offset: committed, leaderEpoch, metadata } = v1.GroupOffset.create(offset)
+    const epoch = leaderEpoch < 0 ? null : leaderEpoch
+    group.offsets.push({ topic, topicId, partition, offset: committed, leaderEpoch: epoch, metadata })
+  }
+  if (queue) {
+    const { partition, endOffset, openOffsets, attempts, notBeforeMs } = v1.QueueProgress.create(queue)
+    const openJobs = openOffsets.map((each, index) => [each, attempts[index]!, notBeforeMs[index]!] as const)
+    group.queues.push({ topic, topicId, partition, endOffset, openJobs })
+  }
+}
+
+/** For brokers of an earlier release, which report committed offsets only. */
+async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<string, BackupGroup>> {
+  const { admin } = run.client
+  const { signal } = run.options
+  const { groups, errors } = await admin.listGroups({ signal })
+  if (errors[0] !== undefined) throw errors[0]
+  const found = new Map<string, BackupGroup>()
+  await eachOf(groups, REQUESTS_IN_FLIGHT, async ({ groupId }) => {
+    const committed = await admin.fetchOffsets(groupId, [], { signal }).catch((error: unknown) => {
+      // A queue group has no offsets.
+      if (isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) return []
+      throw error
+    })
+    const offsets = committed.flatMap(({ topic, topicId, partition, offset, leaderEpoch, metadata, error }) => {
+      if (error !== null) throw error
+      return offset === null
+        ? []
+        : [{ topic, topicId: topicId.toString('hex'), partition, offset, leaderEpoch, metadata }]
+    })
+    found.set(groupId, { ...newGroup(groupId), offsets })
+  })
+  pass.omitUnsupported('groups', 'queue progress and group settings')
+  return withSavedState(run, found, (groupId) => found.has(groupId))
+}
+
+/** Completes groups that could be read only in part with what the previous run saved. */
+function withSavedState(
+  { manifest }: BackupRun,
+  found: ReadonlyMap<string, BackupGroup>,
+  isPartial: (groupId: string) => boolean,
+): Map<string, BackupGroup> {
+  const groups = new Map(found)
+  for (const saved of manifest.groups.filter(({ groupId }) => isPartial(groupId))) {
+    const fresh = found.get(saved.groupId) ?? newGroup(saved.groupId)
+    const hasPosition = fresh.offsets.length + fresh.queues.length > 0
+    groups.set(saved.groupId, { ...(hasPosition ? fresh : saved), settings: saved.settings })
+  }
+  return groups
+}
+
+export async function restoreGroups(run: RestoreRun): Promise<void> {
+  const { groups } = run.plan
+  // Done jobs are deleted once a queue's own group has begun, so every other group must have its progress by then.
+  const isOwn = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
+  for (const round of [groups.filter((group) => !isOwn(group)), groups.filter(isOwn)]) {
+    await eachOf(round, REQUESTS_IN_FLIGHT, (group) => {
+      return restoreItem(run, `the state of group ${group.groupId}`, () => restoreGroup(run, group))
+    })
+  }
+}
+
+async function restoreGroup({ client, targets, options }: RestoreRun, group: BackupGroup): Promise<void> {
+  const { groupId, protocol, settings, offsets, queues } = group
+  const { signal } = options
+  const importState = (state: stratalog.v1.ImportGroupStateRequest.$Properties): Promise<unknown> =>
+    client.call(BackupService.importGroupState, { groupId, ...state }, { signal })
+  if (offsets.length > 0) {
+    // Leader epochs are those of the old cluster.
+    const commits = offsets.map(({ topic, partition, offset, metadata }) => {
+      return { topic, partition, offset, metadata, topicId: targets.get(topic)!.topicId }
+    })
+    for (const { error } of await client.admin.commitOffsets(groupId, commits, { signal }))
+      if (error !== null) throw error
+  }
+  if (protocol !== null) await importState({ protocol })
+  if (Object.keys(settings).length > 0) await importState({ settings: { settings } })
+  for (const { topic, partition, endOffset, openJobs } of queues) {
+    const queue = {
+      topicId: targets.get(topic)!.topicId,
+      partition,
+      endOffset,
+      openOffsets: openJobs.map(([offset]) => offset),
+      attempts: openJobs.map(([, attempts]) => attempts),
+      notBeforeMs: openJobs.map(([, , notBeforeMs]) => notBeforeMs),
+    }
+    await importState({ queue })
+  }
+}

@@ -1,0 +1,229 @@
+/** Saves topics with their settings and their new records. */
+import { delay, isStratalogError, type OffsetAnswer, type TopicMetadata } from '@stratalog/client'
+import { clusterSource } from '@stratalog/consumer'
+import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
+import type { BackupFolder } from '../backup-folder.ts'
+import {
+  type BackupPass,
+  type BackupProgress,
+  type BackupRun,
+  isTopicDeleted,
+  itemError,
+  listChosenTopics,
+} from '../backup-run.ts'
+import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
+import {
+  type BackupOffset,
+  type BackupPartition,
+  type BackupTopic,
+  effectiveConfig,
+  newPartition,
+} from '../manifest.ts'
+import { backUpPartition } from '../partition-backup.ts'
+import type { CopyContext } from '../partition-copy.ts'
+import { resumesAtStart } from '../resumed-offsets.ts'
+import { saveTopicConfigs } from './topic-configs.ts'
+
+/** A manifest may have megabytes: it is not written more often than this while records are copied. */
+const SAVE_INTERVAL_MS = 5_000
+const TRANSACTION_POLL_MS = 50
+
+interface SavedPartition {
+  readonly topic: BackupTopic
+  readonly partition: BackupPartition
+}
+
+interface Work extends SavedPartition {
+  readonly end: number
+  /** As the previous pass or run saw it. */
+  readonly formerStartOffset: number
+}
+
+/** What was read before an error is kept. Errors: those that end the run. */
+export async function saveRecords(run: BackupRun, pass: BackupPass, folder: BackupFolder): Promise<void> {
+  const chosen = await listChosenTopics(run)
+  for (const { topicId } of chosen) pass.topicIds.add(topicId.toString('hex'))
+  run.manifest = { ...run.manifest, topics: mergeTopics(run.manifest.topics, chosen, run.options.topics.length === 0) }
+  const topics = run.manifest.topics.filter(({ topicId }) => pass.topicIds.has(topicId))
+  await eachOf(topics, REQUESTS_IN_FLIGHT, (topic) => saveTopicConfigs(run, pass, topic))
+  const work = await planWork(run, pass, topics)
+  const offsetCount = work.reduce((sum, { partition, end }) => sum + Math.max(0, end - partition.endOffset), 0)
+  run.progress = {
+    ...run.progress,
+    offsetCount,
+    doneOffsetCount: 0,
+    partitionCount: work.length,
+    donePartitionCount: 0,
+  }
+  const context = copyContext(run, folder)
+  try {
+    await eachOf(work, run.options.parallelism, async (each) => {
+      await copyPartition(context, pass, each)
+      advance(run, { donePartitionCount: 1 })
+    })
+  } catch (error) {
+    if (!isStratalogError(error, 'OUTPUT_FAILED')) folder.save(run.manifest)
+    throw error
+  }
+  await advanceToLogStarts(run, pass, work)
+}
+
+/** See resumed-offsets.ts. */
+async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readonly Work[]): Promise<void> {
+  if (pass.groups === null) return
+  const starts = new Map(
+    work.map(({ topic, partition }) => [`${topic.topicId}/${partition.partition}`, partition.logStartOffset]),
+  )
+  const groups = new Map(pass.groups)
+  await eachOf([...groups.values()], REQUESTS_IN_FLIGHT, async (group) => {
+    const offsets: BackupOffset[] = []
+    for (const each of group.offsets) {
+      const start = starts.get(`${each.topicId}/${each.partition}`) ?? 0
+      const resumes = await resumesAtStart(run.client, each, start, run.options.signal).catch((error: unknown) => {
+        if (!isTopicDeleted(itemError(error))) pass.fail(itemError(error), each.topicId)
+        return false
+      })
+      offsets.push(resumes ? { ...each, offset: start } : each)
+    }
+    groups.set(group.groupId, { ...group, offsets })
+  })
+  pass.groups = groups
+}
+
+function copyContext(run: BackupRun, folder: BackupFolder): CopyContext {
+  const { signal, skipCorrupt, onMissed, bytesPerSecondMax } = run.options
+  let savedAtMs = performance.now()
+  return {
+    folder,
+    source: clusterSource(run.client),
+    limiter: bytesPerSecondMax === null ? null : new RateLimiter(createRateLimit(bytesPerSecondMax)),
+    signal,
+    skipCorrupt,
+    onMissed,
+    onRead: (doneOffsetCount, recordCount, bytes) => advance(run, { doneOffsetCount, recordCount, bytes }),
+    onFile: () => {
+      if (performance.now() - savedAtMs < SAVE_INTERVAL_MS) return
+      folder.save(run.manifest)
+      savedAtMs = performance.now()
+    },
+  }
+}
+
+function advance(run: BackupRun, added: Partial<BackupProgress>): void {
+  const progress = { ...run.progress }
+  for (const field of Object.keys(added) as (keyof BackupProgress)[]) progress[field] += added[field] ?? 0
+  run.progress = { ...progress, offsetCount: Math.max(progress.offsetCount, progress.doneOffsetCount) }
+  run.options.onProgress(run.progress)
+}
+
+async function copyPartition(context: CopyContext, pass: BackupPass, work: Work): Promise<void> {
+  const { topic, partition, end } = work
+  const { topicId } = topic
+  const name = `${topic.name}-${partition.partition}`
+  const deletesDoneJobs = effectiveConfig(topic, 'queue.done.jobs') === 'delete'
+  // A queue deletes done jobs all the time, and a restore does not need them.
+  const onMissed: CopyContext['onMissed'] = (missed) => {
+    if (!deletesDoneJobs || missed.cause !== 'deleted') context.onMissed(missed)
+  }
+  try {
+    if (!(await backUpPartition({ ...context, onMissed }, topic, partition, end))) {
+      const message = `${name} was compacted faster than it was read, so some keys may be missing or outdated`
+      pass.omissions.push({ code: 'OVERTAKEN', topicId, message, hint: 'raise min.compaction.lag.ms of the topic' })
+    }
+  } catch (error) {
+    const cause = itemError(error)
+    if (isTopicDeleted(cause)) topic.missingSince ??= new Date().toISOString()
+    else pass.fail(cause, topicId)
+    return
+  }
+  if (deletesDoneJobs && hasLostOpenJobs(pass, work)) {
+    pass.isOvertaken = true
+    const message = `jobs of ${name} were finished and deleted during the run, so their results or dead letters may be missing`
+    pass.omissions.push({
+      code: 'OVERTAKEN',
+      topicId,
+      message,
+      hint: 'run the backup again when the queue is less busy',
+    })
+  }
+}
+
+/** Whether the queue has deleted jobs that were not done when its progress was read. What they led to may lie beyond the saved ends. */
+function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStartOffset }: Work): boolean {
+  if (groups === null || partition.logStartOffset <= formerStartOffset) return false
+  const firstOpenOffsets = [...groups.values()]
+    .flatMap(({ queues }) => queues)
+    .filter((progress) => progress.topicId === topic.topicId && progress.partition === partition.partition)
+    .map(({ endOffset, openJobs }) => openJobs[0]?.[0] ?? endOffset)
+  return firstOpenOffsets.length === 0 || firstOpenOffsets.some((offset) => offset < partition.logStartOffset)
+}
+
+/** The entries of the last run with today's topics and partitions. A topic that was deleted and re-created has two. */
+function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetadata[], isAll: boolean): BackupTopic[] {
+  const ids = new Set(chosen.map(({ topicId }) => topicId.toString('hex')))
+  const names = new Set(chosen.map(({ name }) => name))
+  const topics = new Map(saved.map((topic) => [topic.topicId, topic]))
+  for (const topic of saved) {
+    if (!ids.has(topic.topicId) && (isAll || names.has(topic.name))) topic.missingSince ??= new Date().toISOString()
+  }
+  for (const { name, topicId: idBytes, configs, replicationFactor, partitions } of chosen) {
+    const topicId = idBytes.toString('hex')
+    const entry: BackupTopic = topics.get(topicId) ?? {
+      name,
+      topicId,
+      missingSince: null,
+      replicationFactor,
+      configs,
+      inheritedConfigs: {},
+      delayedJobs: null,
+      partitions: [],
+    }
+    topics.set(topicId, Object.assign(entry, { missingSince: null, replicationFactor }))
+    while (entry.partitions.length < partitions.length) entry.partitions.push(newPartition(entry.partitions.length))
+  }
+  return [...topics.values()].sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
+}
+
+/**
+ * The partitions with their ends. An open transaction hides all records behind it, including acknowledged ones, so the ends are read
+ * again until they have passed what was written when the call began.
+ */
+async function planWork(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<Work[]> {
+  const { signal, transactionWaitMs } = run.options
+  const saved = topics.flatMap((topic) => topic.partitions.map((partition) => ({ topic, partition })))
+  const first = await readEnds(run, saved)
+  const isHidden = ({ lastStableOffset }: OffsetAnswer, index: number): boolean =>
+    lastStableOffset !== undefined && lastStableOffset < first[index]!.highWatermark
+  const deadlineMs = performance.now() + transactionWaitMs
+  let ends = first
+  while (ends.some(isHidden) && performance.now() < deadlineMs) {
+    await delay(TRANSACTION_POLL_MS, signal)
+    ends = await readEnds(run, saved)
+  }
+  return saved.flatMap(({ topic, partition }, index) => {
+    const { logStartOffset, visibleEnd, error } = ends[index]!
+    if (error !== null) {
+      if (isTopicDeleted(error)) topic.missingSince ??= new Date().toISOString()
+      else pass.fail(error, topic.topicId)
+      return []
+    }
+    if (isHidden(ends[index]!, index)) {
+      pass.omissions.push({
+        code: 'TRANSACTION_OPEN',
+        topicId: topic.topicId,
+        message: `${topic.name}-${partition.partition} is saved only up to offset ${visibleEnd}, because a transaction is open there`,
+        hint: 'see `stratalog transaction list`, or raise --transaction-wait',
+      })
+    }
+    const formerStartOffset = partition.logStartOffset
+    partition.logStartOffset = logStartOffset
+    return [{ topic, partition, end: visibleEnd, formerStartOffset }]
+  })
+}
+
+function readEnds({ client, options }: BackupRun, saved: readonly SavedPartition[]): Promise<OffsetAnswer[]> {
+  const queries = saved.map(({ topic, partition }) => {
+    return { topic: topic.name, partition: partition.partition, position: 'latest' as const }
+  })
+  return client.admin.listOffsets(queries, { signal: options.signal })
+}

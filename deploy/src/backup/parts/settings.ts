@@ -1,0 +1,72 @@
+/** Saves and restores dynamic broker settings. A restore keeps the values that the cluster already has. */
+import { type Client, isStratalogError } from '@stratalog/client'
+import { BackupService } from '@stratalog/proto'
+import { type BackupPass, type BackupRun, isUnsupported } from '../backup-run.ts'
+import type { BackupSettings } from '../manifest.ts'
+import { listed, type RestoreRun, restoreItem } from '../restore-run.ts'
+
+const TOPIC_DEFAULTS = 'topic.defaults.'
+
+export async function saveSettings({ client, options }: BackupRun, pass: BackupPass): Promise<void> {
+  if (!options.withSettings) return
+  try {
+    pass.settings = await readSettings(client, options.signal)
+  } catch (error) {
+    if (isUnsupported(error)) return pass.omitUnsupported('settings')
+    if (!isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
+    pass.omissions.push({
+      code: 'NOT_AUTHORIZED',
+      topicId: null,
+      message: 'dynamic settings were not saved, because that needs DescribeConfigs on the cluster',
+      hint: 'grant the permission, or omit them with --no-settings',
+    })
+  }
+}
+
+async function readSettings(client: Client, signal: AbortSignal): Promise<BackupSettings[]> {
+  const { scopes } = await client.call(BackupService.exportSettings, {}, { signal })
+  return scopes.map(({ brokerId, settings }) => ({ brokerId: brokerId ?? null, settings: { ...settings } }))
+}
+
+export async function restoreSettings(run: RestoreRun): Promise<void> {
+  const { client, plan, options } = run
+  const { signal } = options
+  if (plan.settings.length === 0) return
+  await restoreItem(run, 'the dynamic settings', async () => {
+    const present = await readSettings(client, signal)
+    const obstacleOf = await findObstacles(run)
+    const skipped: string[] = []
+    for (const { brokerId, settings } of plan.settings) {
+      const own = present.find((scope) => scope.brokerId === brokerId)?.settings ?? {}
+      for (const [key, value] of Object.entries(settings)) {
+        if (own[key] === value) continue
+        const name = `${key}=${value}${brokerId === null ? '' : ` of broker ${brokerId}`}`
+        const obstacle = Object.hasOwn(own, key) ? `the cluster has ${own[key]}` : obstacleOf(brokerId, key)
+        const change = () => client.admin.alterBrokerConfig(brokerId, { set: { [key]: value } }, { signal })
+        if (obstacle === null) await restoreItem(run, `the setting ${name}`, change)
+        else skipped.push(`${name} (${obstacle})`)
+      }
+    }
+    if (skipped.length === 0) return
+    const message = `dynamic settings were not restored: ${listed(skipped)}`
+    options.onWarning({ code: 'SETTINGS_SKIPPED', message, hint: 'set those you need with `stratalog broker config`' })
+  })
+}
+
+/** @returns a function that gives the reason not to restore a setting, or null. */
+async function findObstacles(run: RestoreRun): Promise<(brokerId: number | null, key: string) => string | null> {
+  const { client, plan, options } = run
+  const { signal, replicationFactor } = options
+  const { brokers } = await client.admin.describeCluster({ signal })
+  const restored = new Set(plan.topics.map(({ name }) => name))
+  const topics = await client.admin.listTopics({ signal })
+  const hasOtherTopics = topics.some(({ name, internal }) => !internal && !restored.has(name))
+  return (brokerId, key) => {
+    if (brokerId !== null && brokers.every((broker) => broker.brokerId !== brokerId)) return 'there is no such broker'
+    // A shorter default retention would delete their records.
+    if (key.startsWith(TOPIC_DEFAULTS) && hasOtherTopics) return 'it would change topics that are not in the backup'
+    if (key === `${TOPIC_DEFAULTS}replication.factor` && replicationFactor !== null)
+      return '--replication-factor is given'
+    return null
+  }
+}

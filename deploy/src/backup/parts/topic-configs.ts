@@ -1,0 +1,82 @@
+/** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
+import { type BackupPass, type BackupRun, isTopicDeleted, itemError } from '../backup-run.ts'
+import type { BackupTopic } from '../manifest.ts'
+import type { PlannedTopic } from '../restore-plan.ts'
+import { listed, type RestoreRun, restoreItem } from '../restore-run.ts'
+
+/** If they cannot be read, the topic keeps those of the previous run. */
+export async function saveTopicConfigs(
+  { client, options }: BackupRun,
+  pass: BackupPass,
+  topic: BackupTopic,
+): Promise<void> {
+  const { name, topicId } = topic
+  try {
+    const entries = await client.admin.describeTopicConfig(name, { signal: options.signal })
+    const valuesOf = (isOwn: boolean): Record<string, string> =>
+      Object.fromEntries(
+        entries.filter(({ source }) => (source === 'topic') === isOwn).map(({ key, value }) => [key, value]),
+      )
+    topic.configs = valuesOf(true)
+    topic.inheritedConfigs = valuesOf(false)
+  } catch (error) {
+    const cause = itemError(error)
+    if (isTopicDeleted(cause)) return
+    if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') return pass.fail(cause, topicId)
+    pass.omissions.push({
+      code: 'NOT_AUTHORIZED',
+      topicId,
+      message: `the settings of ${name} were not saved, so a restore gives it the default retention`,
+      hint: 'grant DescribeConfigs on the topic',
+    })
+  }
+}
+
+/** Gives restored topics the effective settings that they had, and reports where that changes what they would inherit. */
+export class TopicConfigRestore {
+  readonly #run: RestoreRun
+  /** Topics by `key=value`. */
+  readonly #pinned = new Map<string, Set<string>>()
+  readonly #kept = new Set<string>()
+
+  constructor(run: RestoreRun) {
+    this.#run = run
+  }
+
+  /** A value that is set on the existing topic is kept. */
+  async apply({ name, saved }: PlannedTopic): Promise<void> {
+    const { client, options } = this.#run
+    const { signal } = options
+    const wanted = { ...saved.inheritedConfigs, ...saved.configs }
+    if (Object.keys(wanted).length === 0) return
+    await restoreItem(this.#run, `the settings of ${name}`, async () => {
+      const set: Record<string, string> = {}
+      for (const { key, value, source } of await client.admin.describeTopicConfig(name, { signal })) {
+        const savedValue = wanted[key]
+        if (savedValue === undefined) continue
+        if (source !== 'topic' && (value !== savedValue || Object.hasOwn(saved.configs, key))) set[key] = savedValue
+        else if (value !== savedValue) this.#kept.add(`${name} ${key}=${value} (backup: ${savedValue})`)
+      }
+      if (Object.keys(set).length === 0) return
+      await client.admin.alterTopicConfig(name, { set }, { signal })
+      for (const [key, value] of Object.entries(set).filter(([key]) => !Object.hasOwn(saved.configs, key))) {
+        const setting = `${key}=${value}`
+        this.#pinned.set(setting, (this.#pinned.get(setting) ?? new Set<string>()).add(name))
+      }
+    })
+  }
+
+  report(): void {
+    const { onWarning } = this.#run.options
+    for (const [setting, topics] of this.#pinned) {
+      onWarning({
+        code: 'SETTING_PINNED',
+        message: `${setting} is now a setting of ${listed([...topics])}, because this cluster has a different default`,
+        hint: 'to inherit the default, unset it with `stratalog topic alter`',
+      })
+    }
+    if (this.#kept.size === 0) return
+    const message = `topics that existed keep their own settings: ${listed([...this.#kept])}`
+    onWarning({ code: 'SETTINGS_KEPT', message, hint: 'change them with `stratalog topic alter`' })
+  }
+}

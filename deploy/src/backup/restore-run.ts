@@ -1,0 +1,60 @@
+/** What the parts of one restore share. */
+import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
+import type { Warning } from '../output/warning.ts'
+import type { RestorePlan } from './restore-plan.ts'
+import type { StateStore } from './state-store.ts'
+
+export interface RestoreOptions {
+  /** Null: as the topic had. */
+  readonly replicationFactor: number | null
+  readonly parallelism: number
+  readonly bytesPerSecondMax: number | null
+  readonly signal: AbortSignal
+  readonly onProgress: (progress: RestoreProgress) => void
+  /** The restored state differs from the backup, or the restore has had to repeat work. */
+  readonly onWarning: (warning: Warning) => void
+}
+
+export interface RestoreProgress {
+  readonly recordCount: number
+  readonly bytes: number
+}
+
+export interface RestoredAccess {
+  readonly userCount: number
+  /** Users that the cluster had, whose passwords stay. */
+  readonly keptUsers: readonly string[]
+  readonly aclCount: number
+  readonly quotaCount: number
+}
+
+export interface RestoreRun {
+  readonly client: Client
+  readonly store: StateStore
+  readonly plan: RestorePlan
+  readonly options: RestoreOptions
+  /** The restored topics, by their new names. */
+  readonly targets: Map<string, TopicMetadata>
+  /** State that could not be restored. The restore continues with the rest. */
+  readonly failures: StratalogError[]
+  access: RestoredAccess | null
+}
+
+/** Runs a step whose failure does not end the restore. @param what such as `the state of group billing`. */
+export async function restoreItem(run: RestoreRun, what: string, step: () => Promise<unknown>): Promise<void> {
+  try {
+    await step()
+  } catch (error) {
+    if (!isStratalogError(error) || error.code === 'CANCELLED') throw error
+    const text = `${what} could not be restored: ${error.message}`
+    run.failures.push(new StratalogError(error.code, text, { cause: error, hint: error.hint }))
+  }
+}
+
+const LISTED_MAX = 10
+
+/** A list of bounded length, for messages. */
+export function listed(names: readonly string[]): string {
+  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
+  return names.slice(0, LISTED_MAX).join(', ') + more
+}

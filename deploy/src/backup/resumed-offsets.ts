@@ -1,0 +1,43 @@
+/**
+ * Finds committed offsets that lie below the log start although their group has missed no record.
+ *
+ * When a partition is emptied, its start also passes the log's own control batches, and the broker lets a reader resume across them. A
+ * restored log has none of these batches, so there the same offset would be out of range.
+ */
+import { type Client, isStratalogError } from '@stratalog/client'
+import { clusterSource, splitId } from '@stratalog/consumer'
+import type { BackupOffset } from './manifest.ts'
+
+/** Longer gaps are not examined: they belong to groups that retention has overtaken. */
+const GAP_OFFSETS_MAX = 1024
+
+/** Whether a reader at the offset continues at the log start without an error. Errors: those of a replay's source. */
+export async function resumesAtStart(
+  client: Client,
+  { topic, topicId, partition, offset: startOffset }: Pick<BackupOffset, 'topic' | 'topicId' | 'partition' | 'offset'>,
+  logStartOffset: number,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  if (startOffset >= logStartOffset || logStartOffset - startOffset > GAP_OFFSETS_MAX) return false
+  const id = splitId(topic, partition, startOffset, logStartOffset)
+  const split = {
+    id,
+    topic,
+    topicId,
+    partition,
+    startOffset,
+    endOffset: logStartOffset,
+    bytes: 0,
+    leaderEpoch: null,
+    hosts: [],
+  }
+  const options = { fromOffset: startOffset, skipCorrupt: true, prefetchBytes: 1, signal }
+  try {
+    // The first response decides: the range has no records.
+    for await (const _ of clusterSource(client, { readFrom: 'leader' }).read(split, options)) break
+    return true
+  } catch (error) {
+    if (isStratalogError(error, 'OFFSET_OUT_OF_RANGE')) return false
+    throw error
+  }
+}

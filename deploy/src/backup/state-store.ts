@@ -1,0 +1,14 @@
+/** Where a backup keeps state that is too large or too secret for its manifest. The parts of a backup know no more about its storage. */
+import type { StoredFile } from './manifest.ts'
+
+export interface StateStore {
+  /**
+   * Stores a text durably under a name that follows from its content, so that it never changes a file that a manifest names.
+   * Errors: OUTPUT_FAILED; those of `chunks`, after which nothing is stored.
+   */
+  writeText(pathOf: (sha256: string) => string, chunks: Iterable<string> | AsyncIterable<string>): Promise<StoredFile>
+  /** Errors: BACKUP_DAMAGED if the file is missing or its checksum differs; FILE_UNREADABLE. */
+  verifyText(file: StoredFile): Promise<void>
+  /** Verifies the whole file before it yields a line. Errors: as {@link verifyText}. */
+  readLines(file: StoredFile): AsyncIterable<string>
+}
