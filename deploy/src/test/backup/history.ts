@@ -1,0 +1,66 @@
+/** The state of one random history: its source of randomness, and the names that it has used. */
+import type { TopicMetadata } from '@stratalog/client'
+import { type TestRandom, testRandom } from '@stratalog/test-support'
+import type { Site } from './site.ts'
+
+export const HOUR_MS = 3_600_000
+export const PLAIN_TOPICS: readonly string[] = ['orders', 'clicks']
+export const COMPACTED_TOPIC = 'prices'
+export const QUEUES: readonly string[] = ['mail', 'urgent', 'keyed']
+export const SHARE_GROUPS: readonly string[] = ['share-a', 'share-b']
+export const JOB_IDS: readonly string[] = ['a', 'b', 'ü\u2028', 'd']
+export const USERS: readonly string[] = ['ann', 'bob']
+export const PASSWORDS: readonly string[] = ['the first password', 'the second password']
+
+/** The queue's own group, and for some queues one that they share. */
+export function groupsOf(queue: string): readonly string[] {
+  return queue === 'keyed' ? [queue] : [queue, 'audit']
+}
+
+export class History {
+  readonly site: Site
+  readonly random: TestRandom
+  /** Ends the transaction that is open; null while there is none. */
+  endTransaction: (() => Promise<void>) | null = null
+  #valueCount = 0
+
+  constructor(site: Site, seed: number) {
+    this.site = site
+    this.random = testRandom('backup history', seed)
+  }
+
+  chance(probability: number): boolean {
+    return this.random.fraction() < probability
+  }
+
+  /** `min` to `max`, both inclusive. */
+  between(min: number, max: number): number {
+    return this.random.integer(min, max + 1)
+  }
+
+  pick<Item>(items: readonly Item[]): Item {
+    return items[this.random.integer(0, items.length)]!
+  }
+
+  /** Unique in this history, and not valid UTF-8 as a rule. */
+  value(): Buffer {
+    return Buffer.concat([Buffer.from(`${this.#valueCount++} `), this.random.bytes(this.between(0, 8))])
+  }
+
+  /** Creates the topic if it does not exist. */
+  async topic(name: string, configs: Readonly<Record<string, string>> = {}): Promise<TopicMetadata> {
+    const found = (await this.site.topics()).find((topic) => topic.name === name)
+    return found ?? (await this.site.client.admin.createTopic({ name, partitionCount: this.between(1, 2), configs }))
+  }
+
+  /** A random offset in a random partition, between its log start and its end. */
+  async position({
+    name: topic,
+    partitions,
+  }: TopicMetadata): Promise<{ topic: string; partition: number; offset: number }> {
+    const { partition } = this.pick(partitions)
+    const [bounds] = await this.site.client.admin.listOffsets([{ topic, partition, position: 'latest' }])
+    if (bounds!.error !== null) throw bounds!.error
+    return { topic, partition, offset: this.between(bounds!.logStartOffset, bounds!.visibleEnd) }
+  }
+}

@@ -1,0 +1,65 @@
+/** Faults of backup and restore that the random histories must catch. The first six were in release 0.2.0. */
+import { type PlantedBug, plant, testPlantedBugs } from '@stratalog/broker/simulation'
+
+const RELEASED = 'release 0.2.0'
+const OWN = 'this project'
+
+const MUTANTS: readonly PlantedBug<object>[] = [
+  {
+    name: 'fails-on-a-queue-group',
+    source: RELEASED,
+    edits: [
+      { file: 'parts/groups.ts', find: 'await exportGroups(run, pass)', replace: 'await fetchOffsets(run, pass)' },
+      {
+        file: 'parts/groups.ts',
+        find: "if (isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) return []",
+        replace: '',
+      },
+    ],
+  },
+  plant(
+    'takes-a-merged-batch-for-another-log',
+    RELEASED,
+    'partition-copy.ts',
+    '(recordCount > 0 && crossesBoundary)',
+    'crossesBoundary',
+  ),
+  plant('omits-delayed-jobs', RELEASED, 'take-backup.ts', "  'delayed-jobs': saveDelayedJobs,\n", ''),
+  plant('restores-deleted-keys', RELEASED, 'partition-copy.ts', 'this.#partition.hasStaleKeys = true', ''),
+  plant('omits-inherited-settings', RELEASED, 'parts/topic-configs.ts', 'topic.inheritedConfigs = valuesOf(false)', ''),
+  {
+    name: 'refuses-the-directory-of-a-failed-first-run',
+    source: RELEASED,
+    edits: [
+      { file: 'take-backup.ts', find: '  folder.save(begun)\n', replace: '' },
+      { file: 'backup-folder.ts', find: '!TOP_FILE.test(name) &&', replace: "name !== 'backup.json.tmp' &&" },
+    ],
+  },
+  plant(
+    'takes-open-jobs-for-done',
+    OWN,
+    'parts/groups.ts',
+    'partition, endOffset, openJobs })\n  }\n}',
+    'partition, endOffset, openJobs: [] })\n  }\n}',
+  ),
+  plant('resets-attempts', OWN, 'parts/groups.ts', 'attempts[index]!,', '0,'),
+  plant('omits-group-settings', OWN, 'parts/groups.ts', 'if (settings) group.settings = { ...settings.settings }', ''),
+  plant(
+    'omits-the-protocol-of-groups',
+    OWN,
+    'parts/groups.ts',
+    'if (protocol !== null) await importState({ protocol })',
+    '',
+  ),
+  plant('runs-schedules-once', OWN, 'parts/delayed-jobs.ts', '    ...job,\n', '    ...job,\n    everyMs: 0,\n'),
+  plant('omits-dynamic-settings', OWN, 'restore.ts', '  settings: restoreSettings,\n', ''),
+]
+
+testPlantedBugs({
+  bugs: MUTANTS,
+  sample: ['fails-on-a-queue-group', 'refuses-the-directory-of-a-failed-first-run'],
+  sources: new URL('../../backup/', import.meta.url),
+  script: new URL('./hunt.ts', import.meta.url),
+  stuckMs: 300_000,
+  budgetMs: 600_000,
+})

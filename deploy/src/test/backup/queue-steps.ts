@@ -1,0 +1,108 @@
+/** Steps of a random history that change queues. No lock, delay or retry ends while the history runs. */
+import assert from 'node:assert/strict'
+import { QueuesService, type stratalog } from '@stratalog/proto'
+import { groupsOf, type History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
+import { eventually } from './site.ts'
+
+type Outcome = Omit<stratalog.v1.JobResult.$Properties, 'delivery' | 'outcome'>
+
+/** Creates the queue if it does not exist. */
+async function someQueue(history: History): Promise<string> {
+  const queue = history.pick(QUEUES)
+  const options = {
+    priorities: queue === 'urgent',
+    byKey: queue === 'keyed',
+    partitionCount: queue === 'keyed' ? 2 : 0,
+  }
+  const { client } = history.site
+  const { created } = await client.call(QueuesService.createQueue, { queue, ...options })
+  // Otherwise the other groups would see whichever done jobs happen not to be deleted yet.
+  for (const group of created ? groupsOf(queue).slice(1) : [])
+    await client.call(QueuesService.settleJobs, { queue, group })
+  return queue
+}
+
+function someJob(history: History, queue: string): stratalog.v1.DelayedJob.$Properties {
+  return {
+    key: history.pick([null, Buffer.alloc(0), Buffer.from('ann'), Buffer.from('bob')]),
+    value: history.chance(0.9) ? history.value() : null,
+    headers: history.chance(0.3) ? [{ key: 'trace', value: history.value() }, { key: 'none' }] : [],
+    priority: queue === 'urgent' ? history.between(0, 2) : 0,
+  }
+}
+
+async function putJobs(history: History, queue: string): Promise<void> {
+  const jobs = Array.from({ length: history.between(2, 6) }, () => someJob(history, queue))
+  if (history.chance(0.4)) jobs.push({ ...someJob(history, queue), id: history.pick(JOB_IDS), unlessPut: true })
+  await history.site.client.call(QueuesService.delayJobs, { queue, jobs })
+}
+
+/** @param outcomeOf null leaves the job in flight. @returns the jobs that it has settled. */
+async function work(
+  history: History,
+  queue: string,
+  group: string,
+  outcomeOf: () => Outcome | null,
+): Promise<stratalog.v1.JobResult.$Properties[]> {
+  const { client } = history.site
+  const start = { queue, group, lockMs: HOUR_MS }
+  const { jobs } = await client.call(QueuesService.takeJobs, { start, count: history.between(1, 5), waitMs: 50 })
+  const results = jobs.flatMap(({ delivery }) => {
+    const outcome = outcomeOf()
+    return outcome === null ? [] : [{ delivery: delivery!, ...outcome }]
+  })
+  const { refusals } = await client.call(QueuesService.settleJobs, { queue, group, results })
+  assert.deepEqual(refusals, [])
+  return results
+}
+
+export async function changeQueue(history: History): Promise<void> {
+  const { client } = history.site
+  const queue = await someQueue(history)
+  await putJobs(history, queue)
+  const group = history.pick(groupsOf(queue))
+  if (history.chance(0.1)) {
+    await client.call(QueuesService.purgeQueue, { queue, group })
+    return
+  }
+  const outcomes = [{ done: true }, { done: true }, { retry: { delayMs: 20 * HOUR_MS } }, null]
+  await work(history, queue, group, () => history.pick(outcomes))
+}
+
+/** Fails jobs, and sometimes works on the dead letters. */
+export async function addDeadLetters(history: History): Promise<void> {
+  const { client } = history.site
+  const queue = await someQueue(history)
+  await putJobs(history, queue)
+  const failed = await work(history, queue, queue, () => ({ fail: 'the handler has failed' }))
+  await eventually(async () => {
+    const { jobs } = await client.call(QueuesService.peekJobs, { queue, count: 1000 })
+    const isOpen = ({ delivery }: stratalog.v1.JobResult.$Properties): boolean =>
+      jobs.some((job) => job.delivery?.partition === delivery?.partition && job.delivery?.offset === delivery?.offset)
+    assert.ok(!failed.some(isOpen), 'the jobs have moved to the dead letters')
+  })
+  const dead = `${queue}.dead`
+  if (history.chance(0.4)) await work(history, dead, dead, () => history.pick([{ done: true }, null]))
+}
+
+export async function changeDelayedJobs(history: History): Promise<void> {
+  const { client } = history.site
+  const queue = await someQueue(history)
+  const jobs = Array.from({ length: history.between(1, 4) }, () => ({
+    ...someJob(history, queue),
+    id: history.chance(0.5) ? history.pick(JOB_IDS) : '',
+    delayMs: history.pick([2, 30, 2400]) * HOUR_MS,
+  }))
+  await client.call(QueuesService.delayJobs, { queue, jobs })
+  if (history.chance(0.3)) await client.call(QueuesService.cancelJob, { queue, id: history.pick(JOB_IDS) })
+}
+
+export async function changeSchedule(history: History): Promise<void> {
+  const { client } = history.site
+  const queue = await someQueue(history)
+  const id = history.pick(['report', 'cleanup'])
+  // The cron expression names a time so rare that it does not come while a test runs.
+  const times = history.pick([{ everyMs: 20 * HOUR_MS }, { cron: '17 3 29 2 *', timeZone: 'Europe/Berlin' }])
+  if (history.chance(0.2)) await client.call(QueuesService.cancelJob, { queue, id })
+  else await client.call(QueuesService.delayJobs, { queue, jobs: [{ ...someJob(history, queue), id, ...times }] })
+}

@@ -1,0 +1,144 @@
+/** Backup and restore of queues in the situations that the random histories do not reach. */
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { after, before, test } from 'node:test'
+import { createQueue } from '@stratalog/consumer'
+import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
+import { runCommand } from '../run-command.ts'
+import { TemporaryFolder } from '../temporary-folder.ts'
+import { HOUR_MS } from './history.ts'
+import { eventually, Site, textOf } from './site.ts'
+
+let source: Site
+let target: Site
+before(async () => {
+  ;[source, target] = await Promise.all([Site.start(), Site.start()])
+})
+after(async () => {
+  await source[Symbol.asyncDispose]()
+  await target[Symbol.asyncDispose]()
+})
+
+async function delay(queue: string, jobs: stratalog.v1.DelayedJob.$Properties[]): Promise<void> {
+  await source.client.call(QueuesService.createQueue, { queue })
+  await source.client.call(QueuesService.delayJobs, { queue, jobs })
+}
+
+async function waiting({ client }: Site, queue: string): Promise<(string | null)[]> {
+  return (await client.call(QueuesService.peekJobs, { queue, count: 1000 })).jobs.map(({ value }) => textOf(value))
+}
+
+test('a renamed queue keeps its progress, its delayed jobs and its dead letters', async () => {
+  using directory = new TemporaryFolder()
+  await using mail = createQueue<number>(source.client, 'mail')
+  await mail.putMany([1, 2, 3])
+  await mail.put(4, { delayMs: 1000 * HOUR_MS })
+  await (await mail.take()).done()
+  await (await mail.take()).fail('no such address')
+  await eventually(async () => assert.deepEqual(await waiting(source, 'mail'), ['3']))
+  await source.run('backup', directory.path)
+  await target.run('restore', directory.path, '--topic', 'mail', '--topic', 'mail.dead', '--rename', 'mail=post')
+  assert.deepEqual(await waiting(target, 'post'), ['3'])
+  assert.deepEqual(await waiting(target, 'post.dead'), ['2'])
+  assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'post' })).scheduled, 1)
+})
+
+test('many delayed jobs, and large ones, take several pages', async () => {
+  using directory = new TemporaryFolder()
+  const job = (value: Buffer): stratalog.v1.DelayedJob.$Properties => ({ value, delayMs: 1000 * HOUR_MS })
+  for (let page = 0; page < 3; page++)
+    await delay(
+      'many',
+      Array.from({ length: 900 }, () => job(Buffer.from('x'))),
+    )
+  for (let count = 0; count < 2; count++) await delay('many', [job(Buffer.alloc(3_000_000, count))])
+  const { stdout } = await source.run('backup', directory.path, '--topic', 'many', '--output', 'json')
+  assert.equal(JSON.parse(String(stdout)).total.delayedJobCount, 2702)
+  await target.run('restore', directory.path)
+  assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'many' })).scheduled, 2702)
+})
+
+test('a repeated restore neither fails on jobs that have become due nor enqueues them again', async () => {
+  using directory = new TemporaryFolder()
+  const values = ['due', 'cancelled'].map((text) => Buffer.from(text))
+  await delay('late', [
+    { value: values[0]!, delayMs: HOUR_MS },
+    { id: 'c', value: values[1]!, delayMs: 9 * HOUR_MS },
+  ])
+  await source.run('backup', directory.path, '--topic', 'late')
+  target.passTime(2 * HOUR_MS)
+  await target.run('restore', directory.path)
+  await target.whenNothingIsDue('late')
+  await target.client.call(QueuesService.cancelJob, { queue: 'late', id: 'c' })
+  await target.run('restore', directory.path)
+  assert.deepEqual(await waiting(target, 'late'), ['due'])
+  assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'late' })).scheduled, 0)
+})
+
+test('a corrupt file of delayed jobs fails verify, and fails restore before anything is written', async () => {
+  using directory = new TemporaryFolder()
+  await delay('corrupt', [{ value: Buffer.from('job'), delayMs: HOUR_MS }])
+  await source.run('backup', directory.path, '--topic', 'corrupt')
+  const names = readdirSync(directory.path, { recursive: true, encoding: 'utf8' })
+  const file = directory.join(names.find((name) => name.endsWith('.jsonl'))!)
+  writeFileSync(file, readFileSync(file, 'utf8').replace('"everyMs":0', '"everyMs":9'))
+  for (const args of [['backup', 'verify'], ['restore']]) {
+    const { status, stderr } = await runCommand([...args, directory.path], { bootstrap: target.bootstrap })
+    assert.equal(status, 6)
+    assert.match(stderr, /BACKUP_DAMAGED.*delayed-jobs/)
+  }
+  assert.ok((await target.topics()).every(({ name }) => name !== 'corrupt'))
+})
+
+test('no job is lost from a backup that is taken while workers finish, fail and delay jobs', async () => {
+  using directory = new TemporaryFolder()
+  await using busy = createQueue<number>(source.client, 'busy')
+  await source.client.admin.createTopic({ name: 'results', partitionCount: 1 })
+  const jobs = Array.from({ length: 300 }, (_, index) => index)
+  await busy.putMany(jobs)
+  const stop = new AbortController()
+  let handledCount = 0
+  const working = busy.run({
+    concurrency: 2,
+    signal: stop.signal,
+    onError: 'fail',
+    handler: async ({ value }) => {
+      handledCount++
+      if (value % 3 === 0) throw new Error('a dead letter')
+      if (value % 3 === 1) await source.producer.send({ topic: 'results', value: String(value) })
+      else await busy.put(value, { delayMs: HOUR_MS })
+    },
+  })
+  await eventually(async () => assert.ok(handledCount > 10))
+  await source.run('backup', directory.path, '--topic', 'busy', '--topic', 'busy.dead', '--topic', 'results')
+  stop.abort()
+  await working
+  await target.run('restore', directory.path)
+  await eventually(async () => {
+    await Promise.all(['busy', 'busy.dead'].map((queue) => target.whenNothingIsDue(queue)))
+    const results = (await target.records('results')).map(({ value }) => value)
+    const found = new Set([...results, ...(await waiting(target, 'busy')), ...(await waiting(target, 'busy.dead'))])
+    assert.deepEqual(
+      jobs.filter((job) => !found.has(String(job))),
+      [],
+    )
+  })
+})
+
+test('invalid imports are rejected with the field and the limit', async () => {
+  const { client } = target
+  const { topicId } = await client.admin.createTopic({ name: 'strict', partitionCount: 1 })
+  const state = (request: stratalog.v1.ImportGroupStateRequest.$Properties): Promise<unknown> =>
+    client.call(BackupService.importGroupState, { groupId: 'g', ...request })
+  const queue = { topicId, endOffset: 5, openOffsets: [5], attempts: [1], notBeforeMs: [0] }
+  await assert.rejects(state({}), /state is missing/)
+  await assert.rejects(state({ queue }), /open_offsets is 5; it must be 0 to 4/)
+  await assert.rejects(state({ queue: { ...queue, attempts: [] } }), /must each have 1 entries/)
+  await assert.rejects(state({ settings: { settings: { nope: '1' } } }), { code: 'INVALID_CONFIG' })
+  const jobs = (request: stratalog.v1.ImportDelayedJobsRequest.$Properties): Promise<unknown> =>
+    client.call(BackupService.importDelayedJobs, { queue: 'strict', importId: 'i', ...request })
+  await assert.rejects(jobs({ jobs: [{ id: '' }] }), /length of id is 0; it must be 1 to 1024/)
+  await assert.rejects(jobs({ jobs: [{ id: 'a', cron: 'often' }] }), /cron 'often' is not valid/)
+  await assert.rejects(jobs({ jobs: [{ id: 'a' }], firstIndex: 3 }), /first_index is 3, but only 0 jobs/)
+  await assert.rejects(client.call(BackupService.exportGroups, { cursor: { partition: 9 } }), /it must be 0 to 1/)
+})

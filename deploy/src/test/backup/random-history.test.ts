@@ -1,0 +1,8 @@
+/** A restored cluster equals its source after any history: see random-history.ts. */
+import { test } from 'node:test'
+import { testSeedRange } from '@stratalog/test-support'
+import { runRandomHistory } from './random-history.ts'
+
+for (const seed of testSeedRange(4)) {
+  test(`seed ${seed}: clients observe the same in the restored cluster`, () => runRandomHistory(seed))
+}

@@ -1,0 +1,116 @@
+/**
+ * Builds a random history with every kind of state on real brokers, takes incremental backups at random points, restores the last one
+ * into an empty cluster, and compares what clients can observe in both. The seed fixes the steps, though not the brokers' timing.
+ */
+import assert from 'node:assert/strict'
+import { QueuesService, type StateKind } from '@stratalog/proto'
+import { BackupFolder } from '../../backup/backup-folder.ts'
+import { takeBackup } from '../../backup/take-backup.ts'
+import { TemporaryFolder } from '../temporary-folder.ts'
+import { killedAt } from './failing-files.ts'
+import { History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
+import { observe, observeJobs } from './observations.ts'
+import { eventually, Site } from './site.ts'
+import { STEPS } from './steps.ts'
+
+/** Every kind occurs in every history; these are drawn again, because their steps interact with earlier backups. */
+const FREQUENT_KINDS: readonly StateKind[] = ['topic', 'compacted-topic', 'queue', 'delayed-job']
+/** Every so many seeds, the clusters have three brokers. */
+const REPLICATED_EVERY = 8
+
+export async function runRandomHistory(seed: number): Promise<void> {
+  const brokerCount = seed % REPLICATED_EVERY === 0 ? 3 : 1
+  using directory = new TemporaryFolder()
+  const path = directory.join('backup')
+  await using source = await Site.start(brokerCount, {
+    'topic.defaults.retention.ms': seed % 2 === 0 ? -1 : 1000 * HOUR_MS,
+  })
+  const history = new History(source, seed)
+  if (history.chance(0.5)) await killedBackup(history, path, history.between(0, 12))
+  for (const kind of drawKinds(history)) {
+    await STEPS[kind](history)
+    if (history.chance(0.05)) await killedBackup(history, path, history.between(0, 80))
+    if (history.chance(kind === 'compacted-topic' ? 0.6 : 0.1)) await backUp(history, path)
+  }
+  await endTransaction(history)
+  const { stderr } = await source.run('backup', path)
+  assert.doesNotMatch(stderr.replaceAll('warning: RECORDS_MISSED', ''), /warning/)
+  await source.run('backup', 'verify', path)
+
+  await using target = await Site.start(brokerCount)
+  await target.run('restore', path)
+  if (history.chance(0.3)) await target.run('restore', path)
+  if (history.chance(0.3)) await target.restart()
+  // Jobs in flight are redelivered after a restore as after a restart.
+  await source.restart()
+  await assertEqual(source, target, observe)
+  await assertSameFuture(source, target)
+}
+
+function drawKinds(history: History): StateKind[] {
+  const all = Object.keys(STEPS) as StateKind[]
+  const drawn = Array.from({ length: history.between(8, 20) }, () =>
+    history.pick(history.chance(0.6) ? FREQUENT_KINDS : all),
+  )
+  const ranked = [...all, ...drawn].map((kind) => ({ kind, rank: history.random.fraction() }))
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ kind }) => kind)
+}
+
+async function backUp(history: History, path: string): Promise<void> {
+  const topics = await history.site.topics()
+  const options = [
+    ...(history.endTransaction === null ? [] : ['--transaction-wait', '1ms']),
+    ...(history.chance(0.2) ? ['--prune'] : []),
+    ...(history.chance(0.15) && topics.length > 0 ? ['--topic', history.pick(topics).name] : []),
+  ]
+  await history.site.run('backup', path, ...options)
+  await endTransaction(history)
+}
+
+async function endTransaction(history: History): Promise<void> {
+  await history.endTransaction?.()
+  history.endTransaction = null
+}
+
+/** A run that ends at one of its file operations, unless it has fewer. */
+async function killedBackup({ site }: History, path: string, operation: number): Promise<void> {
+  using folder = new BackupFolder(path, killedAt(operation))
+  const options = {
+    topics: [],
+    withAccess: true,
+    withSettings: true,
+    prune: false,
+    parallelism: 2,
+    bytesPerSecondMax: null,
+    skipCorrupt: false,
+    transactionWaitMs: 0,
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+    onMissed: () => undefined,
+  }
+  await takeBackup(site.client, folder, options).catch((error: unknown) => assert.match(String(error), /killed/))
+}
+
+/** Retries, because brokers that have just restarted refuse some requests, and due jobs take a moment to be enqueued. */
+async function assertEqual(source: Site, target: Site, observation: (site: Site) => Promise<unknown>): Promise<void> {
+  await eventually(async () => {
+    const [expected, actual] = await Promise.all([observation(source), observation(target)])
+    assert.deepEqual(actual, expected)
+  })
+}
+
+/** Both clusters deduplicate the same job ids, and enqueue the same jobs as time passes. */
+async function assertSameFuture(source: Site, target: Site): Promise<void> {
+  const sites = [source, target]
+  const queues = (await source.topics()).map(({ name }) => name).filter((name) => QUEUES.includes(name))
+  const jobs = JOB_IDS.slice(0, 2).map((id) => ({ id, unlessPut: true, value: Buffer.from('again') }))
+  const putAgain = ({ client }: Site): Promise<unknown> =>
+    Promise.all(queues.map((queue) => eventually(() => client.call(QueuesService.delayJobs, { queue, jobs }))))
+  await Promise.all(sites.map(putAgain))
+  await assertEqual(source, target, observeJobs)
+  for (const passedMs of [12 * HOUR_MS, 36 * HOUR_MS]) {
+    for (const site of sites) site.passTime(passedMs - site.passedMs)
+    await Promise.all(sites.flatMap((site) => queues.map((queue) => site.whenNothingIsDue(queue))))
+    await assertEqual(source, target, observeJobs)
+  }
+}

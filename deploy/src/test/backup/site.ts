@@ -1,0 +1,125 @@
+/** A cluster of real brokers in this process, with the clients that the backup tests need. */
+import assert from 'node:assert/strict'
+import { setTimeout as delay } from 'node:timers/promises'
+import { KafkaWireClient, startTestBroker, startTestCluster, type TestBroker } from '@stratalog/broker/testing'
+import { type Client, createClient, SILENT_LOGGER, type TopicMetadata } from '@stratalog/client'
+import { createConsumer } from '@stratalog/consumer'
+import { createProducer, type Producer } from '@stratalog/producer'
+import { BackupService } from '@stratalog/proto'
+import { type CommandResult, runCommand } from '../run-command.ts'
+
+export interface SeenRecord {
+  readonly partition: number
+  readonly offset: number
+  readonly timestamp: number
+  readonly key: string | null
+  readonly value: string | null
+  readonly headers: readonly (readonly [string, string | null])[]
+}
+
+const DEADLINE_MS = 30_000
+const POLL_MS = 10
+const SETTINGS = {
+  'log.cleaner.backoff.ms': 100,
+  'retention.check.ms': 100,
+  'group.initial.rebalance.delay.ms': 0,
+  'offsets.topic.partitions': 2,
+}
+
+export class Site implements AsyncDisposable {
+  readonly brokers: readonly TestBroker[]
+  readonly bootstrap: string
+  readonly client: Client
+  readonly producer: Producer
+  /** By how much the brokers' date is ahead. */
+  passedMs = 0
+
+  private constructor(brokers: readonly TestBroker[]) {
+    this.brokers = brokers
+    this.bootstrap = brokers.map(({ bootstrap }) => bootstrap).join(',')
+    this.client = createClient({ bootstrap: this.bootstrap, logger: SILENT_LOGGER })
+    this.producer = createProducer(this.client)
+  }
+
+  static async start(brokerCount = 1, given: Readonly<Record<string, string | number>> = {}): Promise<Site> {
+    const settings = { ...SETTINGS, ...given }
+    if (brokerCount === 1) return new Site([await startTestBroker({ settings })])
+    return new Site((await startTestCluster({ brokerCount, settings })).brokers)
+  }
+
+  /** Runs the CLI, and asserts that it succeeds. */
+  async run(...args: string[]): Promise<CommandResult> {
+    const result = await runCommand(args, { bootstrap: this.bootstrap })
+    assert.equal(result.status, 0, `stratalog ${args[0]}: ${result.stderr}`)
+    return result
+  }
+
+  /** By name. */
+  async topics(): Promise<TopicMetadata[]> {
+    return (await this.client.admin.listTopics()).sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  /** The committed records, by partition and offset. */
+  async records(topic: string): Promise<SeenRecord[]> {
+    await using consumer = createConsumer(this.client)
+    const found: SeenRecord[] = []
+    for await (const record of await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' })) {
+      const { partition, offset, timestamp } = record
+      const headers = record.headers.map(({ key, value }) => [key, textOf(value)] as const)
+      found.push({ partition, offset, timestamp, key: textOf(record.key), value: textOf(record.value), headers })
+    }
+    return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
+  }
+
+  kafka(brokerId = 1): Promise<KafkaWireClient> {
+    return KafkaWireClient.connect(this.brokers[brokerId - 1]!.bootstrap)
+  }
+
+  async kafkaCoordinator(groupId: string): Promise<KafkaWireClient> {
+    const { brokerId } = await this.client.groups.findCoordinator(groupId, {})
+    return await this.kafka(brokerId!)
+  }
+
+  /** Every coordinator loses what it has only in memory. */
+  async restart(): Promise<void> {
+    await Promise.all(this.brokers.map((broker) => broker.stop()))
+    await Promise.all(this.brokers.map((broker) => broker.restart()))
+  }
+
+  passTime(ms: number): void {
+    for (const broker of this.brokers) broker.passTime(ms)
+    this.passedMs += ms
+  }
+
+  async whenNothingIsDue(queue: string): Promise<void> {
+    await eventually(async () => {
+      const { jobs } = await this.client.call(BackupService.exportDelayedJobs, { queue })
+      assert.ok(
+        jobs.every(({ dueMs }) => dueMs! > Date.now() + this.passedMs),
+        `${queue} has due jobs`,
+      )
+    })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.client.close()
+    await Promise.all(this.brokers.map((broker) => broker.close({ timeoutMs: 0 })))
+  }
+}
+
+export function textOf(bytes: Uint8Array | null | undefined): string | null {
+  return bytes ? Buffer.from(bytes).toString('latin1') : null
+}
+
+/** Repeats a check until it does not throw. Throws its last error at the deadline. */
+export async function eventually<Result>(check: () => Promise<Result>, deadlineMs = DEADLINE_MS): Promise<Result> {
+  const endMs = performance.now() + deadlineMs
+  for (;;) {
+    try {
+      return await check()
+    } catch (error) {
+      if (performance.now() >= endMs) throw error
+    }
+    await delay(POLL_MS)
+  }
+}

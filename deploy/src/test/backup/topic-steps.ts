@@ -1,0 +1,116 @@
+/** Steps of a random history that change topics. */
+import assert from 'node:assert/strict'
+import { clientBatch, WireClient } from '@stratalog/broker/testing'
+import { formatAddress } from '@stratalog/client'
+import { createProducer } from '@stratalog/producer'
+import { ProduceService, TransactionsService } from '@stratalog/proto'
+import { COMPACTED_TOPIC, type History, PLAIN_TOPICS } from './history.ts'
+import { eventually, type Site } from './site.ts'
+
+const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
+const KEYS = ['tea', 'rice', 'salt', 'oil']
+export const COMPACTED: Readonly<Record<string, string>> = {
+  'cleanup.policy': 'compact',
+  'segment.ms': '1',
+  'delete.retention.ms': '0',
+  'min.cleanable.dirty.ratio': '0',
+}
+
+export async function changeTopic(history: History): Promise<void> {
+  const { admin } = history.site.client
+  const topic = await history.topic(history.pick(PLAIN_TOPICS))
+  const { name, partitions } = topic
+  const draw = history.between(0, 9)
+  if (draw === 0) return await admin.deleteTopic(name)
+  await produce(history, name, partitions.length)
+  if (draw === 1) await admin.addPartitions(name, partitions.length + 1)
+  if (draw === 2) await admin.alterTopicConfig(name, { set: { 'retention.ms': history.pick(['-1', '8640000000']) } })
+  if (draw === 3) await admin.alterTopicConfig(name, { set: { 'message.timestamp.type': 'LogAppendTime' } })
+  if (draw === 4 || draw === 5) {
+    const { partition, offset } = await history.position(topic)
+    await admin.deleteRecords({ topic: name, partition, beforeOffset: offset })
+  }
+  const { partition, replicas } = history.pick(partitions)
+  if (draw === 6 && replicas.length > 1) await admin.transferLeader(name, partition, history.pick(replicas))
+}
+
+async function produce(history: History, topic: string, partitionCount: number): Promise<void> {
+  await using producer = createProducer({ bootstrap: history.site.bootstrap }, { compression: history.pick(CODECS) })
+  const sends = Array.from({ length: history.between(1, 12) }, () => {
+    return producer.send({
+      topic,
+      partition: history.between(0, partitionCount - 1),
+      key: history.chance(0.5) ? history.pick(KEYS) : null,
+      value: history.chance(0.9) ? history.value() : null,
+      headers: history.chance(0.3) ? { trace: history.value(), empty: '' } : {},
+    })
+  })
+  await Promise.all(sends)
+}
+
+/** Overwrites and deletes keys, and usually waits until compaction has removed the old values and the tombstones. */
+export async function changeCompactedTopic(history: History): Promise<void> {
+  const { site } = history
+  const { name: topic } = await history.topic(COMPACTED_TOPIC, COMPACTED)
+  const send = async (key: string, value: Buffer | null): Promise<unknown> => {
+    // Only batches of a producer that the partition has forgotten, or that has none, can be merged.
+    return await site.client.admin.produceRecords({ topic, partition: 0, records: [{ key: Buffer.from(key), value }] })
+  }
+  for (let count = history.between(1, 6); count > 0; count--) {
+    await send(history.pick(KEYS), history.chance(0.35) ? null : history.value())
+  }
+  // A later backup may find the batch that this one saves last merged with its neighbours.
+  for (let count = 0; count < 2; count++) await send('filler', Buffer.from('x'))
+  if (history.chance(0.25)) return
+  await eventually(async () => {
+    await send('filler', Buffer.from('x'))
+    const records = (await site.records(topic)).filter(({ key }) => key !== 'filler')
+    assert.equal(new Set(records.map(({ key }) => key)).size, records.length, 'old values are removed')
+    assert.ok(
+      records.every(({ value }) => value !== null),
+      'tombstones are removed',
+    )
+  })
+}
+
+/** Commits or aborts a transaction, or leaves it open until after the next backup. */
+export async function runTransaction(history: History): Promise<void> {
+  const { name: topic } = await history.topic('ledger')
+  const end = await openTransaction(history, topic)
+  // An acknowledged record that the open transaction hides from readers.
+  if (history.chance(0.5)) await history.site.producer.send({ topic, partition: 0, value: history.value() })
+  const isCommitted = history.chance(0.7)
+  if (history.endTransaction === null && history.chance(0.3)) history.endTransaction = () => end(isCommitted)
+  else await end(isCommitted)
+}
+
+/**
+ * Writes records and stages an offset. It uses the wire protocol, because the producer holds a small transaction back until its commit.
+ * @returns a function that ends the transaction.
+ */
+export async function openTransaction(history: History, topic: string): Promise<(commit: boolean) => Promise<void>> {
+  const { client } = history.site
+  const groupId = 'exactly-once'
+  const { transactions } = await client.call(TransactionsService.init, { count: 1, timeoutMs: 600_000 })
+  const transaction = { producerId: transactions[0]!.producerId!, producerEpoch: transactions[0]!.producerEpoch ?? 0 }
+  const options = { ...transaction, recordCount: 2, transactional: true, timestamp: Date.now() }
+  const recordBatch = clientBatch(history.value().toString('hex'), options)
+  const offset = await eventually(() => produceBatch(history.site, topic, recordBatch))
+  await client.groups.commitOffsets(groupId, [{ topic, partition: 0, offset }], null, { transaction })
+  return async (commit) => {
+    const ending = { transaction, commit, partitions: [{ topic, partition: 0 }], groupIds: [groupId] }
+    const { ended } = await client.call(TransactionsService.end, { endings: [ending] })
+    assert.equal(ended[0]!.error ?? null, null)
+  }
+}
+
+/** @returns its base offset. */
+async function produceBatch({ client }: Site, topic: string, recordBatch: Buffer): Promise<number> {
+  await client.metadata.refresh([topic], {})
+  using wire = new WireClient(formatAddress(await client.metadata.leader(topic, 0, {})))
+  const stream = wire.stream(ProduceService.produceStream)
+  stream.send({ batches: [{ correlationId: 1, topic, partition: 0, recordBatch }] })
+  const { error, baseOffset } = await stream.next(({ acks }) => acks[0], 'the batch is acknowledged')
+  assert.equal(error ?? null, null)
+  return baseOffset ?? 0
+}
