@@ -12,7 +12,7 @@
  * its deadline otherwise. So a rebalance does not wait for the next heartbeats. JoinGroup and SyncGroup of classic members wait until
  * the group answers them.
  */
-import { type ErrorName, StratalogError } from '@stratalog/proto'
+import { type ErrorName, StratalogError, withResolvers } from '@stratalog/proto'
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
 import { type Clock, MonotonicTime } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -270,7 +270,7 @@ export class ActiveCoordinator {
   /** Resolves when a majority has confirmed, after the call, that this broker leads. Errors: those of {@link end}. */
   async whenConfirmed(): Promise<void> {
     if (this.#isOver) throw new StratalogError('NOT_COORDINATOR')
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const { promise, resolve, reject } = withResolvers<void>()
     this.#endListeners.add(reject)
     this.confirmLeadership(resolve)
     await promise.finally(() => this.#endListeners.delete(reject))
