@@ -2,7 +2,7 @@
  * Data of earlier releases opens, and clients see what they saw before.
  *
  * Each archive in `testdata/data` has the directories of three brokers that were stopped or killed (`data`), the results of
- * observations.ts on that release (`expected`), a finished replay (`replay`), and since 0.2.0 a backup (`backup`).
+ * observations.ts on that release (`expected`), a finished replay (`replay`, `plan.json`), and since 0.2.0 a backup (`backup`).
  */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -15,12 +15,20 @@ import { Cli, linesOf } from './cli.ts'
 import { OBSERVATIONS } from './observations.ts'
 
 const ARCHIVES = join(import.meta.dirname, 'testdata', 'data')
-const CENTURY_MS = 100 * 365 * 86_400_000
-/** The archives grow older, so nothing in them may expire. */
-const SETTINGS = { 'offsets.retention.ms': String(CENTURY_MS), 'topic.defaults.retention.ms': '-1' }
+const HOUR_MS = 3_600_000
 
-async function withCluster(dataDir: string, use: (cli: Cli) => Promise<void>): Promise<void> {
-  await using cluster = await DevCluster.start({ brokerCount: 3, dataDir, basePort: 0, settings: SETTINGS })
+/**
+ * Node flags that set a broker's clock to an hour after the archive was written. With the real clock its offsets and records would
+ * expire one day, and its schedules would fire.
+ */
+function clockFlags(directory: TemporaryFolder): string[] {
+  const { createdAtMs } = JSON.parse(readFileSync(directory.join('plan.json'), 'utf8')) as { createdAtMs: number }
+  const script = `const now = Date.now; Date.now = () => now() + ${createdAtMs + HOUR_MS - Date.now()}`
+  return [`--import=data:text/javascript,${encodeURIComponent(script)}`]
+}
+
+async function withCluster(dataDir: string, flags: readonly string[], use: (cli: Cli) => Promise<void>): Promise<void> {
+  await using cluster = await DevCluster.start({ brokerCount: 3, dataDir, basePort: 0, nodeFlags: () => flags })
   const cli = new Cli(cluster.bootstrap)
   await cli.awaitHealthy()
   await use(cli)
@@ -41,9 +49,10 @@ for (const archive of readdirSync(ARCHIVES)) {
   test(archive, async (t) => {
     using directory = new TemporaryFolder()
     await extract({ file: join(ARCHIVES, archive), cwd: directory.path, strict: true })
+    const flags = clockFlags(directory)
 
     await t.test('the data opens unchanged, and its replay can be resumed', () =>
-      withCluster(directory.join('data'), async (cli) => {
+      withCluster(directory.join('data'), flags, async (cli) => {
         await compare(cli, directory.join('expected'))
         const out = ['--out', directory.join('replay'), '--format', 'ndjson']
         await cli.run(['replay', 'orders-zstd', '--splits', '4', ...out, '--resume'])
@@ -52,7 +61,7 @@ for (const archive of readdirSync(ARCHIVES)) {
 
     if (!existsSync(directory.join('backup'))) return
     await t.test('the backup restores into an empty cluster', () =>
-      withCluster(directory.join('restored'), async (cli) => {
+      withCluster(directory.join('restored'), flags, async (cli) => {
         await cli.run(['restore', directory.join('backup')])
         // The `native` records were produced after the backup.
         const ledger = linesOf(readFileSync(directory.join('expected', 'ledger.txt'), 'utf8'))
