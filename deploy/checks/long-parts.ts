@@ -22,6 +22,8 @@ export type LongPart = TestPart | SimulatorPart
 /** For mutants the depth multiplies the time allowed for catching each one. */
 const PARTS: readonly LongPart[] = [
   { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/sim/main.ts' },
+  { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
+  { name: 'backup-mutants', depth: 2, files: ['backup/mutants'] },
   { name: 'broker-mutants', depth: 30, files: ['bench/src/sim/mutants/'] },
   { name: 'raft-mutants', depth: 30, files: ['raft-ts/src/test/mutants/'] },
   { name: 'group-mutants', depth: 30, files: ['consumer-groups/test/mutants/'] },
