@@ -12,6 +12,7 @@ export {
   encodeCommittedOffsetsLine,
 } from './committed-offsets.ts'
 export { compareDecimals, isDecimal } from './compare-decimals.ts'
+export { DEAD_SUFFIX } from './dead-letter-topic.ts'
 export { decodeText } from './decode-text.ts'
 export { ERRORS, type ErrorEntry, type ErrorName, type GrpcStatusName } from './error-codes.ts'
 export { freeMemory, keepFreedMemory } from './free-memory.ts'

@@ -3,7 +3,7 @@
  *
  * A worker that holds a stream is served by the group's coordinator. Other requests are forwarded to it.
  */
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import { PRIORITIES, PRIORITY_COUNT } from '../coordinator/queues/priorities.ts'
 import type { Delivery, JobResult, WorkerOptions } from '../coordinator/queues/queue-types.ts'
@@ -13,7 +13,7 @@ import type { AccessControl } from '../security/access-control.ts'
 import type { GroupApi } from './group-api.ts'
 import { invalidField } from './invalid-field.ts'
 import type { CoordinatorRequests } from './queues/coordinator-requests.ts'
-import { DEAD_CONFIGS, DEAD_SUFFIX, isDeadLetterQueue } from './queues/dead-letters.ts'
+import { DEAD_CONFIGS, isDeadLetterQueue } from './queues/dead-letters.ts'
 import type { NewDelayedJob } from './queues/delayed-queue.ts'
 import type { JobAnswers, JobRequest } from './queues/job-answers.ts'
 import { firstRunMs } from './queues/job-times.ts'

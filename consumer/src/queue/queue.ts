@@ -14,7 +14,7 @@ import {
   invalidOption,
 } from '@stratalog/client'
 import { createProducer, type Producer, SendBatchError } from '@stratalog/producer'
-import { QueuesService, type StratalogError, type stratalog } from '@stratalog/proto'
+import { DEAD_SUFFIX, QueuesService, type StratalogError, type stratalog } from '@stratalog/proto'
 import type { RecordBytes } from '@stratalog/proto/records'
 import { retrying } from '../retrying.ts'
 import { bufferOf, idOf, Job } from './job.ts'
@@ -56,7 +56,6 @@ export interface QueueStats {
 /** A job that was only looked at. */
 export interface PeekedJob<T> extends Pick<Job<T>, 'id' | 'value' | 'key' | 'headers' | 'attempt' | 'putAt'> {}
 
-const DEAD_SUFFIX = '.dead'
 const ADDED_HEADERS = /^stratalog\.dead-letter\./
 const RETRIED_AT_ONCE = 100
 /** For jobs that were counted a moment ago: the coordinator may still be reading them, or somebody else has taken them. */

@@ -1,5 +1,5 @@
 /** Decides what of a backup is restored, and under which names. Pure. */
-import { StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
 import {
@@ -14,9 +14,6 @@ import {
   newGroup,
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
-
-/** Appended to the name of a queue, it names the topic of its dead letters. */
-export const DEAD_SUFFIX = '.dead'
 
 export interface RestoreChoice {
   /** Names, or ids for topics that were deleted and created again. Empty: all that the cluster had at the last run. */

@@ -77,7 +77,10 @@ export class GroupBackup {
     const [firstGroupId = ''] = after.split('\0')
     let bytes = 0
     for (const groupId of [...this.#table.groups.keys()].filter((id) => id >= firstGroupId).sort()) {
-      const keyed = statesOf(this.#table.groups.get(groupId)!).map((state) => ({ key: keyOf(groupId, state), state }))
+      const keyed = statesOf(this.#table.groups.get(groupId)!).map((state) => ({
+        key: keyOf({ groupId, state }),
+        state,
+      }))
       for (const { key, state } of keyed.sort((a, b) => (a.key < b.key ? -1 : 1))) {
         if (key <= after) continue
         entries.push({ groupId, state })
@@ -141,8 +144,8 @@ function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | 
   }
 }
 
-/** Group ids contain no control characters, so keys sort by group first. */
-function keyOf(groupId: string, state: GroupStateEntry['state']): string {
+/** The position of an entry in an export. Group ids contain no control characters, so keys sort by group first. */
+export function keyOf({ groupId, state }: GroupStateEntry): string {
   const partition = 'topicId' in state ? `${state.topicId}/${state.partition}` : ''
   return `${groupId}\0${state.kind}/${partition}`
 }

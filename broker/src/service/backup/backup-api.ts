@@ -6,7 +6,7 @@
  */
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
-import type { GroupStateEntry, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'
+import { type GroupStateEntry, type ImportedState, keyOf } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ID_CHARS_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -73,11 +73,22 @@ export class BackupApi {
     const partitionCount = await this.#offsetsPartitionCount()
     if (partitionCount === 0) return { entries: [], next: null, deniedGroups: [] }
     checkRange('cursor.partition', partition, partitionCount - 1)
-    const { entries, after } = await coordinators.askPartition(partition, EXPORT_GROUPS, request)
-    if (entries.some(({ state }) => 'topicId' in state && !image().topicsById.has(state.topicId)))
-      await lookup.catchUp()
-    const following = partition + 1 < partitionCount ? { partition: partition + 1, after: '' } : null
-    return { ...this.#authorized(context, entries), next: after === null ? following : { partition, after } }
+    const denied = new Set<string>()
+    for (let { after } = request; ; ) {
+      const page = await coordinators.askPartition(partition, EXPORT_GROUPS, { ...request, after })
+      const isUnknown = ({ state }: GroupStateEntry): boolean =>
+        'topicId' in state && !image().topicsById.has(state.topicId)
+      if (page.entries.some(isUnknown)) await lookup.catchUp()
+      const entries = this.#authorized(context, page.entries, denied)
+      const exported = { entries, deniedGroups: [...denied] }
+      if (page.after === null) {
+        return { ...exported, next: partition + 1 < partitionCount ? { partition: partition + 1, after: '' } : null }
+      }
+      // A cursor contains a group id, so it must be that of an entry that the caller may see.
+      const last = entries.at(-1)
+      if (last !== undefined) return { ...exported, next: { partition, after: keyOf(last) } }
+      after = page.after
+    }
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_CONFIG; those of GroupBackup.import and of the coordinator. */
@@ -130,11 +141,11 @@ export class BackupApi {
     return image().topicsByName.get(OFFSETS_TOPIC)?.partitions.length ?? 0
   }
 
-  #authorized(context: RequestContext, all: readonly GroupStateEntry[]): Omit<ExportedGroups, 'next'> {
+  /** @param denied receives the groups that the caller may list, but not export completely. */
+  #authorized(context: RequestContext, all: readonly GroupStateEntry[], denied: Set<string>): GroupStateEntry[] {
     const { access, image } = this.#options
     const listsAllGroups = access.allows(context, 'describe', 'cluster', CLUSTER)
-    const denied = new Set<string>()
-    const entries = all.filter(({ groupId, state }) => {
+    return all.filter(({ groupId, state }) => {
       if ('topicId' in state) {
         const topic = image().topicsById.get(state.topicId)
         if (topic === undefined || !access.allows(context, 'describe', 'topic', topic.name)) return false
@@ -145,7 +156,6 @@ export class BackupApi {
       if (!isAllowed && (listsAllGroups || isDescribable)) denied.add(groupId)
       return isAllowed
     })
-    return { entries, deniedGroups: [...denied] }
   }
 }
 

@@ -2,7 +2,7 @@
  * Where the jobs of a queue go that nobody could do: the topic with its name and `.dead` behind it, which is a queue as well. It is made
  * with the queue, or for the first of them where a group works on a topic that was made as such.
  */
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-record-store.ts'
 import type { DeadJob, JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -11,7 +11,6 @@ import type { TopicLookup } from '../topic-lookup.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { DELAY_JOBS } from './queue-messages.ts'
 
-export const DEAD_SUFFIX = '.dead'
 /** They wait for people who have other things to do, and have more headers than the jobs that they were. */
 export const DEAD_CONFIGS: Readonly<Record<string, string>> = {
   'retention.ms': String(30 * 24 * 3_600_000),

@@ -51,8 +51,8 @@ export async function readPage(store: JobStore, groupId: string, afterId: string
   const jobs: StoredJob[] = []
   let bytes = 0
   for await (const jobId of store.storedJobIds(groupId, afterId)) {
-    const job = jobId.startsWith(MARKER_PREFIX) ? null : await store.delayedJob({ groupId, jobId })
-    if (job === null) continue
+    const job = await store.delayedJob({ groupId, jobId })
+    if (job === null || (job.value.isPut && jobId.startsWith(MARKER_PREFIX))) continue
     jobs.push({ jobId, dueMs: job.dueMs, value: job.value })
     bytes += bytesOf(job)
     if (jobs.length >= PAGE_JOBS_MAX || bytes >= PAGE_BYTES) return { jobs, afterId: jobId }

@@ -1,6 +1,6 @@
 /** Saves and restores delayed jobs, schedules, and the job ids that queues keep for deduplication. Memory holds one page of them. */
 import { StratalogError, type TopicMetadata } from '@stratalog/client'
-import { BackupService, stratalog } from '@stratalog/proto'
+import { BackupService, DEAD_SUFFIX, stratalog } from '@stratalog/proto'
 import {
   type BackupPass,
   type BackupRun,
@@ -11,7 +11,7 @@ import {
 } from '../backup-run.ts'
 import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
 import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
-import { DEAD_SUFFIX, type PlannedTopic } from '../restore-plan.ts'
+import type { PlannedTopic } from '../restore-plan.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 type JobMessage = stratalog.v1.StoredDelayedJob.$Properties

@@ -59,7 +59,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
     message: `the state or the settings of these groups were not saved: ${listed([...denied])}`,
     hint: 'grant Describe and DescribeConfigs on the groups',
   })
-  return withSavedState(run, groups, (groupId) => denied.has(groupId))
+  return withSavedState(run, groups, denied)
 }
 
 /** @param names of the run's topics, by id. State in other topics is ignored. */
@@ -92,11 +92,12 @@ async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<strin
   const { groups, errors } = await admin.listGroups({ signal })
   if (errors[0] !== undefined) throw errors[0]
   const found = new Map<string, BackupGroup>()
+  const queueGroups = new Set<string>()
   await eachOf(groups, REQUESTS_IN_FLIGHT, async ({ groupId }) => {
     const committed = await admin.fetchOffsets(groupId, [], { signal }).catch((error: unknown) => {
-      // A queue group has no offsets.
-      if (isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) return []
-      throw error
+      if (!isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) throw error
+      queueGroups.add(groupId)
+      return []
     })
     const offsets = committed.flatMap(({ topic, topicId, partition, offset, leaderEpoch, metadata, error }) => {
       if (error !== null) throw error
@@ -107,17 +108,17 @@ async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<strin
     found.set(groupId, { ...newGroup(groupId), offsets })
   })
   pass.omitUnsupported('groups', 'queue progress and group settings')
-  return withSavedState(run, found, (groupId) => found.has(groupId))
+  return withSavedState(run, found, queueGroups)
 }
 
 /** Completes groups that could be read only in part with what the previous run saved. */
 function withSavedState(
   { manifest }: BackupRun,
   found: ReadonlyMap<string, BackupGroup>,
-  isPartial: (groupId: string) => boolean,
+  partial: ReadonlySet<string>,
 ): Map<string, BackupGroup> {
   const groups = new Map(found)
-  for (const saved of manifest.groups.filter(({ groupId }) => isPartial(groupId))) {
+  for (const saved of manifest.groups.filter(({ groupId }) => partial.has(groupId))) {
     const fresh = found.get(saved.groupId) ?? newGroup(saved.groupId)
     const hasPosition = fresh.offsets.length + fresh.queues.length > 0
     groups.set(saved.groupId, { ...(hasPosition ? fresh : saved), settings: saved.settings })

@@ -12,8 +12,8 @@ const MUTANTS: readonly PlantedBug<object>[] = [
       { file: 'parts/groups.ts', find: 'await exportGroups(run, pass)', replace: 'await fetchOffsets(run, pass)' },
       {
         file: 'parts/groups.ts',
-        find: "if (isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) return []",
-        replace: '',
+        find: 'queueGroups.add(groupId)',
+        replace: 'throw error',
       },
     ],
   },

@@ -1,7 +1,8 @@
-/** Backup and restore of queues in the situations that the random histories do not reach. */
+/** Backup and restore of queues and groups in the situations that the random histories do not reach. */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
+import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createQueue } from '@stratalog/consumer'
 import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
@@ -123,6 +124,49 @@ test('no job is lost from a backup that is taken while workers finish, fail and 
       [],
     )
   })
+})
+
+test('a user sees the state of groups that it may describe, across pages, and is warned of the settings that it may not', async () => {
+  using directory = new TemporaryFolder()
+  const password = 'a long enough password'
+  writeFileSync(directory.join('password'), password)
+  await using site = await Site.start(1, { 'super.users': 'User:ANONYMOUS', auth: 'optional', rights: 'on' })
+  const { admin } = site.client
+  const { name: topic } = await admin.createTopic({ name: 'wide', partitionCount: 10 })
+  const offsets = Array.from({ length: 10 }, (_, partition) => ({
+    topic,
+    partition,
+    offset: 0,
+    metadata: 'x'.repeat(4000),
+  }))
+  const groupIds = [...Array.from({ length: 120 }, (_, index) => `hidden-${index}`), 'a-visible', 'z-visible']
+  for (const groupId of groupIds) await admin.commitOffsets(groupId, offsets)
+  const settings = { settings: { 'share.auto.offset.reset': 'earliest' } }
+  await site.client.call(BackupService.importGroupState, { groupId: 'z-visible', settings })
+  await admin.security.setPassword('ann', password)
+  const allowed = [
+    ['topic', topic],
+    ['group', 'a-visible'],
+    ['group', 'z-visible'],
+  ] as const
+  await admin.security.createAcls(
+    allowed.map(([resourceType, name]) => ({ resourceType, name, principal: 'User:ann', operation: 'read' })),
+  )
+  await using ann = createClient({ bootstrap: site.bootstrap, auth: { user: 'ann', password }, logger: SILENT_LOGGER })
+  for (const partition of [0, 1]) {
+    assert.doesNotMatch(JSON.stringify(await ann.call(BackupService.exportGroups, { cursor: { partition } })), /hidden/)
+  }
+  const login = ['--login', 'ann', '--password-file', directory.join('password')]
+  const { stdout, stderr } = await site.run('backup', directory.join('ann'), '--no-access', ...login)
+  assert.match(String(stdout), / 2 groups/)
+  for (const omitted of [
+    /groups were not saved: z-visible/,
+    /settings of wide were not saved/,
+    /dynamic settings were not saved/,
+  ]) {
+    assert.match(stderr, omitted)
+  }
+  assert.match(String((await site.run('backup', directory.join('all'))).stdout), / 122 groups/)
 })
 
 test('invalid imports are rejected with the field and the limit', async () => {
