@@ -5,6 +5,11 @@ import { runRandomHistory } from './random-history.ts'
 await huntSeeds((seed) =>
   runRandomHistory(seed).then(
     () => null,
-    (error: unknown) => ({ invariant: 'exact restore', message: String(error) }),
+    (error: unknown) => ({
+      invariant: 'exact restore',
+      message: String(error)
+        .split(/[\n\u2028]/, 40)
+        .join('\n'),
+    }),
   ),
 )

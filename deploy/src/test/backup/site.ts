@@ -18,7 +18,7 @@ export interface SeenRecord {
 }
 
 const DEADLINE_MS = 30_000
-const POLL_MS = 10
+const POLL_MS = { first: 10, max: 2000 }
 const SETTINGS = {
   'log.cleaner.backoff.ms': 100,
   'retention.check.ms': 100,
@@ -114,12 +114,12 @@ export function textOf(bytes: Uint8Array | null | undefined): string | null {
 /** Repeats a check until it does not throw. Throws its last error at the deadline. */
 export async function eventually<Result>(check: () => Promise<Result>, deadlineMs = DEADLINE_MS): Promise<Result> {
   const endMs = performance.now() + deadlineMs
-  for (;;) {
+  for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(POLL_MS.max, pauseMs * 1.5)) {
     try {
       return await check()
     } catch (error) {
       if (performance.now() >= endMs) throw error
     }
-    await delay(POLL_MS)
+    await delay(pauseMs)
   }
 }

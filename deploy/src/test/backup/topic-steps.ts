@@ -4,7 +4,7 @@ import { clientBatch, WireClient } from '@stratalog/broker/testing'
 import { formatAddress } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
 import { ProduceService, TransactionsService } from '@stratalog/proto'
-import { COMPACTED_TOPIC, type History, PLAIN_TOPICS } from './history.ts'
+import { COMPACTED_TOPIC, type History, HOUR_MS, PLAIN_TOPICS } from './history.ts'
 import { eventually, type Site } from './site.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
@@ -51,26 +51,33 @@ async function produce(history: History, topic: string, partitionCount: number):
 /** Overwrites and deletes keys, and usually waits until compaction has removed the old values and the tombstones. */
 export async function changeCompactedTopic(history: History): Promise<void> {
   const { site } = history
-  const { name: topic } = await history.topic(COMPACTED_TOPIC, COMPACTED)
-  const send = async (key: string, value: Buffer | null): Promise<unknown> => {
-    // Only batches of a producer that the partition has forgotten, or that has none, can be merged.
-    return await site.client.admin.produceRecords({ topic, partition: 0, records: [{ key: Buffer.from(key), value }] })
-  }
+  const { admin } = site.client
+  const { name: topic } = await history.topic(COMPACTED_TOPIC, { ...COMPACTED, 'segment.ms': String(HOUR_MS) })
+  // Without a producer id, so that compaction may merge the emptied batches.
+  const send = (key: string, value: Buffer | null): Promise<unknown> =>
+    admin.produceRecords({ topic, partition: 0, records: [{ key, value }] })
+  const rollEvery = (ms: number): Promise<unknown> =>
+    admin.alterTopicConfig(topic, { set: { 'segment.ms': String(ms) } })
   for (let count = history.between(1, 6); count > 0; count--) {
     await send(history.pick(KEYS), history.chance(0.35) ? null : history.value())
   }
-  // A later backup may find the batch that this one saves last merged with its neighbours.
+  if (history.chance(0.75)) {
+    // Its removal takes a second round of compaction, which also merges batches.
+    await send('marker', null)
+    await rollEvery(1)
+    await eventually(async () => {
+      await send('filler', Buffer.from('x'))
+      const records = (await site.records(topic)).filter(({ key }) => key !== 'filler')
+      assert.equal(new Set(records.map(({ key }) => key)).size, records.length, 'old values are removed')
+      assert.ok(
+        records.every(({ value }) => value !== null),
+        'tombstones are removed',
+      )
+    })
+    await rollEvery(HOUR_MS)
+  }
+  // In one segment, so a later backup may find the last saved batch merged with the one before it.
   for (let count = 0; count < 2; count++) await send('filler', Buffer.from('x'))
-  if (history.chance(0.25)) return
-  await eventually(async () => {
-    await send('filler', Buffer.from('x'))
-    const records = (await site.records(topic)).filter(({ key }) => key !== 'filler')
-    assert.equal(new Set(records.map(({ key }) => key)).size, records.length, 'old values are removed')
-    assert.ok(
-      records.every(({ value }) => value !== null),
-      'tombstones are removed',
-    )
-  })
 }
 
 /** Commits or aborts a transaction, or leaves it open until after the next backup. */
