@@ -51,6 +51,13 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
         skipCorrupt: options.skipCorrupt === true,
         signal: shutdown.signal,
         onMissed: (missed) => printWarning(missedWarning(missed), options.output),
+        onLostFile: (problem) => {
+          const hint = 'check the disk of the backup; records that the cluster has deleted cannot be copied again'
+          printWarning(
+            { code: 'FILE_LOST', message: `${problem}, so its partition is copied again`, hint },
+            options.output,
+          )
+        },
         onProgress: (progress) => {
           last = progress
           if (options.quiet !== true) bar.show(progressText(progress, performance.now() - startedMs), progress)

@@ -86,7 +86,7 @@ async function run(log: FakeLog, path: string, files: BackupFiles): Promise<void
   const [topic] = manifest.topics
   const partition = topic!.partitions[0]!
   partition.logStartOffset = log.startOffset
-  const quiet = { onRead: () => {}, onFile: () => folder.save(manifest), onMissed: () => {} }
+  const quiet = { onRead: () => {}, onFile: () => folder.save(manifest), onMissed: () => {}, onLostFile: () => {} }
   const context = { folder, source: log.source(), signal: NEVER, limiter: null, skipCorrupt: false, ...quiet }
   await new PartitionCopy(context, topic!, partition).run(log.endOffset)
   folder.save(manifest)

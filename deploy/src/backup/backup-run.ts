@@ -29,6 +29,8 @@ export interface BackupOptions {
   readonly signal: AbortSignal
   readonly onProgress: (progress: BackupProgress) => void
   readonly onMissed: (missed: MissedRange) => void
+  /** A file of the backup was missing or corrupt, so its partition is copied again. */
+  readonly onLostFile: (problem: string) => void
 }
 
 export interface BackupProgress {

@@ -101,7 +101,9 @@ function checkPartition(
   }
   checkRecordFiles(check, partition, folder, field)
   if (!check.isCurrent) return
-  check.that(typeof partition.hasStaleKeys === 'boolean', `${field}.hasStaleKeys`, partition.hasStaleKeys)
+  for (const flag of ['hasStaleKeys', 'hasLostFiles'] as const) {
+    check.that(typeof partition[flag] === 'boolean', `${field}.${flag}`, partition[flag])
+  }
   if (partition.compacted === null) return
   const compacted = check.object(partition.compacted, `${field}.compacted`)
   const endOffset = check.integer(compacted['endOffset'], `${field}.compacted.endOffset`)

@@ -42,6 +42,10 @@ export function damagedBackup(message: string, hint = 'use another copy of the b
   return new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
 }
 
+export function isDamagedBackup(error: unknown): error is CommandError {
+  return error instanceof CommandError && error.code === 'BACKUP_DAMAGED'
+}
+
 function sha256Of(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }

@@ -27,7 +27,12 @@ function upgradeTopic(topic: BackupTopic): BackupTopic {
   // Release 0.2.0 did not notice tombstones that were removed between two runs.
   const isCompacted = topic.configs['cleanup.policy']?.includes('compact') ?? false
   const partitions = topic.partitions.map((partition) => {
-    return { ...partition, compacted: null, hasStaleKeys: isCompacted && partition.files.length > 0 }
+    return {
+      ...partition,
+      compacted: null,
+      hasStaleKeys: isCompacted && partition.files.length > 0,
+      hasLostFiles: false,
+    }
   })
   return { ...topic, inheritedConfigs: {}, delayedJobs: null, partitions }
 }

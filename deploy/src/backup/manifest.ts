@@ -109,6 +109,8 @@ export interface BackupPartition {
   compacted: CompactedCopy | null
   /** Whether the saved records may include keys whose tombstones the cluster removed before they were saved. */
   hasStaleKeys: boolean
+  /** Whether a missing or corrupt file has been dropped, and the partition has not been copied again since. */
+  hasLostFiles: boolean
 }
 
 /** A second copy of a partition from its log start, which lacks what compaction has removed since the first one. */
@@ -186,6 +188,7 @@ export function newPartition(partition: number): BackupPartition {
     files: [],
     compacted: null,
     hasStaleKeys: false,
+    hasLostFiles: false,
   }
 }
 
@@ -196,6 +199,11 @@ export function newGroup(groupId: string): BackupGroup {
 /** The value that applies to the topic; undefined if no run could read it. */
 export function effectiveConfig({ configs, inheritedConfigs }: BackupTopic, key: string): string | undefined {
   return configs[key] ?? inheritedConfigs[key]
+}
+
+/** All jobs below it are done. */
+export function firstOpenOffset({ endOffset, openJobs }: BackupQueueProgress): number {
+  return openJobs[0]?.[0] ?? endOffset
 }
 
 /** The files that hold the partition as the cluster had it at the last run. */

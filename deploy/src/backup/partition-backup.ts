@@ -5,6 +5,8 @@
  * - A tombstone may have been removed before it was saved, while the backup has the value that it deleted. The broker flags the batch, and
  *   the partition is then copied again from its start.
  * - A value may have been removed in favour of a record beyond the end that the run has planned. The copy then continues to the new end.
+ *
+ * A file that is missing or corrupt is dropped, and its partition is copied again too.
  */
 import { randomBytes } from 'node:crypto'
 import {
@@ -30,6 +32,7 @@ export async function backUpPartition(
   end: number,
 ): Promise<boolean> {
   const { source, signal } = context
+  dropLostFiles(context, partition)
   let targetEnd = end
   let previousCount = -1
   for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -37,8 +40,9 @@ export async function backUpPartition(
     const options = isFirstCopy ? { tombstonesSafeUntilMs: tombstonesSafeUntilMs(topic) } : {}
     const copy = new PartitionCopy(context, topic, partition, options)
     await copy.run(targetEnd)
-    if (!partition.hasStaleKeys && !copy.sawCompaction) return true
-    for (let attempt = 0; partition.hasStaleKeys && attempt < ROUNDS_MAX; attempt++) {
+    const needsCopy = (): boolean => partition.hasStaleKeys || partition.hasLostFiles
+    if (!needsCopy() && !copy.sawCompaction) return true
+    for (let attempt = 0; needsCopy() && attempt < ROUNDS_MAX; attempt++) {
       const count = await copyAgain(context, topic, partition)
       // Compaction only removes records, so two copies of equal size show a log that did not change in between.
       if (attempt > 0 && count === previousCount) partition.hasStaleKeys = false
@@ -50,6 +54,20 @@ export async function backUpPartition(
     if (targetEnd <= partition.endOffset) return !partition.hasStaleKeys
   }
   return false
+}
+
+/** Looks at sizes only: reading every file in every run is the job of `backup verify`. */
+function dropLostFiles({ folder, onLostFile }: CopyContext, partition: BackupPartition): void {
+  const isIntact = ({ path, bytes }: BackupFile): boolean => {
+    const whole = folder.pathOf(path)
+    if (folder.files.exists(whole) && folder.files.sizeOf(whole) >= bytes) return true
+    partition.hasLostFiles = true
+    onLostFile(`${whole} is missing or truncated`)
+    return false
+  }
+  const { files, compacted } = partition
+  files.splice(0, files.length, ...files.filter(isIntact))
+  if (compacted !== null) partition.compacted = { ...compacted, files: compacted.files.filter(isIntact) }
 }
 
 /** Replaces the partition's compacted copy. @returns its number of records. */
@@ -70,6 +88,7 @@ async function copyAgain(context: CopyContext, topic: BackupTopic, partition: Ba
   partition.compacted = { endOffset, files: copy.files }
   partition.logStartOffset = Math.max(partition.logStartOffset, copy.logStartOffset)
   partition.hasStaleKeys = copy.hasStaleKeys
+  partition.hasLostFiles = false
   return copy.files.reduce((sum: number, { recordCount }: BackupFile) => sum + recordCount, 0)
 }
 

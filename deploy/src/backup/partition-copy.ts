@@ -21,6 +21,7 @@ import {
   partitionFolder,
   recordFileName,
 } from './manifest.ts'
+import { isDamagedBackup } from './manifest-json.ts'
 import { CONTINUED_BYTES, RecordFileWriter } from './record-file.ts'
 
 /** Bytes that are read ahead for each partition. */
@@ -38,6 +39,8 @@ export interface CopyContext {
   readonly onFile: () => void
   /** Records that the backup cannot have. */
   readonly onMissed: (missed: MissedRange) => void
+  /** A file was missing or corrupt, and has been dropped from the partition's entry. */
+  readonly onLostFile: (problem: string) => void
 }
 
 export interface MissedRange {
@@ -179,15 +182,25 @@ export class PartitionCopy {
   #openWriter(baseOffset: number): RecordFileWriter {
     if (this.#writer !== null) return this.#writer
     const { endOffset, partition } = this.#partition
-    const last = this.#extensibleFile()
-    const isContinued = last !== null && last.bytes < CONTINUED_BYTES
     // The first batch begins before the log does when records were deleted up to its middle.
-    const name = recordFileName(Math.min(baseOffset, endOffset))
-    const path = `${this.#options.directory ?? partitionFolder(this.#topic, partition)}/${name}`
-    this.#writer = isContinued
-      ? RecordFileWriter.continuing(this.#context.folder, last)
-      : new RecordFileWriter(this.#context.folder, path, Math.min(baseOffset, endOffset))
+    const startOffset = Math.min(baseOffset, endOffset)
+    const path = `${this.#options.directory ?? partitionFolder(this.#topic, partition)}/${recordFileName(startOffset)}`
+    this.#writer = this.#continueLastFile() ?? new RecordFileWriter(this.#context.folder, path, startOffset)
     return this.#writer
+  }
+
+  #continueLastFile(): RecordFileWriter | null {
+    const last = this.#extensibleFile()
+    if (last === null || last.bytes >= CONTINUED_BYTES) return null
+    try {
+      return RecordFileWriter.continuing(this.#context.folder, last)
+    } catch (error) {
+      if (!isDamagedBackup(error)) throw error
+      this.#partition.files.pop()
+      this.#partition.hasLostFiles = true
+      this.#context.onLostFile(error.message)
+      return null
+    }
   }
 
   /** Makes what was read part of the backup. */

@@ -57,6 +57,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
     await withClient(options, async (client) => {
       const startedMs = performance.now()
       const ofBytes = plan.topics.reduce((sum, { bytes }) => sum + bytes, 0)
+      let writtenCount = 0
       const { failures, access } = await restorePlan(client, folder, plan, {
         replicationFactor: options.replicationFactor ?? null,
         parallelism: options.parallel,
@@ -64,17 +65,20 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
         signal: shutdown.signal,
         onWarning: (warning) => printWarning(warning, options.output),
         onProgress: ({ recordCount, bytes }) => {
+          writtenCount = recordCount
           const rate = formatRate(recordCount, bytes, performance.now() - startedMs)
           const line = `restored ${formatBytes(bytes)} of ${formatBytes(ofBytes)}, ${rate}`
           if (options.quiet !== true) bar.show(line, { recordCount, bytes, ofBytes })
         },
       })
       bar.stop()
-      if (options.quiet !== true) printResult(plan, access, manifest, performance.now() - startedMs, options)
+      const outcome = { access, writtenCount, elapsedMs: performance.now() - startedMs }
+      if (options.quiet !== true) printResult(plan, outcome, manifest, options)
       if (failures.length === 0) return
       const hint = failures[0]!.hint ?? 'fix the cause, and run the command again'
       const message = summarize(failures.map((failure) => failure.message))
-      throw new CommandError('INCOMPLETE', message, hint, EXIT_STATUS.unhealthy)
+      const code = failures.some((failure) => failure.code === 'BACKUP_DAMAGED') ? 'BACKUP_DAMAGED' : 'INCOMPLETE'
+      throw new CommandError(code, message, hint, EXIT_STATUS.unhealthy)
     })
   } catch (error) {
     bar.stop()
@@ -86,18 +90,25 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   }
 }
 
+interface Outcome {
+  readonly access: RestoredAccess | null
+  /** Records that this run has written; existing topics may have had the others. */
+  readonly writtenCount: number
+  readonly elapsedMs: number
+}
+
 function printResult(
   plan: RestorePlan,
-  access: RestoredAccess | null,
+  { access, writtenCount, elapsedMs }: Outcome,
   { asOf }: BackupManifest,
-  elapsedMs: number,
   { output }: RestoreCommandOptions,
 ): void {
   const text = (): string => {
     const recordCount = plan.topics.reduce((sum, topic) => sum + topic.recordCount, 0)
     const parts = [
       counted(plan.topics.length, 'topic'),
-      counted(recordCount, 'record'),
+      counted(recordCount, 'record') +
+        (writtenCount < recordCount ? ` (${formatCount(writtenCount)} written by this run)` : ''),
       counted(plan.groups.length, 'group'),
       ...countsText(
         countState(
@@ -111,7 +122,7 @@ function printResult(
       access === null ? [] : [counted(userCount, 'user'), counted(aclCount, 'ACL'), counted(quotaCount, 'quota')]
     return `restored ${[...parts, ...others].join(', ')} as of ${asOf} in ${(elapsedMs / 1000).toFixed(1)} s\n`
   }
-  printDocument({ ...planData(plan), access, asOf }, text, output)
+  printDocument({ ...planData(plan), access, asOf, writtenRecordCount: writtenCount }, text, output)
 }
 
 function planData({ topics, groups, settings }: RestorePlan): Record<string, unknown> {

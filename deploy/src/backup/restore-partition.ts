@@ -70,9 +70,11 @@ export class PartitionRestore {
   async #writePiece(piece: BatchPiece): Promise<void> {
     const { limiter, signal, onWritten } = this.#context
     const last = piece.batches.at(-1)!
-    if (last.header.lastOffset >= this.position) await this.#write(piece, last.header.lastOffset + 1)
+    const missing = piece.batches.filter(({ header }) => header.lastOffset >= this.position)
+    if (missing.length === 0) return
+    await this.#write(piece, last.header.lastOffset + 1)
     onWritten(
-      piece.batches.reduce((sum, { header }) => sum + header.recordCount, 0),
+      missing.reduce((sum, { header }) => sum + header.recordCount, 0),
       piece.bytes.length,
     )
     if (limiter !== null) await limiter.pace(piece.bytes.length, signal)
@@ -91,7 +93,7 @@ export class PartitionRestore {
         if (!isStratalogError(error)) throw error
         const logEndOffset = Number(error.metadata['logEndOffset'])
         if (error.code === 'OFFSET_OUT_OF_RANGE' && logEndOffset > this.position) {
-          await this.#continueAt(logEndOffset)
+          await this.continueAt(logEndOffset)
           continue
         }
         if (!error.retriable && !PASSING.has(error.code)) throw error
@@ -123,7 +125,7 @@ export class PartitionRestore {
   }
 
   /** Errors: TOPIC_ALREADY_EXISTS unless the log has, up to its end, what the backup has there. */
-  async #continueAt(logEndOffset: number): Promise<void> {
+  async continueAt(logEndOffset: number): Promise<void> {
     const { before, after } = this.#batchesAround(logEndOffset)
     const isWithin = after !== null && after.header.baseOffset < logEndOffset
     if (isWithin || !(await this.#isSameBefore(logEndOffset, before))) throw this.#occupied(logEndOffset)

@@ -11,9 +11,13 @@ import {
   type BackupSettings,
   type BackupTopic,
   currentFiles,
+  effectiveConfig,
   newGroup,
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
+
+/** With `--with-deleted`, a shorter retention leaves too little time to use the records. */
+const RETENTION_MS_MIN = 24 * 3_600_000
 
 export interface RestoreChoice {
   /** Names, or ids for topics that were deleted and created again. Empty: all that the cluster had at the last run. */
@@ -60,7 +64,8 @@ export function planRestore(manifest: BackupManifest, choice: RestoreChoice): Re
   const saved = chosenTopics(manifest, choice.topics)
   const unused = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
   if (unused !== undefined) throw usageError(`--rename names ${unused}, which is not restored`, 'name a topic that is')
-  const topics = saved.map((topic) => plannedTopic(topic, choice))
+  const warnings = warningsOf(manifest, saved)
+  const topics = saved.map((topic) => keepingDeleted(plannedTopic(topic, choice), warnings))
   const twice = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
   if (twice !== undefined)
     throw usageError(`two topics would have the name ${twice.name}`, 'restore them one by one, with --rename')
@@ -70,7 +75,7 @@ export function planRestore(manifest: BackupManifest, choice: RestoreChoice): Re
     groups: choice.withGroups ? plannedGroups(manifest.groups, topics, isAll) : [],
     access: isAll && choice.withAccess ? manifest.access : null,
     settings: isAll && choice.withSettings ? (manifest.settings ?? []) : [],
-    warnings: warningsOf(manifest, saved),
+    warnings,
   }
 }
 
@@ -86,6 +91,13 @@ export function warningsOf({ omissions }: BackupManifest, topics: readonly Backu
       message: `the backup of ${name} may have keys that were deleted between two runs`,
       hint: 'the next complete run of `stratalog backup` removes them',
     })),
+    ...topics
+      .filter(({ partitions }) => partitions.some(({ hasLostFiles }) => hasLostFiles))
+      .map(({ name }) => ({
+        code: 'INCOMPLETE',
+        message: `the backup of ${name} lacks the records of a file that was missing or corrupt`,
+        hint: 'the next complete run of `stratalog backup` copies them again',
+      })),
   ]
 }
 
@@ -157,6 +169,30 @@ function plannedTopic(saved: BackupTopic, { renamed, withDeleted }: RestoreChoic
     recordCount: files.reduce((sum, file) => sum + file.recordCount, 0),
     bytes: files.reduce((sum, file) => sum + file.bytes, 0),
   }
+}
+
+/** Lifts retention limits that would delete the records of `--with-deleted` again right away. Adds a warning if it does. */
+function keepingDeleted(topic: PlannedTopic, warnings: Warning[]): PlannedTopic {
+  const { name, saved, partitions } = topic
+  const hasDeleted = partitions.some(({ partition, startOffset, endOffset }) => {
+    return startOffset < Math.min(saved.partitions[partition]!.logStartOffset, endOffset)
+  })
+  if (!hasDeleted) return topic
+  const largestBytes = Math.max(...partitions.map(({ files }) => files.reduce((sum, file) => sum + file.bytes, 0)))
+  const lifted = Object.entries({ 'retention.bytes': largestBytes, 'retention.ms': RETENTION_MS_MIN }).flatMap(
+    ([key, needed]) => {
+      const limit = Number(effectiveConfig(saved, key) ?? -1)
+      return limit >= 0 && limit < needed ? [{ key, limit }] : []
+    },
+  )
+  if (lifted.length === 0) return topic
+  warnings.push({
+    code: 'RETENTION_LIFTED',
+    message: `${name} is restored without ${lifted.map(({ key, limit }) => `${key}=${limit}`).join(' and ')}, which would delete its records again`,
+    hint: 'set the retention that you want with `stratalog topic alter`',
+  })
+  const configs = { ...saved.configs, ...Object.fromEntries(lifted.map(({ key }) => [key, '-1'])) }
+  return { ...topic, saved: { ...saved, configs } }
 }
 
 /** Dead letters follow their queue, unless they are renamed themselves. */

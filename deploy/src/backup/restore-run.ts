@@ -1,6 +1,8 @@
 /** What the parts of one restore share. */
-import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
+import { type Client, isStratalogError, type StratalogError, type TopicMetadata } from '@stratalog/client'
+import type { CommandError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
+import { isDamagedBackup } from './manifest-json.ts'
 import type { RestorePlan } from './restore-plan.ts'
 import type { StateStore } from './state-store.ts'
 
@@ -28,6 +30,12 @@ export interface RestoredAccess {
   readonly quotaCount: number
 }
 
+export interface RestoreFailure {
+  readonly code: string
+  readonly message: string
+  readonly hint: string | null
+}
+
 export interface RestoreRun {
   readonly client: Client
   readonly store: StateStore
@@ -35,8 +43,12 @@ export interface RestoreRun {
   readonly options: RestoreOptions
   /** The restored topics, by their new names. */
   readonly targets: Map<string, TopicMetadata>
+  /** Of topics that existed, by name and partition: the offset up to which they had the backup's records. */
+  readonly presentEnds: Map<string, readonly number[]>
+  /** Topics whose files are corrupt. Neither their groups nor their delayed jobs are restored. */
+  readonly skipped: Set<string>
   /** State that could not be restored. The restore continues with the rest. */
-  readonly failures: StratalogError[]
+  readonly failures: RestoreFailure[]
   access: RestoredAccess | null
 }
 
@@ -45,10 +57,19 @@ export async function restoreItem(run: RestoreRun, what: string, step: () => Pro
   try {
     await step()
   } catch (error) {
-    if (!isStratalogError(error) || error.code === 'CANCELLED') throw error
-    const text = `${what} could not be restored: ${error.message}`
-    run.failures.push(new StratalogError(error.code, text, { cause: error, hint: error.hint }))
+    if (!isDamagedBackup(error) && (!isStratalogError(error) || error.code === 'CANCELLED')) throw error
+    addFailure(run, what, error)
   }
+}
+
+/** The rest of the restore continues without this topic. */
+export function skipTopic(run: RestoreRun, name: string, error: CommandError): void {
+  if (!run.skipped.has(name)) addFailure(run, `topic ${name}, with its groups and delayed jobs,`, error)
+  run.skipped.add(name)
+}
+
+function addFailure(run: RestoreRun, what: string, { code, message, hint }: StratalogError | CommandError): void {
+  run.failures.push({ code, message: `${what} could not be restored: ${message}`, hint: hint ?? null })
 }
 
 const LISTED_MAX = 10

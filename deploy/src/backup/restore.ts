@@ -2,6 +2,7 @@
 import type { Client } from '@stratalog/client'
 import type { BackupPart } from '@stratalog/proto'
 import type { BackupFolder } from './backup-folder.ts'
+import { checkExistingTopics } from './existing-topics.ts'
 import { restoreAccess } from './parts/access.ts'
 import { restoreDelayedJobs } from './parts/delayed-jobs.ts'
 import { restoreGroups } from './parts/groups.ts'
@@ -22,16 +23,25 @@ const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, folder: BackupFolder)
   access: restoreAccess,
 }
 
-/** Errors: those of topics and of users, which end the restore; BACKUP_DAMAGED. */
+/** Errors: those of topics and of users, which end the restore. */
 export async function restorePlan(
   client: Client,
   folder: BackupFolder,
   plan: RestorePlan,
   options: RestoreOptions,
-): Promise<Pick<RestoreRun, 'failures' | 'access'>> {
-  const stateFiles = [plan.access?.users, ...plan.topics.map(({ saved }) => saved.delayedJobs)]
-  for (const file of stateFiles) if (file) await folder.verifyText(file)
-  const run: RestoreRun = { client, store: folder, plan, options, targets: new Map(), failures: [], access: null }
+): Promise<RestoreRun> {
+  const run: RestoreRun = {
+    client,
+    store: folder,
+    plan,
+    options,
+    targets: new Map(),
+    presentEnds: new Map(),
+    skipped: new Set(),
+    failures: [],
+    access: null,
+  }
+  await checkExistingTopics(run, folder)
   for (const restore of Object.values(PARTS)) await restore(run, folder)
   return run
 }

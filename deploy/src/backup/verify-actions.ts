@@ -24,12 +24,16 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
   const bar = new ProgressLine(process.stderr, options.output)
   try {
     const folder = new BackupFolder(path)
-    const problems = isDataFolder(folder)
+    const isCopy = isDataFolder(folder)
+    const problems = isCopy
       ? await verifyCopy(folder, shutdown.signal, bar, options)
       : await verifyFiles(folder, shutdown.signal, bar, options)
     if (problems.length === 0) return
     const message = summarize(problems)
-    throw new CommandError('BACKUP_DAMAGED', message, 'use another copy, or make a new one', EXIT_STATUS.unhealthy)
+    const hint = isCopy
+      ? 'use another copy, or make a new one'
+      : 'use another copy, or move the corrupt files away and run `stratalog backup` again'
+    throw new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
   } catch (error) {
     bar.stop()
     throw shutdown.signal.aborted ? interruptedError('stopped before all files were checked', 'begin again') : error

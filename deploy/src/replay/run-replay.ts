@@ -30,6 +30,7 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { readPlan, savePlan } from './plan-file.ts'
 import { absentFieldWarnings, barLine, misfitWarnings, renderPlan, renderSummary } from './replay-report.ts'
 import { planReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
+import { unreadTailWarning } from './unread-tail.ts'
 
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; those of planning and reading. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
@@ -57,6 +58,9 @@ async function run(
   const plan = await findPlan(request, options, source, signal)
   const { manifest } = plan
   if (options.savePlan !== undefined) await savePlan(options.savePlan, manifest)
+  const stopsAtCheckpoint = options.data !== undefined && options.unsafeToLogEnd !== true
+  const unreadTail = stopsAtCheckpoint ? await unreadTailWarning(options.data!, source, manifest) : null
+  if (unreadTail !== null) printWarning(unreadTail, options.output)
   if (options.dryRun === true) return printPlan(manifest, options)
   const bar = new ProgressLine(process.stderr, options.output)
   let last: ReplayProgress | null = null

@@ -5,7 +5,7 @@ import { usageError } from '../../command-error.ts'
 import { counted } from '../../output/quantity.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
 import { type BackupCredential, usersFileName } from '../manifest.ts'
-import { listed, type RestoreRun } from '../restore-run.ts'
+import { listed, type RestoreRun, restoreItem } from '../restore-run.ts'
 
 /** ACLs of one request. */
 const ACLS_AT_ONCE = 1_000
@@ -48,18 +48,20 @@ function base64(bytes: Uint8Array | null | undefined): string {
   return Buffer.from(bytes ?? []).toString('base64')
 }
 
-/** Errors: CLUSTER_AUTHORIZATION_FAILED and others of the cluster; BACKUP_DAMAGED. */
+/** Errors: CLUSTER_AUTHORIZATION_FAILED and others of the cluster. */
 export async function restoreAccess(run: RestoreRun): Promise<void> {
   const { client, store, plan, options } = run
   if (plan.access === null) return
   const { users, acls, quotas } = plan.access
   const { signal } = options
   const lines: string[] = []
-  for await (const line of store.readLines(users)) lines.push(line)
+  await restoreItem(run, 'the users', async () => {
+    for await (const line of store.readLines(users)) lines.push(line)
+  })
   const { security } = client.admin
   const known = new Set((await security.listUsers([], { signal })).map(({ name }) => name))
   const credentials = new Map<string, BackupCredential[]>()
-  for (const credential of JSON.parse(lines.join('')) as BackupCredential[]) {
+  for (const credential of JSON.parse(lines.join('') || '[]') as BackupCredential[]) {
     credentials.set(credential.user, [...(credentials.get(credential.user) ?? []), credential])
   }
   for (const [user, each] of credentials) {

@@ -76,7 +76,8 @@ async function exportJobs(
 export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
   await eachOf(run.plan.topics, REQUESTS_IN_FLIGHT, async ({ name, saved }) => {
     const file = saved.delayedJobs
-    if (file !== null) await restoreItem(run, `the delayed jobs of ${name}`, () => importJobs(run, name, file))
+    if (file !== null && !run.skipped.has(name))
+      await restoreItem(run, `the delayed jobs of ${name}`, () => importJobs(run, name, file))
   })
 }
 

@@ -52,6 +52,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
     groups.set(groupId, group)
     addEntry(group, entry, names)
   }
+  for (const groupId of await hiddenGroups(run, groups)) denied.add(groupId)
   if (denied.size === 0) return groups
   pass.omissions.push({
     code: 'NOT_AUTHORIZED',
@@ -60,6 +61,21 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
     hint: 'grant Describe and DescribeConfigs on the groups',
   })
   return withSavedState(run, groups, denied)
+}
+
+/** Saved groups that the export lacks because the user may no longer see them. They must not count as deleted. */
+async function hiddenGroups(
+  { client, manifest, options }: BackupRun,
+  found: ReadonlyMap<string, unknown>,
+): Promise<string[]> {
+  const hidden: string[] = []
+  const missing = manifest.groups.filter(({ groupId }) => !found.has(groupId))
+  await eachOf(missing, REQUESTS_IN_FLIGHT, async ({ groupId }) => {
+    await client.admin.describeGroup(groupId, { signal: options.signal }).catch((error: unknown) => {
+      if (itemError(error).code === 'GROUP_AUTHORIZATION_FAILED') hidden.push(groupId)
+    })
+  })
+  return hidden
 }
 
 /** @param names of the run's topics, by id. State in other topics is ignored. */
@@ -127,7 +143,10 @@ function withSavedState(
 }
 
 export async function restoreGroups(run: RestoreRun): Promise<void> {
-  const { groups } = run.plan
+  const isRestored = ({ topic }: { readonly topic: string }): boolean => !run.skipped.has(topic)
+  const groups = run.plan.groups.map((group) => {
+    return { ...group, offsets: group.offsets.filter(isRestored), queues: group.queues.filter(isRestored) }
+  })
   // Done jobs are deleted once a queue's own group has begun, so every other group must have its progress by then.
   const isOwn = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
   for (const round of [groups.filter((group) => !isOwn(group)), groups.filter(isOwn)]) {

@@ -1,19 +1,19 @@
 /**
  * Restores topics with their settings and records.
  *
- * A topic that exists must be empty, or one that an earlier run of the same restore has begun. A new leader of a partition writes an
+ * Topics that exist have been checked (existing-topics.ts), and continue where they end. A new leader of a partition writes an
  * entry of its own, which may take an offset that the backup has a record for. A topic that this run has created is then deleted and
  * restored again, unless another client has written to it.
  */
 import { type Client, delay, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
-import { StratalogError } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import type { BackupFolder } from '../backup-folder.ts'
 import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
+import { isDamagedBackup } from '../manifest-json.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
-import type { RestoreProgress, RestoreRun } from '../restore-run.ts'
-import { hasImportBegun } from './delayed-jobs.ts'
+import { type RestoreProgress, type RestoreRun, skipTopic } from '../restore-run.ts'
 import { TopicConfigRestore } from './topic-configs.ts'
 
 /** New topics are led by the first of their replicas soon; see {@link settled}. */
@@ -22,30 +22,25 @@ const SETTLE_INTERVAL_MS = 200
 /** How often a topic is begun whose partitions change their leaders meanwhile. */
 const ATTEMPTS_MAX = 5
 
-/** Errors: TOPIC_ALREADY_EXISTS, BACKUP_DAMAGED; those of the cluster. */
+/** Errors: TOPIC_ALREADY_EXISTS; those of the cluster. */
 export async function restoreRecords(run: RestoreRun, folder: BackupFolder): Promise<void> {
   const { client, plan, options, targets } = run
-  const { signal, parallelism } = options
+  const { signal } = options
   const context = restoreContext(run, folder)
   const configs = new TopicConfigRestore(run)
-  const created = new Set<string>()
-  let topics = plan.topics
+  let topics = plan.topics.filter(({ name }) => !run.skipped.has(name))
   for (let attempt = 1; topics.length > 0; attempt++) {
-    const unfinished: PlannedTopic[] = []
-    for (const topic of topics) {
-      targets.set(topic.name, await ensureTopic(run, topic, created))
-      if (created.has(topic.name) || !(await hasImportBegun(run, topic))) unfinished.push(topic)
+    for (const topic of topics.filter(({ name }) => !run.presentEnds.has(name))) {
+      targets.set(topic.name, await createTopic(run, topic))
     }
-    // Before the records, which the cluster's defaults might delete. A topic with other records must not be changed.
-    await eachOf(unfinished, REQUESTS_IN_FLIGHT, async (topic) => {
-      if (created.has(topic.name) || (await isEmpty(run, topic))) await configs.apply(topic)
-    })
+    // Before the records, which the cluster's defaults might delete.
+    await eachOf(topics, REQUESTS_IN_FLIGHT, (topic) => configs.apply(topic))
     await settled(client, [...targets.keys()], signal)
-    const work = unfinished.flatMap((topic) => partitionsOf(context, topic, targets.get(topic.name)!))
-    const conflicts = await restoreAll(work, parallelism)
+    const work = topics.flatMap((topic) => partitionsOf(run, context, topic))
+    const conflicts = await restoreAll(run, work)
     for (const [topic, error] of conflicts) {
       const own = work.filter((each) => each.topic === topic)
-      const mayRepeat = attempt < ATTEMPTS_MAX && created.has(topic.name) && (await haveNothingElse(own))
+      const mayRepeat = attempt < ATTEMPTS_MAX && !run.presentEnds.has(topic.name) && (await haveNothingElse(own))
       if (!mayRepeat) throw error
       options.onWarning({
         code: 'RESTORE_REPEATED',
@@ -56,9 +51,6 @@ export async function restoreRecords(run: RestoreRun, folder: BackupFolder): Pro
     }
     topics = [...conflicts.keys()]
   }
-  // An earlier run may have failed to set them.
-  const existing = plan.topics.filter(({ name }) => !created.has(name))
-  await eachOf(existing, REQUESTS_IN_FLIGHT, (topic) => configs.apply(topic))
   configs.report()
 }
 
@@ -77,12 +69,6 @@ function restoreContext({ client, options }: RestoreRun, folder: BackupFolder): 
   }
 }
 
-async function isEmpty({ client, options }: RestoreRun, { name, partitions }: PlannedTopic): Promise<boolean> {
-  const queries = partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' as const }))
-  const ends = await client.admin.listOffsets(queries, { signal: options.signal })
-  return ends.every(({ error, highWatermark }) => error === null && highWatermark === 0)
-}
-
 interface Work {
   readonly topic: PlannedTopic
   readonly planned: PlannedPartition
@@ -91,8 +77,9 @@ interface Work {
   readonly trim: () => Promise<void>
 }
 
-function partitionsOf(context: RestoreContext, topic: PlannedTopic, { topicId }: TopicMetadata): Work[] {
+function partitionsOf({ targets, presentEnds }: RestoreRun, context: RestoreContext, topic: PlannedTopic): Work[] {
   const { client, signal } = context
+  const { topicId } = targets.get(topic.name)!
   return topic.partitions.map((planned) => {
     const { partition, startOffset, files } = planned
     const target = { topic: topic.name, topicId, partition }
@@ -100,21 +87,24 @@ function partitionsOf(context: RestoreContext, topic: PlannedTopic, { topicId }:
       const deletion = { ...target, topicId: topicId.toString('hex'), beforeOffset: startOffset }
       if (startOffset > 0) await client.admin.deleteRecords(deletion, { signal })
     }
-    return { topic, planned, restore: new PartitionRestore(context, target, files), trim }
+    const restore = new PartitionRestore(context, target, files)
+    restore.position = presentEnds.get(topic.name)?.[partition] ?? 0
+    return { topic, planned, restore, trim }
   })
 }
 
 /** @returns the topics that have something else than the backup where a record belongs, with the error. */
-async function restoreAll(work: readonly Work[], parallelism: number): Promise<Map<PlannedTopic, StratalogError>> {
+async function restoreAll(run: RestoreRun, work: readonly Work[]): Promise<Map<PlannedTopic, StratalogError>> {
   const conflicts = new Map<PlannedTopic, StratalogError>()
-  await eachOf(work, parallelism, async ({ topic, planned, restore, trim }) => {
+  await eachOf(work, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
     if (conflicts.has(topic)) return
     try {
       await restore.run(planned.endOffset)
       await trim()
     } catch (error) {
-      if (!isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
-      conflicts.set(topic, error)
+      if (isDamagedBackup(error)) skipTopic(run, topic.name, error)
+      else if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) conflicts.set(topic, error)
+      else throw error
     }
   })
   return conflicts
@@ -126,30 +116,10 @@ async function haveNothingElse(work: readonly Work[]): Promise<boolean> {
   return true
 }
 
-/** Errors: TOPIC_ALREADY_EXISTS for one with another number of partitions; those of a creation. */
-async function ensureTopic(
-  { client, options }: RestoreRun,
-  { name, saved }: PlannedTopic,
-  created: Set<string>,
-): Promise<TopicMetadata> {
-  const { replicationFactor, signal } = options
-  const partitionCount = saved.partitions.length
-  const found = await client.admin.describeTopics([name], { signal }).catch((error: unknown) => {
-    if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return []
-    throw error
-  })
-  const [topic] = found
-  if (topic === undefined) {
-    const wanted = { name, partitionCount, replicationFactor: replicationFactor ?? saved.replicationFactor }
-    created.add(name)
-    return await client.admin.createTopic({ ...wanted, configs: { ...saved.configs } }, { signal })
-  }
-  if (topic.partitions.length === partitionCount) return topic
-  const text = `topic ${name} exists with ${topic.partitions.length} partitions; that of the backup has ${partitionCount}`
-  throw new StratalogError('TOPIC_ALREADY_EXISTS', text, {
-    topic: name,
-    hint: 'Restore it under another name with --rename.',
-  })
+async function createTopic({ client, options }: RestoreRun, { name, saved }: PlannedTopic): Promise<TopicMetadata> {
+  const replicationFactor = options.replicationFactor ?? saved.replicationFactor
+  const topic = { name, partitionCount: saved.partitions.length, replicationFactor, configs: { ...saved.configs } }
+  return await client.admin.createTopic(topic, { signal: options.signal })
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Saves topics with their settings and their new records. */
-import { delay, isStratalogError, type OffsetAnswer, type TopicMetadata } from '@stratalog/client'
+import { delay, isStratalogError, type OffsetAnswer, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
 import type { BackupFolder } from '../backup-folder.ts'
@@ -17,6 +17,7 @@ import {
   type BackupPartition,
   type BackupTopic,
   effectiveConfig,
+  firstOpenOffset,
   newPartition,
 } from '../manifest.ts'
 import { backUpPartition } from '../partition-backup.ts'
@@ -43,7 +44,8 @@ interface Work extends SavedPartition {
 export async function saveRecords(run: BackupRun, pass: BackupPass, folder: BackupFolder): Promise<void> {
   const chosen = await listChosenTopics(run)
   for (const { topicId } of chosen) pass.topicIds.add(topicId.toString('hex'))
-  run.manifest = { ...run.manifest, topics: mergeTopics(run.manifest.topics, chosen, run.options.topics.length === 0) }
+  await markMissingTopics(run, pass, chosen)
+  run.manifest = { ...run.manifest, topics: mergeTopics(run.manifest.topics, chosen) }
   const topics = run.manifest.topics.filter(({ topicId }) => pass.topicIds.has(topicId))
   await eachOf(topics, REQUESTS_IN_FLIGHT, (topic) => saveTopicConfigs(run, pass, topic))
   const work = await planWork(run, pass, topics)
@@ -91,7 +93,7 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readon
 }
 
 function copyContext(run: BackupRun, folder: BackupFolder): CopyContext {
-  const { signal, skipCorrupt, onMissed, bytesPerSecondMax } = run.options
+  const { signal, skipCorrupt, onMissed, onLostFile, bytesPerSecondMax } = run.options
   let savedAtMs = performance.now()
   return {
     folder,
@@ -100,6 +102,7 @@ function copyContext(run: BackupRun, folder: BackupFolder): CopyContext {
     signal,
     skipCorrupt,
     onMissed,
+    onLostFile,
     onRead: (doneOffsetCount, recordCount, bytes) => advance(run, { doneOffsetCount, recordCount, bytes }),
     onFile: () => {
       if (performance.now() - savedAtMs < SAVE_INTERVAL_MS) return
@@ -154,18 +157,46 @@ function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStart
   const firstOpenOffsets = [...groups.values()]
     .flatMap(({ queues }) => queues)
     .filter((progress) => progress.topicId === topic.topicId && progress.partition === partition.partition)
-    .map(({ endOffset, openJobs }) => openJobs[0]?.[0] ?? endOffset)
+    .map(firstOpenOffset)
   return firstOpenOffsets.length === 0 || firstOpenOffsets.some((offset) => offset < partition.logStartOffset)
 }
 
-/** The entries of the last run with today's topics and partitions. A topic that was deleted and re-created has two. */
-function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetadata[], isAll: boolean): BackupTopic[] {
-  const ids = new Set(chosen.map(({ topicId }) => topicId.toString('hex')))
+/**
+ * Asks for each saved topic that the listing lacks, because a listing also omits topics that the user may not see and that the broker
+ * has not heard of yet. A topic that counted as deleted would not be restored, and `--prune` would remove it.
+ */
+async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: readonly TopicMetadata[]): Promise<void> {
+  const { topics: named, signal } = run.options
   const names = new Set(chosen.map(({ name }) => name))
+  const unlisted = run.manifest.topics.filter(({ name, topicId, missingSince }) => {
+    return missingSince === null && !pass.topicIds.has(topicId) && (named.length === 0 || names.has(name))
+  })
+  await eachOf(unlisted, REQUESTS_IN_FLIGHT, async (topic) => {
+    const { name, topicId } = topic
+    try {
+      const [found] = await run.client.admin.describeTopics([name], { signal })
+      if (found!.topicId.toString('hex') !== topicId) topic.missingSince = new Date().toISOString()
+      else pass.fail(new StratalogError('UNKNOWN_TOPIC_ID', `${name} was missing from the list of topics`), topicId)
+    } catch (error) {
+      const cause = itemError(error)
+      if (isTopicDeleted(cause)) topic.missingSince = new Date().toISOString()
+      else if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') pass.fail(cause, topicId)
+      else {
+        const message = `${name} was not updated, because the user may no longer see it`
+        pass.omissions.push({
+          code: 'NOT_AUTHORIZED',
+          topicId,
+          message,
+          hint: 'grant Read and DescribeConfigs on the topic',
+        })
+      }
+    }
+  })
+}
+
+/** The entries of the last run with today's topics and partitions. A topic that was deleted and re-created has two. */
+function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetadata[]): BackupTopic[] {
   const topics = new Map(saved.map((topic) => [topic.topicId, topic]))
-  for (const topic of saved) {
-    if (!ids.has(topic.topicId) && (isAll || names.has(topic.name))) topic.missingSince ??= new Date().toISOString()
-  }
   for (const { name, topicId: idBytes, configs, replicationFactor, partitions } of chosen) {
     const topicId = idBytes.toString('hex')
     const entry: BackupTopic = topics.get(topicId) ?? {

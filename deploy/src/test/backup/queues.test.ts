@@ -76,7 +76,7 @@ test('a repeated restore neither fails on jobs that have become due nor enqueues
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'late' })).scheduled, 0)
 })
 
-test('a corrupt file of delayed jobs fails verify, and fails restore before anything is written', async () => {
+test('a corrupt file of delayed jobs fails verify and restore, and none of its jobs is written', async () => {
   using directory = new TemporaryFolder()
   await delay('corrupt', [{ value: Buffer.from('job'), delayMs: HOUR_MS }])
   await source.run('backup', directory.path, '--topic', 'corrupt')
@@ -88,7 +88,7 @@ test('a corrupt file of delayed jobs fails verify, and fails restore before anyt
     assert.equal(status, 6)
     assert.match(stderr, /BACKUP_DAMAGED.*delayed-jobs/)
   }
-  assert.ok((await target.topics()).every(({ name }) => name !== 'corrupt'))
+  assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'corrupt' })).scheduled, 0)
 })
 
 test('no job is lost from a backup that is taken while workers finish, fail and delay jobs', async () => {
@@ -166,7 +166,12 @@ test('a user sees the state of groups that it may describe, across pages, and is
   ]) {
     assert.match(stderr, omitted)
   }
-  assert.match(String((await site.run('backup', directory.join('all'))).stdout), / 122 groups/)
+  await admin.createTopic({ name: 'unseen', partitionCount: 1 })
+  assert.match(String((await site.run('backup', directory.join('all'))).stdout), /2 topics.* 122 groups/)
+  // What a user may no longer see has not been deleted.
+  const pruning = await site.run('backup', directory.join('all'), '--no-access', '--prune', ...login)
+  assert.match(pruning.stderr, /NOT_AUTHORIZED: unseen was not updated/)
+  assert.match(String(pruning.stdout), /2 topics.* 122 groups/)
 })
 
 test('invalid imports are rejected with the field and the limit', async () => {

@@ -87,6 +87,7 @@ async function killedBackup({ site }: History, path: string, operation: number):
     signal: new AbortController().signal,
     onProgress: () => undefined,
     onMissed: () => undefined,
+    onLostFile: () => undefined,
   }
   await takeBackup(site.client, folder, options).catch((error: unknown) => assert.match(String(error), /killed/))
 }

@@ -1,11 +1,12 @@
 /** Backup and restore of topics and settings in the situations that the random histories do not reach. */
 import assert from 'node:assert/strict'
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { clusterSource } from '@stratalog/consumer'
 import { BackupFolder } from '../../backup/backup-folder.ts'
 import { backUpPartition } from '../../backup/partition-backup.ts'
-import { runCommand } from '../run-command.ts'
+import { type CommandResult, runCommand } from '../run-command.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
 import { History } from './history.ts'
 import { eventually, Site } from './site.ts'
@@ -73,7 +74,7 @@ test('a key is saved although compaction replaces it with a record beyond the pl
   const manifest = folder.read()
   const topic = manifest.topics[0]!
   const ignore = (): void => undefined
-  const events = { onRead: ignore, onFile: ignore, onMissed: ignore }
+  const events = { onRead: ignore, onFile: ignore, onMissed: ignore, onLostFile: ignore }
   const { signal } = new AbortController()
   const context = { folder, source: clusterSource(source.client), signal, limiter: null, skipCorrupt: false, ...events }
   assert.equal(await backUpPartition(context, topic, topic.partitions[0]!, plannedEnd), true)
@@ -131,6 +132,88 @@ test('a restored default does not change the retention of topics that are not in
   assert.match((await target.run('restore', directory.path)).stderr, /SETTINGS_SKIPPED.*topic\.defaults\.retention\.ms/)
   assert.equal(await configOf(target, 'bystander', 'retention.ms'), '604800000')
   assert.equal(await configOf(target, 'brief', 'retention.ms'), '60000')
+})
+
+test('a restore that conflicts with one partition writes to none, and creates no other topic', async () => {
+  using directory = new TemporaryFolder()
+  for (const name of ['a-free', 'taken']) await source.client.admin.createTopic({ name, partitionCount: 2 })
+  await put('taken', 'saved', '1')
+  await source.run('backup', directory.path, '--topic', 'a-free', '--topic', 'taken')
+  await target.client.admin.createTopic({ name: 'taken', partitionCount: 2 })
+  await target.producer.send({ topic: 'taken', partition: 1, key: 'own', value: '1' })
+  const { status, stderr } = await runCommand(['restore', directory.path], { bootstrap: target.bootstrap })
+  assert.equal(status, 4, stderr)
+  assert.deepEqual(await contents(target, 'taken'), ['own=1'])
+  assert.ok((await target.topics()).every(({ name }) => name !== 'a-free'))
+})
+
+test('deleted records are restored under another name and kept, and not reported as restored in place', async () => {
+  using directory = new TemporaryFolder()
+  const { admin } = source.client
+  const { name: topic } = await admin.createTopic({ name: 'trimmed', partitionCount: 1 })
+  for (const key of ['a', 'b', 'c']) await put(topic, key, '1')
+  await source.run('backup', directory.path, '--topic', topic)
+  assert.match(String((await source.run('restore', directory.path)).stdout), /3 records \(0 written by this run\)/)
+  await admin.deleteRecords({ topic, partition: 0, beforeOffset: 2 })
+  const { status, stderr } = await runCommand(['restore', directory.path], { bootstrap: source.bootstrap })
+  assert.equal(status, 4)
+  assert.match(stderr, /trimmed-0 starts at offset 2[\s\S]*--rename/)
+  await admin.alterTopicConfig(topic, { set: { 'retention.bytes': '10', 'retention.ms': '3600000' } })
+  await source.run('backup', directory.path, '--topic', topic)
+  const restored = await source.run('restore', directory.path, '--with-deleted', '--rename', 'trimmed=recovered')
+  assert.match(restored.stderr, /RETENTION_LIFTED.*retention.bytes=10 and retention.ms=3600000/)
+  assert.equal(await configOf(source, 'recovered', 'retention.bytes'), '-1')
+  assert.deepEqual(await contents(source, 'recovered'), ['a=1', 'b=1', 'c=1'])
+})
+
+for (const fault of ['missing', 'corrupt']) {
+  test(`a ${fault} file keeps only its topic from being restored, and the next run copies it again`, async () => {
+    using directory = new TemporaryFolder()
+    const [broken, intact] = [`${fault}-broken`, `${fault}-intact`]
+    for (const topic of [broken, intact]) {
+      await source.client.admin.createTopic({ name: topic, partitionCount: 1 })
+      await put(topic, 'a', '1')
+      await source.client.admin.commitOffsets(fault, [{ topic, partition: 0, offset: 1 }])
+    }
+    const backUp = (): Promise<CommandResult> =>
+      source.run('backup', directory.path, '--topic', broken, '--topic', intact)
+    await backUp()
+    const file = directory.join(new BackupFolder(directory.path).read().topics[0]!.partitions[0]!.files[0]!.path)
+    if (fault === 'missing') rmSync(file)
+    else writeFileSync(file, readFileSync(file).fill(1, 7, 8))
+    const { status, stderr } = await runCommand(['restore', directory.path], { bootstrap: target.bootstrap })
+    assert.equal(status, 6)
+    assert.match(stderr, new RegExp(`BACKUP_DAMAGED: topic ${broken}`))
+    assert.deepEqual(
+      (await target.client.admin.fetchOffsets(fault)).map(({ topic }) => topic),
+      [intact],
+    )
+    await put(broken, 'b', '2')
+    assert.match((await backUp()).stderr, /FILE_LOST/)
+    assert.equal((await source.run('backup', 'verify', directory.path)).stderr, '')
+    await target.run('restore', directory.path)
+    assert.deepEqual(await contents(target, broken), ['a=1', 'b=2'])
+  })
+}
+
+test('a replay of a data directory warns of records beyond the checkpoint of committed offsets', async () => {
+  using directory = new TemporaryFolder()
+  await using site = await Site.start()
+  const [broker] = site.brokers
+  await site.client.admin.createTopic({ name: 'tail', partitionCount: 1 })
+  const checkpoint = join(broker!.dataDir, 'committed-offset-checkpoint')
+  await site.producer.send({ topic: 'tail', value: 'first' })
+  await broker!.stop()
+  copyFileSync(checkpoint, directory.join('earlier'))
+  await broker!.restart()
+  await site.producer.send({ topic: 'tail', value: 'acknowledged just before a crash' })
+  await broker!.stop()
+  const replay = (...args: string[]): Promise<CommandResult> =>
+    site.run('replay', 'tail', '--data', broker!.dataDir, ...args)
+  assert.doesNotMatch((await replay()).stderr, /warning/)
+  copyFileSync(directory.join('earlier'), checkpoint)
+  assert.match((await replay()).stderr, /TAIL_NOT_READ.*tail-0 from offset 1/)
+  assert.match(String((await replay('--unsafe-to-log-end')).stdout), /just before a crash/)
 })
 
 test('a first run accepts what a failed run of release 0.2.0 has left, and lost+found', async () => {

@@ -1,0 +1,39 @@
+/** Finds records of a data directory that a replay leaves out because the broker had not yet recorded them as committed. */
+import { folderSource, type ReplayManifest, type ReplaySource } from '@stratalog/consumer'
+import { isStratalogError } from '@stratalog/proto'
+import { counted } from '../output/quantity.ts'
+import type { Warning } from '../output/warning.ts'
+
+/**
+ * The checkpoint of committed offsets lags by about a second, so after a crash the tail may have acknowledged records.
+ * @param source reads `directory` up to that checkpoint. @returns null if no planned partition has such a tail.
+ */
+export async function unreadTailWarning(
+  directory: string,
+  source: ReplaySource,
+  manifest: ReplayManifest,
+): Promise<Warning | null> {
+  const planned = manifest.topics.flatMap(({ topic, partitions }) =>
+    partitions.map((partition) => ({ topic, ...partition })),
+  )
+  const whole = folderSource(directory, { unsafeToLogEnd: true })
+  const tails: string[] = []
+  for (const { topic, partition, endOffset } of planned) {
+    try {
+      const [committed] = await source.bounds([{ topic, partition }])
+      // The plan ends earlier on purpose, or a running broker has moved on since.
+      if (endOffset !== committed!.visibleEnd) continue
+      const [written] = await whole.bounds([{ topic, partition }])
+      if (written!.visibleEnd > endOffset) tails.push(`${topic}-${partition} from offset ${endOffset}`)
+    } catch (error) {
+      // A partition that cannot be read fails the replay itself.
+      if (!isStratalogError(error)) throw error
+    }
+  }
+  if (tails.length === 0) return null
+  return {
+    code: 'TAIL_NOT_READ',
+    message: `${counted(tails.length, 'partition')} had records that the broker had not recorded as committed, such as ${tails[0]}`,
+    hint: 'after a crash they may have been acknowledged: --unsafe-to-log-end reads them too',
+  }
+}
