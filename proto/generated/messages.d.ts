@@ -8498,6 +8498,9 @@ export namespace stratalog {
             /** ImportDelayedJobsRequest jobs. */
             jobs: stratalog.v1.StoredDelayedJob.$Properties[];
 
+            /** ImportDelayedJobsRequest replacesWaiting. */
+            replacesWaiting: boolean;
+
             /**
              * Creates a new ImportDelayedJobsRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -8541,6 +8544,9 @@ export namespace stratalog {
 
                 /** ImportDelayedJobsRequest jobs */
                 jobs?: (stratalog.v1.StoredDelayedJob.$Properties[]|null);
+
+                /** ImportDelayedJobsRequest replacesWaiting */
+                replacesWaiting?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -21867,4 +21873,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 525a29e7ea64ff7f84537dc7869e20804fbd4abe2e4545b3862ce6492d67cc7f
+// Seal: 61e36ac14cc40acd314bef852105b223fe5a3690a7ab5e2eb91e2d630aa6edce

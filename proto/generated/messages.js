@@ -11509,6 +11509,7 @@ ImportDelayedJobsRequest.prototype.queue = "";
 ImportDelayedJobsRequest.prototype.importId = "";
 ImportDelayedJobsRequest.prototype.firstIndex = 0;
 ImportDelayedJobsRequest.prototype.jobs = $util.emptyArray;
+ImportDelayedJobsRequest.prototype.replacesWaiting = false;
 ImportDelayedJobsRequest.create = function(properties) {
 return new ImportDelayedJobsRequest(properties);
 };
@@ -11528,6 +11529,8 @@ writer.uint32(/* id 3, wireType 0 =*/24).int64(message.firstIndex);
 if (message.jobs != null && message.jobs.length)
 for (let i = 0; i < message.jobs.length; ++i)
 $root.stratalog.v1.StoredDelayedJob.encode(message.jobs[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+if (message.replacesWaiting != null && $Object.hasOwnProperty.call(message, "replacesWaiting") && message.replacesWaiting !== false)
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.replacesWaiting);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -11593,6 +11596,15 @@ break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
 message.jobs.push($root.stratalog.v1.StoredDelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.replacesWaiting = value;
+else
+delete message.replacesWaiting;
 continue;
 }
 }
@@ -29673,4 +29685,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: c0235aba05a0f15507268e0d4d55e7e74244f4ba05d12735d54dbd108ee83c27
+// Seal: 6a1cf35ce9b1d2fb75fc3275845c2d4a59090a0ca281299bbd9023d258c1e63f

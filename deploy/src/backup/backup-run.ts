@@ -107,7 +107,10 @@ export async function listChosenTopics({ client, options }: BackupRun): Promise<
   return [...new Set(names)].map((name) => {
     const topic = found.find((each) => each.name === name)
     if (topic !== undefined) return topic
-    throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`, { topic: name })
+    throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`, {
+      topic: name,
+      hint: '`stratalog topic list` shows the topics.',
+    })
   })
 }
 

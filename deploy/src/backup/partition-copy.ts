@@ -9,7 +9,7 @@
  * Batches stay as the broker sends them. Invariant: the partition's entry names only files that are whole.
  */
 import { isStratalogError, StratalogError } from '@stratalog/client'
-import { type ReplaySource, type ReplaySplit, type SourceChunk, splitId } from '@stratalog/consumer'
+import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
 import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
 import type { BackupFolder } from './backup-folder.ts'
@@ -23,6 +23,7 @@ import {
 } from './manifest.ts'
 import { isDamagedBackup } from './manifest-json.ts'
 import { CONTINUED_BYTES, RecordFileWriter } from './record-file.ts'
+import { splitOf } from './split-of.ts'
 
 /** Bytes that are read ahead for each partition. */
 const PREFETCH_BYTES = 4 * 1024 * 1024
@@ -105,9 +106,11 @@ export class PartitionCopy {
   async #readTo(end: number): Promise<void> {
     const { source, signal, skipCorrupt } = this.#context
     const fromOffset = this.#overlapStart()
+    const { name: topic, topicId } = this.#topic
+    const split = splitOf({ topic, topicId, partition: this.#partition.partition }, fromOffset, end)
     const options = { fromOffset, skipCorrupt, prefetchBytes: PREFETCH_BYTES, signal }
     try {
-      for await (const chunk of source.read(this.#split(fromOffset, end), options)) await this.#take(chunk, end)
+      for await (const chunk of source.read(split, options)) await this.#take(chunk, end)
     } catch (error) {
       const logStartOffset = deletedBefore(error)
       if (logStartOffset === null) throw error
@@ -257,13 +260,6 @@ export class PartitionCopy {
       hint,
       metadata: { reason: 'rewritten' },
     })
-  }
-
-  #split(startOffset: number, endOffset: number): ReplaySplit {
-    const { name: topic, topicId } = this.#topic
-    const { partition } = this.#partition
-    const id = splitId(topic, partition, startOffset, endOffset)
-    return { id, topic, topicId, partition, startOffset, endOffset, bytes: 0, leaderEpoch: null, hosts: [] }
   }
 }
 

@@ -47,10 +47,10 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   const { groups: withGroups, access: withAccess, settings: withSettings } = options
   const plan = planRestore(manifest, { topics, renamed, withDeleted, withGroups, withAccess, withSettings })
   for (const warning of plan.warnings) printWarning(warning, options.output)
-  if (options.dryRun === true) {
-    printDocument(planData(plan), () => planText(plan), options.output)
-    return
-  }
+  const isDryRun = options.dryRun === true
+  if (isDryRun) printDocument(planData(plan), () => planText(plan), options.output)
+  // A dry run needs no cluster, unless one is named.
+  if (isDryRun && options.bootstrap === undefined && options.profile === undefined) return
   const shutdown = new ShutdownSignal()
   const bar = new ProgressLine(process.stderr, options.output)
   try {
@@ -60,6 +60,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
       let writtenCount = 0
       const { failures, access } = await restorePlan(client, folder, plan, {
         replicationFactor: options.replicationFactor ?? null,
+        isDryRun,
         parallelism: options.parallel,
         bytesPerSecondMax: options.rateLimit ?? null,
         signal: shutdown.signal,
@@ -73,7 +74,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
       })
       bar.stop()
       const outcome = { access, writtenCount, elapsedMs: performance.now() - startedMs }
-      if (options.quiet !== true) printResult(plan, outcome, manifest, options)
+      if (options.quiet !== true && !isDryRun) printResult(plan, outcome, manifest, options)
       if (failures.length === 0) return
       const hint = failures[0]!.hint ?? 'fix the cause, and run the command again'
       const message = summarize(failures.map((failure) => failure.message))
@@ -153,7 +154,11 @@ const COLUMNS: readonly Column<PlannedTopic>[] = [
   right('SIZE', ({ bytes }) => formatBytes(bytes)),
 ]
 
-function planText({ topics, groups, settings }: RestorePlan): string {
+function planText({ topics, groups, settings, access }: RestorePlan): string {
+  const accessText =
+    access === null
+      ? 'no users, ACLs or quotas'
+      : `users, ${counted(access.acls.length, 'ACL')}, ${counted(access.quotas.length, 'quota')}`
   const names = groups.length === 0 ? 'no groups' : `groups ${groups.map(({ groupId }) => groupId).join(', ')}`
   const lines = [
     names,
@@ -164,5 +169,5 @@ function planText({ topics, groups, settings }: RestorePlan): string {
       ),
     ),
   ]
-  return `${renderTable(COLUMNS, topics)}${lines.join('\n')}\nnothing was restored (--dry-run)\n`
+  return `${renderTable(COLUMNS, topics)}${lines.join('\n')}\n${accessText}\nnothing was restored (--dry-run)\n`
 }

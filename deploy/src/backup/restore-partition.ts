@@ -9,13 +9,20 @@
  * has what the backup has before it: that is also how a restore that was stopped is continued.
  */
 import { type Client, delay, isStratalogError, leaderBackoffDelayMs, StratalogError } from '@stratalog/client'
-import { clusterSource, splitId } from '@stratalog/consumer'
+import { clusterSource } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
 import { ProduceService } from '@stratalog/proto'
-import { ATTRIBUTES_POSITION, type BatchView, recordCountOf, removeProducer } from '@stratalog/proto/records'
+import {
+  ATTRIBUTES_POSITION,
+  type BatchView,
+  decodeBatchSync,
+  recordCountOf,
+  removeProducer,
+} from '@stratalog/proto/records'
 import type { BackupFolder } from './backup-folder.ts'
 import type { BackupFile } from './manifest.ts'
 import { type BatchPiece, checkRecordFile, readBatches } from './record-file-reader.ts'
+import { splitOf } from './split-of.ts'
 
 const PIECE_BYTES = 1024 * 1024
 /** For how long requests may fail in a row. */
@@ -128,7 +135,9 @@ export class PartitionRestore {
   async continueAt(logEndOffset: number): Promise<void> {
     const { before, after } = this.#batchesAround(logEndOffset)
     const isWithin = after !== null && after.header.baseOffset < logEndOffset
-    if (isWithin || !(await this.#isSameBefore(logEndOffset, before))) throw this.#occupied(logEndOffset)
+    if (isWithin || !(await this.#isSameBefore(logEndOffset, before))) {
+      throw this.#conflict(`has records or control batches below offset ${logEndOffset} that are not in the backup`)
+    }
     this.position = logEndOffset
   }
 
@@ -155,39 +164,63 @@ export class PartitionRestore {
     return { before, after: null }
   }
 
+  /** Errors: TOPIC_ALREADY_EXISTS if the log has a record at an offset where the backup has none. */
+  async assertNoOtherRecords(logEndOffset: number): Promise<void> {
+    const saved = this.#savedOffsets()
+    let next = -1
+    try {
+      for await (const piece of this.#readCluster(0, logEndOffset)) {
+        for (const offset of recordOffsets(piece)) {
+          while (next < offset) next = saved.next().value ?? Number.POSITIVE_INFINITY
+          if (next !== offset)
+            throw this.#conflict(`has a record at offset ${offset} that compaction had removed before the backup`)
+        }
+      }
+    } finally {
+      saved.return()
+    }
+  }
+
+  *#savedOffsets(): Generator<number, void, undefined> {
+    for (const file of this.#files) {
+      for (const piece of readBatches(this.#context.folder.pathOf(file.path), file.bytes, PIECE_BYTES))
+        yield* recordOffsets(piece)
+    }
+  }
+
   /** The last batch with records that the cluster has in the range. */
   async #lastBatchFrom(startOffset: number, logEndOffset: number): Promise<Buffer | null> {
-    const { client, signal } = this.#context
-    const { topic, topicId, partition } = this.#target
-    const source = clusterSource(client, { readFrom: 'leader' })
-    const [bounds] = await source.bounds([{ topic, partition }], { signal })
-    const endOffset = Math.min(logEndOffset, bounds!.visibleEnd)
-    const fromOffset = Math.max(startOffset, bounds!.logStartOffset)
-    if (fromOffset >= endOffset) return null
-    const id = splitId(topic, partition, fromOffset, endOffset)
-    const place = { topic, topicId: topicId.toString('hex'), partition, leaderEpoch: null, hosts: [] }
-    const split = { ...place, id, startOffset: fromOffset, endOffset, bytes: 0 }
     let found: Buffer | null = null
-    for await (const { bytes, batches } of source.read(split, {
-      fromOffset,
-      skipCorrupt: false,
-      prefetchBytes: PIECE_BYTES,
-      signal,
-    })) {
+    for await (const { bytes, batches } of this.#readCluster(startOffset, logEndOffset)) {
       const last = batches.findLast(({ header }) => header.recordCount > 0)
       if (last !== undefined) found = bytes.subarray(last.position, last.position + last.header.sizeBytes)
     }
     return found
   }
 
-  #occupied(logEndOffset: number): StratalogError {
-    const { topic, partition } = this.#target
-    const text = `${topic}-${partition} ends at offset ${logEndOffset} and does not have what the backup has before it`
-    const hint =
-      'A producer or, after a change of leader, the cluster itself has written there. Delete the topic and restore it again, or restore it ' +
-      'under another name with --rename.'
-    return new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic, partition, hint })
+  /** The part of the range that the leader has. */
+  async *#readCluster(startOffset: number, logEndOffset: number): AsyncGenerator<BatchPiece> {
+    const { client, signal } = this.#context
+    const { topic, topicId, partition } = this.#target
+    const source = clusterSource(client, { readFrom: 'leader' })
+    const [bounds] = await source.bounds([{ topic, partition }], { signal })
+    const endOffset = Math.min(logEndOffset, bounds!.visibleEnd)
+    const fromOffset = Math.max(startOffset, bounds!.logStartOffset)
+    if (fromOffset >= endOffset) return
+    const split = splitOf({ topic, topicId: topicId.toString('hex'), partition }, fromOffset, endOffset)
+    yield* source.read(split, { fromOffset, skipCorrupt: false, prefetchBytes: PIECE_BYTES, signal })
   }
+
+  #conflict(reason: string): StratalogError {
+    const { topic, partition } = this.#target
+    const hint =
+      'Restore the topic under another name with --rename, or delete it first if you do not need its records.'
+    return new StratalogError('TOPIC_ALREADY_EXISTS', `${topic}-${partition} ${reason}`, { topic, partition, hint })
+  }
+}
+
+function* recordOffsets({ bytes, batches }: BatchPiece): Generator<number, void, undefined> {
+  for (const { position } of batches) for (const { offset } of decodeBatchSync(bytes, position)) yield offset
 }
 
 interface StoredBatch {

@@ -2,6 +2,7 @@
 import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
+import { listed } from './backup-summary.ts'
 import {
   type BackupAccess,
   type BackupFile,
@@ -64,7 +65,7 @@ export function planRestore(manifest: BackupManifest, choice: RestoreChoice): Re
   const saved = chosenTopics(manifest, choice.topics)
   const unused = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
   if (unused !== undefined) throw usageError(`--rename names ${unused}, which is not restored`, 'name a topic that is')
-  const warnings = warningsOf(manifest, saved)
+  const warnings = [...warningsOf(manifest, saved), ...leftOutWarnings(manifest, saved, choice)]
   const topics = saved.map((topic) => keepingDeleted(plannedTopic(topic, choice), warnings))
   const twice = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
   if (twice !== undefined)
@@ -98,6 +99,27 @@ export function warningsOf({ omissions }: BackupManifest, topics: readonly Backu
         message: `the backup of ${name} lacks the records of a file that was missing or corrupt`,
         hint: 'the next complete run of `stratalog backup` copies them again',
       })),
+  ]
+}
+
+/** Topics that the user may expect in the restore. */
+function leftOutWarnings({ topics }: BackupManifest, chosen: readonly BackupTopic[], choice: RestoreChoice): Warning[] {
+  const names = new Set(chosen.map(({ name }) => name))
+  const isAll = choice.topics.length === 0
+  const isExpected = ({ name, partitions }: BackupTopic): boolean => {
+    if (isAll) return true
+    const hasRecords = partitions.some(({ logStartOffset, endOffset }) => endOffset > logStartOffset)
+    return hasRecords && name.endsWith(DEAD_SUFFIX) && names.has(name.slice(0, -DEAD_SUFFIX.length))
+  }
+  const leftOut = new Set(topics.filter((topic) => !names.has(topic.name) && isExpected(topic)).map(({ name }) => name))
+  if (leftOut.size === 0) return []
+  const what = isAll ? 'topics that were deleted before the last run' : 'dead letters'
+  return [
+    {
+      code: 'TOPICS_LEFT_OUT',
+      message: `${what} are not restored: ${listed([...leftOut])}`,
+      hint: 'name them with --topic',
+    },
   ]
 }
 

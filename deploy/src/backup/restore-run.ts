@@ -1,14 +1,22 @@
 /** What the parts of one restore share. */
-import { type Client, isStratalogError, type StratalogError, type TopicMetadata } from '@stratalog/client'
+import {
+  type Client,
+  isStratalogError,
+  type NewTopic,
+  type StratalogError,
+  type TopicMetadata,
+} from '@stratalog/client'
 import type { CommandError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
 import { isDamagedBackup } from './manifest-json.ts'
-import type { RestorePlan } from './restore-plan.ts'
+import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
 import type { StateStore } from './state-store.ts'
 
 export interface RestoreOptions {
   /** Null: as the topic had. */
   readonly replicationFactor: number | null
+  /** Only checks that the topics can be restored. */
+  readonly isDryRun: boolean
   readonly parallelism: number
   readonly bytesPerSecondMax: number | null
   readonly signal: AbortSignal
@@ -52,6 +60,16 @@ export interface RestoreRun {
   access: RestoredAccess | null
 }
 
+export function newTopicOf({ options }: RestoreRun, { name, saved }: PlannedTopic): NewTopic {
+  const replicationFactor = options.replicationFactor ?? saved.replicationFactor
+  return { name, partitionCount: saved.partitions.length, replicationFactor, configs: { ...saved.configs } }
+}
+
+/** Whether the cluster still has the very topic that was saved. Its groups and jobs have moved on, so the backup's are outdated. */
+export function isOriginal({ targets }: RestoreRun, { name, saved }: PlannedTopic): boolean {
+  return targets.get(name)?.topicId.toString('hex') === saved.topicId
+}
+
 /** Runs a step whose failure does not end the restore. @param what such as `the state of group billing`. */
 export async function restoreItem(run: RestoreRun, what: string, step: () => Promise<unknown>): Promise<void> {
   try {
@@ -70,12 +88,4 @@ export function skipTopic(run: RestoreRun, name: string, error: CommandError): v
 
 function addFailure(run: RestoreRun, what: string, { code, message, hint }: StratalogError | CommandError): void {
   run.failures.push({ code, message: `${what} could not be restored: ${message}`, hint: hint ?? null })
-}
-
-const LISTED_MAX = 10
-
-/** A list of bounded length, for messages. */
-export function listed(names: readonly string[]): string {
-  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
-  return names.slice(0, LISTED_MAX).join(', ') + more
 }

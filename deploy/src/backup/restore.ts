@@ -2,7 +2,7 @@
 import type { Client } from '@stratalog/client'
 import type { BackupPart } from '@stratalog/proto'
 import type { BackupFolder } from './backup-folder.ts'
-import { checkExistingTopics } from './existing-topics.ts'
+import { checkTopics } from './check-topics.ts'
 import { restoreAccess } from './parts/access.ts'
 import { restoreDelayedJobs } from './parts/delayed-jobs.ts'
 import { restoreGroups } from './parts/groups.ts'
@@ -41,7 +41,8 @@ export async function restorePlan(
     failures: [],
     access: null,
   }
-  await checkExistingTopics(run, folder)
+  await checkTopics(run, folder)
+  if (options.isDryRun) return run
   for (const restore of Object.values(PARTS)) await restore(run, folder)
   return run
 }

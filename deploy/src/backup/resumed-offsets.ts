@@ -5,8 +5,9 @@
  * restored log has none of these batches, so there the same offset would be out of range.
  */
 import { type Client, isStratalogError } from '@stratalog/client'
-import { clusterSource, splitId } from '@stratalog/consumer'
+import { clusterSource } from '@stratalog/consumer'
 import type { BackupOffset } from './manifest.ts'
+import { splitOf } from './split-of.ts'
 
 /** Longer gaps are not examined: they belong to groups that retention has overtaken. */
 const GAP_OFFSETS_MAX = 1024
@@ -19,18 +20,7 @@ export async function resumesAtStart(
   signal?: AbortSignal,
 ): Promise<boolean> {
   if (startOffset >= logStartOffset || logStartOffset - startOffset > GAP_OFFSETS_MAX) return false
-  const id = splitId(topic, partition, startOffset, logStartOffset)
-  const split = {
-    id,
-    topic,
-    topicId,
-    partition,
-    startOffset,
-    endOffset: logStartOffset,
-    bytes: 0,
-    leaderEpoch: null,
-    hosts: [],
-  }
+  const split = splitOf({ topic, topicId, partition }, startOffset, logStartOffset)
   const options = { fromOffset: startOffset, skipCorrupt: true, prefetchBytes: 1, signal }
   try {
     // The first response decides: the range has no records.

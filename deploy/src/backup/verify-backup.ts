@@ -30,6 +30,12 @@ export interface BackupVerdict extends StateCounts {
   readonly warnings: readonly Warning[]
 }
 
+const NO_COMPLETE_RUN: Warning = {
+  code: 'INCOMPLETE',
+  message: 'no run has reached its end, so this backup cannot be restored yet',
+  hint: 'complete it with `stratalog backup`',
+}
+
 /** Errors: BACKUP_DAMAGED for a manifest that cannot be used; CANCELLED. Other faults are in the answer. */
 export async function verifyFolder(
   folder: BackupFolder,
@@ -65,7 +71,7 @@ export async function verifyFolder(
     ...countState(manifest.topics, settings),
     topics,
     problems,
-    warnings: warningsOf(manifest, manifest.topics),
+    warnings: asOf === null ? [NO_COMPLETE_RUN] : warningsOf(manifest, manifest.topics),
   }
 }
 

@@ -1,5 +1,5 @@
 /** `stratalog backup` and `stratalog restore`: a cluster's records and state in a folder, and back. */
-import { Command, Option } from 'commander'
+import { Command, InvalidArgumentError, Option } from 'commander'
 import {
   actionsOf,
   byteCountArgument,
@@ -41,7 +41,7 @@ export function backupCommand(): Command {
     .option('--prune', 'remove from the backup what the cluster does not have any more')
     .option('--parallel <number>', 'partitions that are read at once', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'bytes read per second, all together, such as 50MiB', byteCountArgument())
-    .option('--skip-corrupt', 'pass over damaged batches and report them')
+    .option('--skip-corrupt', 'skip corrupt batches and report them')
     .option('--quiet', 'no progress and no summary')
     .addHelpText('after', BACKUP_HELP)
   withClusterOptions(backup).action(run('runBackup'))
@@ -62,15 +62,22 @@ come from a run of this command that was stopped, which the next one continues. 
 Examples:
   stratalog restore /backup/main --dry-run
   stratalog restore /backup/main
-  stratalog restore /backup/main --topic orders --rename orders=orders-before
+  stratalog restore /backup/main --topic orders --rename orders=orders-before --no-groups
 `
+
+function renameArgument(text: string, previous: Record<string, string> = {}): Record<string, string> {
+  const pairs = pairArgument(text, previous)
+  if (Object.keys(pairs).length === Object.keys(previous).length)
+    throw new InvalidArgumentError('A topic can be renamed only once.')
+  return pairs
+}
 
 export function restoreCommand(): Command {
   const restore = new Command('restore')
     .description('restore the topics, groups, queues, users, ACLs, quotas and settings of a backup')
     .argument('<folder>', 'of `stratalog backup`')
     .option('--topic <name>', 'only this topic with its groups and delayed jobs; repeat for more', listArgument)
-    .option('--rename <old=new>', 'restore the topic under another name; repeat for more', pairArgument)
+    .option('--rename <old=new>', 'restore the topic under another name; repeat for more', renameArgument)
     .option('--with-deleted', 'also records that the cluster had deleted and the backup has kept')
     .option('--replication-factor <number>', 'replicas of each partition (default: as it was)', integerArgument(1, 100))
     .option('--no-groups', 'without groups, their offsets and their queue progress')
@@ -78,7 +85,7 @@ export function restoreCommand(): Command {
     .option('--no-access', 'without users, ACLs and quotas')
     .option('--parallel <number>', 'partitions that are written at once', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'bytes written per second, all together, such as 50MiB', byteCountArgument())
-    .option('--dry-run', 'show what would be restored')
+    .option('--dry-run', 'show what would be restored; with --bootstrap also check it against that cluster')
     .option('--quiet', 'no progress and no summary')
     .addHelpText('after', RESTORE_HELP)
   return withClusterOptions(restore).action(actionsOf(() => import('../backup/restore-actions.ts'))('runRestore'))

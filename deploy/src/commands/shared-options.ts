@@ -86,7 +86,7 @@ export function byteCountArgument(): (text: string) => number {
     const base = suffix.toLowerCase() === 'b' ? 1000 : 1024
     const bytes = Math.round(Number(amount) * base ** '-kmgt'.indexOf(prefix.toLowerCase() || '-'))
     if (amount === '' || !Number.isSafeInteger(bytes) || bytes < 1) {
-      throw new InvalidArgumentError('It must be a number of bytes, such as 65536, 64MiB or 1.5g.')
+      throw new InvalidArgumentError('It must be a number of bytes above 0, such as 65536, 64MiB or 1.5g.')
     }
     return bytes
   }

@@ -110,13 +110,9 @@ export function jobPageMessage({ jobs, afterId }: DelayedJobPage): stratalog.v1.
   return { jobs: jobs.map(jobMessage), nextAfterId: afterId ?? '' }
 }
 
-export function queueImportOf({
-  queue,
-  importId,
-  firstIndex,
-  jobs,
-}: stratalog.v1.ImportDelayedJobsRequest): QueueImport {
-  return { queue, importId, firstIndex, jobs: jobs.map(jobOf) }
+export function queueImportOf(request: stratalog.v1.ImportDelayedJobsRequest): QueueImport {
+  const { queue, importId, firstIndex, replacesWaiting, jobs } = request
+  return { queue, importId, firstIndex, replacesWaiting, jobs: jobs.map(jobOf) }
 }
 
 export const EXPORT_GROUPS: PeerRequestType<GroupExport, GroupStatePage> = {

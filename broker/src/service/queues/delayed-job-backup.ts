@@ -21,6 +21,8 @@ export interface DelayedJobImport {
   readonly importId: string
   /** Position of the first job in that list. */
   readonly firstIndex: number
+  /** Whether a waiting job with the same id is replaced instead of kept. */
+  readonly replacesWaiting: boolean
   readonly jobs: readonly StoredJob[]
 }
 
@@ -64,7 +66,7 @@ export async function readPage(store: JobStore, groupId: string, afterId: string
 export async function planImport(
   store: JobStore,
   groupId: string,
-  { importId, firstIndex, jobs }: DelayedJobImport,
+  { importId, firstIndex, replacesWaiting, jobs }: DelayedJobImport,
   nowMs: number,
 ): Promise<ImportPlan> {
   const markerId = MARKER_PREFIX + importId
@@ -89,7 +91,7 @@ export async function planImport(
   for (const job of rest) {
     const present = await store.delayedJob({ groupId, jobId: job.jobId })
     // An id that is left from an earlier topic with this name must not suppress a job.
-    if (present !== null && (!present.value.isPut || job.value.isPut)) continue
+    if (present !== null && !replacesWaiting && (!present.value.isPut || job.value.isPut)) continue
     if (present !== null) removed.push(present)
     added.push({ groupId, ...job })
   }

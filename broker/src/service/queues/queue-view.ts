@@ -3,7 +3,7 @@ import { sizeOf } from '../../coordinator/queues/job-content.ts'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
-import type { JobReader } from './job-reader.ts'
+import type { JobReader, ReadJobs } from './job-reader.ts'
 import type { PartitionProgress, QueueStats } from './queue-stats.ts'
 
 export interface QueueViewOptions {
@@ -72,9 +72,8 @@ export class QueueView {
   async #freshJobs(ends: readonly number[]): Promise<readonly { readonly count: number; readonly first: number }[]> {
     const starts = this.#ledgers.map(({ nextOffset }) => nextOffset)
     const asked = [...starts.keys()].filter((partition) => ends[partition]! > starts[partition]!)
-    const limits = { count: COUNT_MAX, waitMs: 0 }
-    const answers = asked.length === 0 ? [] : await this.#reader.read(asked, starts, limits)
-    return this.#ledgers.map(({ nextOffset }, partition) => {
+    const answers = asked.length === 0 ? [] : await this.#read(asked, starts)
+    return starts.map((nextOffset, partition) => {
       const end = Math.max(ends[partition]!, nextOffset)
       const answer = answers[asked.indexOf(partition)]
       if (answer === undefined) return { count: 0, first: end }
@@ -92,7 +91,7 @@ export class QueueView {
     let bytes = 0
     while (left.size > 0 && bytes < PEEK_BYTES_MAX && !this.#isClosed()) {
       const asked = [...left]
-      const answers = await this.#reader.read(asked, positions, { count: COUNT_MAX, waitMs: 0 })
+      const answers = await this.#read(asked, positions)
       for (const [i, { jobs: read, nextOffset, error }] of answers.entries()) {
         const partition = asked[i]!
         const ledger = this.#ledgers[partition]!
@@ -109,6 +108,21 @@ export class QueueView {
       }
     }
     return inTurn(found).slice(0, count)
+  }
+
+  /** Only a worker moves a group past deleted records, so a view does that for itself. @param positions by partition; advanced to the log start. */
+  async #read(partitions: readonly number[], positions: number[]): Promise<readonly ReadJobs[]> {
+    for (;;) {
+      const answers = await this.#reader.read(partitions, positions, { count: COUNT_MAX, waitMs: 0 })
+      let hasMoved = false
+      for (const [index, { error, logStartOffset }] of answers.entries()) {
+        const partition = partitions[index]!
+        if (error?.code !== 'OFFSET_OUT_OF_RANGE' || logStartOffset <= positions[partition]!) continue
+        positions[partition] = logStartOffset
+        hasMoved = true
+      }
+      if (!hasMoved) return answers
+    }
   }
 }
 

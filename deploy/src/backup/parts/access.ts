@@ -4,8 +4,9 @@ import { AdminService, nameOfCode, SCRAM_MECHANISMS, type stratalog } from '@str
 import { usageError } from '../../command-error.ts'
 import { counted } from '../../output/quantity.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
+import { listed } from '../backup-summary.ts'
 import { type BackupCredential, usersFileName } from '../manifest.ts'
-import { listed, type RestoreRun, restoreItem } from '../restore-run.ts'
+import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 /** ACLs of one request. */
 const ACLS_AT_ONCE = 1_000

@@ -12,7 +12,7 @@ import {
 import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
 import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
-import { type RestoreRun, restoreItem } from '../restore-run.ts'
+import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
 
 type JobMessage = stratalog.v1.StoredDelayedJob.$Properties
 
@@ -74,9 +74,10 @@ async function exportJobs(
 }
 
 export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
-  await eachOf(run.plan.topics, REQUESTS_IN_FLIGHT, async ({ name, saved }) => {
+  await eachOf(run.plan.topics, REQUESTS_IN_FLIGHT, async (topic) => {
+    const { name, saved } = topic
     const file = saved.delayedJobs
-    if (file !== null && !run.skipped.has(name))
+    if (file !== null && !run.skipped.has(name) && !isOriginal(run, topic))
       await restoreItem(run, `the delayed jobs of ${name}`, () => importJobs(run, name, file))
   })
 }
@@ -105,13 +106,19 @@ async function importJobs(run: RestoreRun, queue: string, file: DelayedJobsFile)
 }
 
 function importPage(
-  { client, options }: RestoreRun,
+  { client, options, presentEnds }: RestoreRun,
   queue: string,
   { sha256: importId }: DelayedJobsFile,
   firstIndex: number,
   jobs: JobMessage[],
 ): Promise<stratalog.v1.ImportDelayedJobsResponse> {
-  return client.call(BackupService.importDelayedJobs, { queue, importId, firstIndex, jobs }, { signal: options.signal })
+  // Whatever waits under the name of a topic that this run has created belongs to a deleted queue.
+  const replacesWaiting = !presentEnds.has(queue)
+  return client.call(
+    BackupService.importDelayedJobs,
+    { queue, importId, firstIndex, replacesWaiting, jobs },
+    { signal: options.signal },
+  )
 }
 
 function savedJob(message: JobMessage): BackupJob {

@@ -1,10 +1,11 @@
 /** Saves and restores groups of every type: their protocol, settings, committed offsets and queue progress. */
-import { isStratalogError, StratalogError } from '@stratalog/client'
+import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { BackupService, stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, itemError, listChosenTopics } from '../backup-run.ts'
+import { listed } from '../backup-summary.ts'
 import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
 import { type BackupGroup, type BackupOffset, type BackupQueueProgress, newGroup } from '../manifest.ts'
-import { listed, type RestoreRun, restoreItem } from '../restore-run.ts'
+import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
 
 const v1 = stratalog.v1
 
@@ -105,11 +106,9 @@ function addEntry(
 async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<string, BackupGroup>> {
   const { admin } = run.client
   const { signal } = run.options
-  const { groups, errors } = await admin.listGroups({ signal })
-  if (errors[0] !== undefined) throw errors[0]
   const found = new Map<string, BackupGroup>()
   const queueGroups = new Set<string>()
-  await eachOf(groups, REQUESTS_IN_FLIGHT, async ({ groupId }) => {
+  await eachOf(await listGroupIds(run.client, signal), REQUESTS_IN_FLIGHT, async (groupId) => {
     const committed = await admin.fetchOffsets(groupId, [], { signal }).catch((error: unknown) => {
       if (!isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) throw error
       queueGroups.add(groupId)
@@ -143,8 +142,11 @@ function withSavedState(
 }
 
 export async function restoreGroups(run: RestoreRun): Promise<void> {
-  const isRestored = ({ topic }: { readonly topic: string }): boolean => !run.skipped.has(topic)
+  const originals = new Set(run.plan.topics.filter((topic) => isOriginal(run, topic)).map(({ name }) => name))
+  const existing = new Set(originals.size === 0 ? [] : await listGroupIds(run.client, run.options.signal))
   const groups = run.plan.groups.map((group) => {
+    const isRestored = ({ topic }: { readonly topic: string }): boolean =>
+      !run.skipped.has(topic) && !(originals.has(topic) && existing.has(group.groupId))
     return { ...group, offsets: group.offsets.filter(isRestored), queues: group.queues.filter(isRestored) }
   })
   // Done jobs are deleted once a queue's own group has begun, so every other group must have its progress by then.
@@ -182,4 +184,11 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
     }
     await importState({ queue })
   }
+}
+
+/** Errors: that of the first coordinator that is unavailable, because its groups would be missing. */
+async function listGroupIds(client: Client, signal: AbortSignal): Promise<string[]> {
+  const { groups, errors } = await client.admin.listGroups({ signal })
+  if (errors[0] !== undefined) throw errors[0]
+  return groups.map(({ groupId }) => groupId)
 }

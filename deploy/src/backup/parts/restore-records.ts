@@ -1,19 +1,21 @@
 /**
  * Restores topics with their settings and records.
  *
- * Topics that exist have been checked (existing-topics.ts), and continue where they end. A new leader of a partition writes an
+ * Topics that exist have been checked (check-topics.ts), and continue where they end. A new leader of a partition writes an
  * entry of its own, which may take an offset that the backup has a record for. A topic that this run has created is then deleted and
  * restored again, unless another client has written to it.
  */
 import { type Client, delay, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
 import type { StratalogError } from '@stratalog/proto'
+import { CommandError } from '../../command-error.ts'
+import { EXIT_STATUS } from '../../exit-status.ts'
 import type { BackupFolder } from '../backup-folder.ts'
 import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
 import { isDamagedBackup } from '../manifest-json.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
-import { type RestoreProgress, type RestoreRun, skipTopic } from '../restore-run.ts'
+import { isOriginal, newTopicOf, type RestoreProgress, type RestoreRun, skipTopic } from '../restore-run.ts'
 import { TopicConfigRestore } from './topic-configs.ts'
 
 /** New topics are led by the first of their replicas soon; see {@link settled}. */
@@ -34,7 +36,11 @@ export async function restoreRecords(run: RestoreRun, folder: BackupFolder): Pro
       targets.set(topic.name, await createTopic(run, topic))
     }
     // Before the records, which the cluster's defaults might delete.
-    await eachOf(topics, REQUESTS_IN_FLIGHT, (topic) => configs.apply(topic))
+    await eachOf(
+      topics.filter((topic) => !isOriginal(run, topic)),
+      REQUESTS_IN_FLIGHT,
+      (topic) => configs.apply(topic),
+    )
     await settled(client, [...targets.keys()], signal)
     const work = topics.flatMap((topic) => partitionsOf(run, context, topic))
     const conflicts = await restoreAll(run, work)
@@ -116,10 +122,20 @@ async function haveNothingElse(work: readonly Work[]): Promise<boolean> {
   return true
 }
 
-async function createTopic({ client, options }: RestoreRun, { name, saved }: PlannedTopic): Promise<TopicMetadata> {
-  const replicationFactor = options.replicationFactor ?? saved.replicationFactor
-  const topic = { name, partitionCount: saved.partitions.length, replicationFactor, configs: { ...saved.configs } }
-  return await client.admin.createTopic(topic, { signal: options.signal })
+/** Errors: INCOMPLETE if brokers have failed since the creation was validated; those of the cluster. */
+async function createTopic(run: RestoreRun, topic: PlannedTopic): Promise<TopicMetadata> {
+  try {
+    return await run.client.admin.createTopic(newTopicOf(run, topic), { signal: run.options.signal })
+  } catch (error) {
+    if (!isStratalogError(error, 'INVALID_REPLICATION_FACTOR')) throw error
+    const hint = 'start the brokers that are down, or give --replication-factor, and run the command again'
+    throw new CommandError(
+      'INCOMPLETE',
+      `${topic.name} could not be created: ${error.message}`,
+      hint,
+      EXIT_STATUS.unhealthy,
+    )
+  }
 }
 
 /**

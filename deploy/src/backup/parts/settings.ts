@@ -2,8 +2,9 @@
 import { type Client, isStratalogError } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported } from '../backup-run.ts'
+import { listed } from '../backup-summary.ts'
 import type { BackupSettings } from '../manifest.ts'
-import { listed, type RestoreRun, restoreItem } from '../restore-run.ts'
+import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 const TOPIC_DEFAULTS = 'topic.defaults.'
 

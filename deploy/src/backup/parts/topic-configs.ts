@@ -1,8 +1,9 @@
 /** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
 import { type BackupPass, type BackupRun, isTopicDeleted, itemError } from '../backup-run.ts'
+import { listed } from '../backup-summary.ts'
 import type { BackupTopic } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
-import { listed, type RestoreRun, restoreItem } from '../restore-run.ts'
+import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 /** If they cannot be read, the topic keeps those of the previous run. */
 export async function saveTopicConfigs(

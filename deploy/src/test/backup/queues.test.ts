@@ -44,6 +44,35 @@ test('a renamed queue keeps its progress, its delayed jobs and its dead letters'
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'post' })).scheduled, 1)
 })
 
+test('the schedule of the backup replaces one that the deleted queue has left', async () => {
+  using directory = new TemporaryFolder()
+  const schedule = (text: string): Promise<void> =>
+    delay('cron', [{ id: 'c', cron: '17 3 29 2 *', value: Buffer.from(text) }])
+  await schedule('good')
+  await source.run('backup', directory.path, '--topic', 'cron')
+  await schedule('bad')
+  await source.client.admin.deleteTopic('cron')
+  await source.run('restore', directory.path)
+  const { jobs } = await source.client.call(BackupService.exportDelayedJobs, { queue: 'cron' })
+  assert.deepEqual(
+    jobs.map(({ value }) => textOf(value)),
+    ['good'],
+  )
+})
+
+test('a queue that is restored without its groups shows the jobs from its log start', async () => {
+  using directory = new TemporaryFolder()
+  await delay(
+    'trimmed',
+    ['a', 'b', 'c'].map((text) => ({ value: Buffer.from(text) })),
+  )
+  await source.client.admin.deleteRecords({ topic: 'trimmed', partition: 0, beforeOffset: 2 })
+  await source.run('backup', directory.path, '--topic', 'trimmed')
+  await target.run('restore', directory.path, '--no-groups')
+  assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'trimmed' })).ready, 1)
+  assert.equal((await waiting(target, 'trimmed')).length, 1)
+})
+
 test('many delayed jobs, and large ones, take several pages', async () => {
   using directory = new TemporaryFolder()
   const job = (value: Buffer): stratalog.v1.DelayedJob.$Properties => ({ value, delayMs: 1000 * HOUR_MS })

@@ -47,11 +47,18 @@ test('a deleted key comes back only with --with-deleted, and not after --prune',
   await put('people', 'ann', 'secret address')
   await put('people', 'bob', '1')
   await source.run('backup', directory.path, '--topic', 'people')
+  await target.run('restore', directory.path, '--rename', 'people=standby')
   await put('people', 'ann', null)
   await compactTo('people', ['bob=1'])
   await source.run('backup', directory.path, '--topic', 'people')
   await target.run('restore', directory.path)
+  await target.run('restore', directory.path)
   assert.deepEqual(await contents(target, 'people'), ['bob=1'])
+  // The earlier restore has the deleted key, and this backup has no tombstone for it.
+  for (const dryRun of [['--dry-run'], []]) {
+    const args = ['restore', directory.path, '--rename', 'people=standby', '--bootstrap', target.bootstrap, ...dryRun]
+    assert.match((await runCommand(args)).stderr, /TOPIC_ALREADY_EXISTS: standby-0 has a record at offset 0/)
+  }
   await target.run('restore', directory.path, '--with-deleted', '--rename', 'people=before')
   assert.deepEqual(await contents(target, 'before'), ['ann=secret address', 'bob=1'])
   await source.run('backup', directory.path, '--topic', 'people', '--prune')
@@ -214,6 +221,37 @@ test('a replay of a data directory warns of records beyond the checkpoint of com
   copyFileSync(directory.join('earlier'), checkpoint)
   assert.match((await replay()).stderr, /TAIL_NOT_READ.*tail-0 from offset 1/)
   assert.match(String((await replay('--unsafe-to-log-end')).stdout), /just before a crash/)
+})
+
+test('a restore into the original topic brings back deleted groups, and leaves the others where they are', async () => {
+  using directory = new TemporaryFolder()
+  const { admin } = source.client
+  const { name: topic } = await admin.createTopic({ name: 'original', partitionCount: 1 })
+  await put(topic, 'a', '1')
+  for (const group of ['rewound', 'deleted']) await admin.commitOffsets(group, [{ topic, partition: 0, offset: 1 }])
+  await source.run('backup', directory.path, '--topic', topic)
+  await source.run('group', 'seek', 'rewound', '--to', 'earliest', '--yes')
+  await admin.deleteGroup('deleted')
+  assert.match((await source.run('restore', directory.path)).stderr, /TOPICS_UNCHANGED.*original/)
+  const offsetOf = async (group: string): Promise<number | null> => (await admin.fetchOffsets(group))[0]!.offset
+  assert.deepEqual([await offsetOf('rewound'), await offsetOf('deleted')], [0, 1])
+})
+
+test('topics that cannot be created fail a dry run, and a restore before it creates any', async () => {
+  using directory = new TemporaryFolder()
+  for (const name of ['first', 'second']) await source.client.admin.createTopic({ name, partitionCount: 1 })
+  await source.run('backup', directory.path, '--topic', 'first', '--topic', 'second')
+  const cases = [
+    [['--dry-run', '--replication-factor', '3'], /INVALID_REPLICATION_FACTOR[\s\S]*--replication-factor/],
+    [['--rename', 'second=a/b'], /INVALID_TOPIC/],
+    [['--rename', 'second=x', '--rename', 'second=y'], /renamed only once/],
+  ] as const
+  for (const [args, error] of cases) {
+    const { status, stderr } = await runCommand(['restore', directory.path, '--bootstrap', target.bootstrap, ...args])
+    assert.equal(status, 2, stderr)
+    assert.match(stderr, error)
+  }
+  assert.ok((await target.topics()).every(({ name }) => name !== 'first'))
 })
 
 test('a first run accepts what a failed run of release 0.2.0 has left, and lost+found', async () => {

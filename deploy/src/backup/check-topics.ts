@@ -1,21 +1,22 @@
-/** Checks the topics of a restore that the cluster already has, before anything is written. */
+/** Checks that every topic of a restore can be created or continued, before anything is written. */
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import type { BackupFolder } from './backup-folder.ts'
+import { listed } from './backup-summary.ts'
 import { eachOf } from './each-of.ts'
 import { effectiveConfig, firstOpenOffset } from './manifest.ts'
 import { isDamagedBackup } from './manifest-json.ts'
 import { hasImportBegun } from './parts/delayed-jobs.ts'
 import { PartitionRestore } from './restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from './restore-plan.ts'
-import { type RestoreRun, skipTopic } from './restore-run.ts'
+import { isOriginal, newTopicOf, type RestoreRun, skipTopic } from './restore-run.ts'
 
 const RENAME_HINT = 'Restore it under another name with --rename, or delete the topic first.'
 
 /**
- * Each must be empty, or have the beginning of the backup's records. Fills `run.targets` and `run.presentEnds`.
+ * A topic that exists must be empty, or have the beginning of the backup's records. Fills `run.targets` and `run.presentEnds`.
  * Errors: TOPIC_ALREADY_EXISTS; those of the cluster.
  */
-export async function checkExistingTopics(run: RestoreRun, folder: BackupFolder): Promise<void> {
+export async function checkTopics(run: RestoreRun, folder: BackupFolder): Promise<void> {
   const { client, plan, options } = run
   const { signal } = options
   await eachOf(plan.topics, options.parallelism, async (planned) => {
@@ -23,7 +24,7 @@ export async function checkExistingTopics(run: RestoreRun, folder: BackupFolder)
       if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return []
       throw error
     })
-    if (topic === undefined) return
+    if (topic === undefined) return await checkCreation(run, planned)
     try {
       run.presentEnds.set(planned.name, await checkTopic(run, folder, planned, topic))
       run.targets.set(planned.name, topic)
@@ -32,6 +33,26 @@ export async function checkExistingTopics(run: RestoreRun, folder: BackupFolder)
       skipTopic(run, planned.name, error)
     }
   })
+  const originals = plan.topics.filter((topic) => isOriginal(run, topic)).map(({ name }) => name)
+  if (originals.length === 0) return
+  options.onWarning({
+    code: 'TOPICS_UNCHANGED',
+    message: `the cluster still has the topics that were saved, so their settings, groups and delayed jobs stay as they are: ${listed(originals)}`,
+    hint: 'only groups that no longer exist are restored; use --rename for a copy as of the backup',
+  })
+}
+
+async function checkCreation(run: RestoreRun, topic: PlannedTopic): Promise<void> {
+  try {
+    await run.client.admin.createTopic(
+      { ...newTopicOf(run, topic), validateOnly: true },
+      { signal: run.options.signal },
+    )
+  } catch (error) {
+    if (!isStratalogError(error, 'INVALID_REPLICATION_FACTOR')) throw error
+    const hint = 'Start the brokers that are down, or give --replication-factor.'
+    throw new StratalogError(error.code, `${topic.name}: ${error.message}`, { cause: error, hint })
+  }
 }
 
 /** @returns by partition, the offset up to which the topic has the backup's records. */
@@ -44,6 +65,7 @@ async function checkTopic(
   const { client, options } = run
   const { signal } = options
   const { name, partitions } = planned
+  const isSaved = topic.topicId.toString('hex') === planned.saved.topicId
   if (topic.partitions.length !== partitions.length) {
     const text = `topic ${name} exists with ${topic.partitions.length} partitions; that of the backup has ${partitions.length}`
     throw new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic: name, hint: RENAME_HINT })
@@ -51,6 +73,9 @@ async function checkTopic(
   if (await hasImportBegun(run, planned)) return partitions.map(({ endOffset }) => endOffset)
   const queries = partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' as const }))
   const context = { client, folder, signal, limiter: null, onWritten: () => undefined }
+  // An earlier restore may have values that this backup lacks together with their tombstones.
+  const mayHaveDeletedKeys =
+    !isSaved && (effectiveConfig(planned.saved, 'cleanup.policy')?.includes('compact') ?? false)
   const ends: number[] = []
   for (const { partition, logStartOffset, highWatermark, error } of await client.admin.listOffsets(queries, {
     signal,
@@ -64,6 +89,7 @@ async function checkTopic(
       const text = `${name}-${partition} starts at offset ${logStartOffset}, so it cannot take the backup's records from offset ${neededFrom}`
       throw new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic: name, partition, hint: RENAME_HINT })
     }
+    if (mayHaveDeletedKeys) await restore.assertNoOtherRecords(highWatermark)
     ends.push(highWatermark)
   }
   return ends
