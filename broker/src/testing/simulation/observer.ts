@@ -48,6 +48,8 @@ interface Watched {
   highWatermark: number
   /** The members at the last check: later commits may have changed them. */
   members: ConfState
+  /** The members before the last change, which committed everything below `end`; null before the first change. */
+  former: { readonly members: ConfState; readonly end: number } | null
   /** Index of the next batch of the content image to compare. */
   compared: number
   /** Virtual ms of the last look at what compaction has left. */
@@ -235,6 +237,7 @@ export class Observer {
       ledger: this.#ledger(group),
       highWatermark: 0,
       members: partition.members(),
+      former: null,
       compared: 0,
       compactedAt: 0,
       stop: partition.onAdvance(() => this.#dirty.add(watched)),
@@ -289,7 +292,9 @@ export class Observer {
       watched.ledger.showReadable(leaderEpoch, readableEnd, `broker ${broker.id}`)
       this.#serves(watched, leaderEpoch, advanced)
     } else if (ENDED.has(state.error.code)) return
-    watched.members = partition.members()
+    const members = partition.members()
+    if (!hasSameVoters(members, watched.members)) watched.former = { members: watched.members, end: highWatermark }
+    watched.members = members
     if (broker.isDamaged(group)) return
     this.#withinFlushed(watched)
     this.#compare(watched)
@@ -376,14 +381,19 @@ export class Observer {
     crc: number,
     invariant: 'acknowledged-durable' | 'read-committed',
   ): void {
-    const held = this.#holders(partition, (image) => image.batchAt(base)?.crc === crc)
+    // During a joint change, the new voters need not have what the former ones have committed.
+    const former = this.#watched.get(partition)?.former ?? null
+    const committers =
+      former !== null && base < former.end && partition.members().votersOutgoing.length > 0 ? former.members : null
+    const held = this.#holders(partition, (image) => image.batchAt(base)?.crc === crc, committers)
     hold(held.enough, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${held.text}`)
   }
 
-  /** Whether a majority of the leader's voters have something on disk. */
+  /** Whether a majority of the leader's voters have something on disk. @param committers earlier voters whose majority counts too. */
   #holders(
     partition: Partition,
     holds: (image: LogImage) => boolean,
+    committers: ConfState | null = null,
   ): { readonly enough: boolean; readonly text: string } {
     const group = groupOf(partition)
     // Other brokers may delete the folder before this one learns that the topic is deleted.
@@ -403,7 +413,7 @@ export class Observer {
     }
     const decides = ({ voters, votersOutgoing }: ConfState): boolean =>
       [voters, votersOutgoing].every((nodes) => nodes.length === 0 || nodes.filter(holding).length > nodes.length >> 1)
-    const enough = decides(now) || decides(before)
+    const enough = decides(now) || decides(before) || (committers !== null && decides(committers))
     const nodes = [...new Set([...now.voters, ...now.votersOutgoing])]
     return { enough, text: enough ? '' : `${nodes.filter(holding)} of ${now.voters} | ${now.votersOutgoing}` }
   }
@@ -448,4 +458,8 @@ function describeBrokers({ brokers }: NonNullable<ReturnType<ObservedBroker['ima
   return [...brokers.values()]
     .map(({ brokerId, run, metadataGeneration }) => `broker ${brokerId} run ${run} copy ${metadataGeneration}`)
     .join(', ')
+}
+
+function hasSameVoters(left: ConfState, right: ConfState): boolean {
+  return `${left.voters} ${left.votersOutgoing}` === `${right.voters} ${right.votersOutgoing}`
 }

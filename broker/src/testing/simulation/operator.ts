@@ -53,6 +53,8 @@ export class Operator {
   #drained: number | null = null
   /** Requests for a round of balancing that there were before the last one; null until everything else has recovered. */
   #lastRoundAfter: number | null = null
+  /** The topics that this round is for. */
+  #lastRoundTopics = ''
 
   constructor(cluster: SimCluster, clients: Clients) {
     this.#cluster = cluster
@@ -181,6 +183,10 @@ export class Operator {
   /** The round that may be under way ends, and a last one leaves no broker with two replicas, or many with a tenth, more than another. */
   #balanceProblem({ balance, topicsById, brokers }: MetadataImage): string | null {
     if (balance.isPaused || balance.isUnderWay) return 'the cluster is not balanced yet'
+    // A creation or deletion that was in flight may complete after that round, and starts none by itself.
+    const topics = [...topicsById.keys()].sort().join()
+    if (topics !== this.#lastRoundTopics) this.#lastRoundAfter = null
+    this.#lastRoundTopics = topics
     this.#lastRoundAfter ??= balance.requestCount
     if (balance.requestCount === this.#lastRoundAfter) {
       this.#command(({ controller }) => controller.requestBalancing())
