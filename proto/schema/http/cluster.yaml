@@ -92,7 +92,8 @@ schemas:
     required: [clusterId, name, brokerId, version, controllerId, featureLevel, partitions, brokers, problems, notices]
     properties:
       clusterId: { type: string }
-      foundingId: { type: string, description: Random identity of this founding; it tells apart clusters with the same id. }
+      foundingId:
+        { type: string, description: Random identity of this founding; it tells apart clusters with the same id. }
       name: { type: string, description: Of the setting `cluster.name`; empty for none. }
       brokerId: { type: integer, description: The broker that answers. }
       version: { type: string, description: What it runs. }
