@@ -154,6 +154,7 @@ export class BrokerCore {
       askLeaders: () => survey.refresh(),
       featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
       onChange: () => this.#onMetadata(),
+      onForeign: (peer) => this.#onForeignPeer(peer),
     })
     options.dynamicSettings?.follow(() => this.image.brokerSettings)
     this.#coordinators = this.#newCoordinators()

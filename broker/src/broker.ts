@@ -434,10 +434,18 @@ async function startNetwork(
   return aroundNetwork(await TcpPeers.start({ ...address, ...options, sockets: tls.sockets }))
 }
 
-/** A refusal of the cluster as the error of a start. */
+const OTHER_CLUSTER_HINT =
+  'Do not delete the data directory. Check the settings controllers, join, cluster.id and data.dir, and that the disks of the ' +
+  'controllers are mounted. See "The cluster was founded twice" in docs/runbook.md.'
+
+/** Converts a refusal by the cluster to a startup error. */
 function refusalOf(error: unknown, brokerId: number): unknown {
   if (!isStratalogError(error) || error.code === 'SHUTTING_DOWN') return error
-  const text = `the cluster does not take broker ${brokerId} in: ${error.code}: ${error.message}`
+  if (error.code === 'INCONSISTENT_CLUSTER_ID') {
+    const text = `broker ${brokerId} cannot join because it belongs to another cluster: ${error.code}: ${error.message}`
+    return new StartupError('REGISTRATION_REFUSED', text, { cause: error, hint: OTHER_CLUSTER_HINT })
+  }
+  const text = `the cluster refused to register broker ${brokerId}: ${error.code}: ${error.message}`
   return new StartupError('REGISTRATION_REFUSED', text, { cause: error })
 }
 

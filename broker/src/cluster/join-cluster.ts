@@ -2,7 +2,13 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
-import { addressesOf, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer/peer-port.ts'
+import {
+  addressesOf,
+  type ForeignPeer,
+  type PeerAddress,
+  type PeerIdentity,
+  type PeerRoute,
+} from '../peer/peer-port.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { type JoinPlan, planJoin } from './join-plan.ts'
 import { type KnownBroker, REGISTER, RENEW_METADATA_REPLICA, type Registration, WHO_AM_I } from './peer-requests.ts'
@@ -23,6 +29,8 @@ export interface JoinClusterOptions {
   readonly peerAddress: PeerAddress
   /** Addresses of the other brokers that are known, by id. */
   readonly addresses: () => ReadonlyMap<number, PeerRoute>
+  /** Called when the registration of a broker of another cluster is refused. */
+  readonly onForeign: (peer: ForeignPeer) => void
 }
 
 const NOBODY: ReadonlyMap<number, PeerRoute> = new Map()
@@ -50,7 +58,20 @@ export class JoinCluster {
     // log, and could not read it again.
     requests.serve(REGISTER, async (registration, from) => {
       this.#checkFoundingKnown(from)
-      const answer = await controller().registerBroker(registration, from.featureLevelMax)
+      const answer = await controller()
+        .registerBroker(registration, from.featureLevelMax)
+        .catch((error: unknown) => {
+          // The handshake accepts another cluster's broker until this one has stored its own cluster id.
+          if (isStratalogError(error, 'INCONSISTENT_CLUSTER_ID')) {
+            options.onForeign({
+              brokerId: from.brokerId,
+              reason: error.message,
+              isDialled: false,
+              isOtherFounding: false,
+            })
+          }
+          throw error
+        })
       const { foundingId, brokerId } = identity()
       return { ...answer, foundingId, peers: [...new Map(addresses()).set(brokerId, peerAddress)] }
     })

@@ -96,7 +96,7 @@ export class RegistrationClient {
   #warn(errors: readonly StratalogError[]): void {
     const isRefused = errors.some(({ code }) => UNCERTAIN_ERRORS.has(code) || code === 'NOT_ENOUGH_REPLICAS')
     const text = isRefused
-      ? 'waiting for the cluster to take this broker in'
+      ? "waiting for the cluster to accept this broker's registration"
       : 'waiting for the controllers: a majority of them must be up'
     this.#context.logger.warn({ reasons: errors.map(({ message }) => message) }, text)
   }

@@ -37,6 +37,9 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
       noCommonVersion(us, { brokerId: peer.brokerId, release: peer.version, versions: hello.versions }),
     )
   }
+  // Before the broker ids, which are only comparable within one cluster.
+  const otherCluster = clusterRejection(peer, own)
+  if (otherCluster !== null) return otherCluster
   if (peer.brokerId === own.brokerId) {
     return unavailable(
       peer.directoryId === own.directoryId
@@ -47,23 +50,24 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
   if (expected.brokerId !== null && peer.brokerId !== expected.brokerId) {
     return unavailable(`broker ${peer.brokerId} answers at the address of broker ${expected.brokerId}`)
   }
-  if (peer.clusterId !== null && own.clusterId !== null && peer.clusterId !== own.clusterId) {
-    const reason = `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, broker ${own.brokerId} to ${own.clusterId}`
-    return { reason, code: 'INCONSISTENT_CLUSTER_ID' }
-  }
-  const otherFounding = foundingRejection(peer, own)
-  if (otherFounding !== null) return otherFounding
   const reason = expected.refusal(peer)
   return reason === null ? null : unavailable(reason)
 }
 
 /**
- * Rejects a peer that has this cluster's id but belongs to another founding; null for any other peer. A broker may learn its
- * founding id after the handshake, so this is checked for open connections too.
+ * Rejects a peer with another cluster id or founding id; null for any other peer. A broker may learn its own ids after the
+ * handshake, so this is checked for open connections too.
  */
-export function foundingRejection(peer: PeerIdentity, own: PeerIdentity): Rejection | null {
+export function clusterRejection(peer: PeerIdentity, own: PeerIdentity): Rejection | null {
+  if (peer.clusterId !== null && own.clusterId !== null && peer.clusterId !== own.clusterId) {
+    const reason = `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, broker ${own.brokerId} to ${own.clusterId}`
+    return { reason, code: 'INCONSISTENT_CLUSTER_ID' }
+  }
+  return foundingRejection(peer, own)
+}
+
+function foundingRejection(peer: PeerIdentity, own: PeerIdentity): Rejection | null {
   if (peer.foundingId === null || own.foundingId === null || peer.foundingId === own.foundingId) return null
-  if (peer.clusterId !== null && own.clusterId !== null && peer.clusterId !== own.clusterId) return null
   const reason =
     `cluster ${own.clusterId ?? peer.clusterId} ${FOUNDED_TWICE}, probably by controllers with empty data directories: broker ` +
     `${peer.brokerId} has founding id ${peer.foundingId} and broker ${own.brokerId} has ${own.foundingId}. Keep both data ` +

@@ -52,7 +52,7 @@ export interface PeerIdentity {
   readonly listeners?: ReadonlyMap<string, PeerAddress>
 }
 
-/** A broker that was refused: one of another cluster at a peer's address, or one of another founding of this cluster. */
+/** A broker that was refused: it belongs to another cluster, or to another founding of this one. */
 export interface ForeignPeer {
   readonly brokerId: number
   readonly reason: string

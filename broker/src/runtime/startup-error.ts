@@ -33,7 +33,7 @@ export const STARTUP_ERRORS: Readonly<
   PORT_IN_USE: { exitStatus: 75, hint: 'Stop what listens there, or choose another port with --listen HOST:PORT.' },
   REGISTRATION_REFUSED: {
     exitStatus: 78,
-    hint: 'Install the release that is named, or give the broker an id, a cluster and a data folder that belong together; see cluster.id, broker.id and data.dir.',
+    hint: 'Fix the cause given in the message, and check the settings broker.id, cluster.id and data.dir. See docs/operations.md.',
   },
   LISTEN_FAILED: { exitStatus: 69, hint: 'Check that the host of --listen is an address of this machine.' },
 }
@@ -54,19 +54,26 @@ export class StartupError extends Error {
   readonly code: StartupErrorCode
   /** For example path, pid, port, setting. */
   readonly details: Readonly<Record<string, string>>
+  readonly #hint: string | undefined
 
+  /** @param options `hint` replaces the default hint of the code. */
   constructor(
     code: StartupErrorCode,
     message: string,
-    options: { readonly details?: Readonly<Record<string, string>>; readonly cause?: unknown } = {},
+    options: {
+      readonly details?: Readonly<Record<string, string>>
+      readonly cause?: unknown
+      readonly hint?: string
+    } = {},
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause })
     this.code = code
     this.details = options.details ?? {}
+    this.#hint = options.hint
   }
 
   get hint(): string {
-    return STARTUP_ERRORS[this.code].hint
+    return this.#hint ?? STARTUP_ERRORS[this.code].hint
   }
 
   get exitStatus(): number {

@@ -1,4 +1,4 @@
-/** Real brokers with a fixed `cluster.id`, some of which lose their data directories. */
+/** Real brokers with or without a fixed `cluster.id`, some of which lose their data directories. */
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -19,16 +19,19 @@ const DEADLINE_MS = 60_000
 class Hosts implements AsyncDisposable {
   readonly #root: string
   readonly #peerPorts: readonly number[]
+  readonly #clusterId: string
   readonly #running = new Map<number, TestBroker>()
 
-  private constructor(root: string, peerPorts: readonly number[]) {
+  private constructor(root: string, peerPorts: readonly number[], clusterId: string) {
     this.#root = root
     this.#peerPorts = peerPorts
+    this.#clusterId = clusterId
   }
 
-  static async create(): Promise<Hosts> {
+  /** @param clusterId empty for a generated id. */
+  static async create(clusterId = 'production'): Promise<Hosts> {
     const root = await mkdtemp(join(tmpdir(), 'stratalog-founding-'))
-    return new Hosts(root, await Promise.all([1, 2, 3, 4].map(freePort)))
+    return new Hosts(root, await Promise.all([1, 2, 3, 4].map(freePort)), clusterId)
   }
 
   directoryOf(id: number): string {
@@ -38,7 +41,7 @@ class Hosts implements AsyncDisposable {
   async start(id: number, dependencies: BrokerDependencies = {}): Promise<TestBroker> {
     const address = (each: number): string => `127.0.0.1:${this.#peerPorts[each - 1]}`
     const settings = {
-      'cluster.id': 'production',
+      'cluster.id': this.#clusterId,
       'broker.id': id,
       'peer.listen': address(id),
       controllers: [1, 2, 3].map((each) => `${each}@${address(each)}`).join(','),
@@ -132,6 +135,29 @@ test('brokers of the first founding refuse a second one, running or not, and kee
   await hosts.start(1)
   assert.equal((await hosts.describe(1)).foundingId, second.foundingId)
   await assert.rejects(hosts.start(4), { code: 'REGISTRATION_REFUSED', message: FOUNDED_TWICE })
+})
+
+test('without cluster.id, health names a refused broker of the first cluster until it joins empty', async () => {
+  await using hosts = await Hosts.create('')
+  await hosts.startAll(1, 2, 3, 4)
+  await hosts.stop(1, 2, 3, 4)
+  await hosts.wipe(1, 2)
+  await hosts.startAll(1, 2)
+  const causesAt = async (id: number): Promise<string> => JSON.stringify((await hosts.describe(id)).causes)
+
+  // The new cluster never dials broker 4, which is not a controller.
+  for (const id of [3, 4]) {
+    await assert.rejects(hosts.start(id), {
+      code: 'REGISTRATION_REFUSED',
+      exitStatus: 78,
+      message: new RegExp(`^broker ${id} cannot join because it belongs to another cluster: INCONSISTENT_CLUSTER_ID`),
+      hint: /^Do not delete the data directory.*"The cluster was founded twice" in docs\/runbook\.md/,
+    })
+    for (const at of [1, 2]) assert.match(await causesAt(at), new RegExp(`broker ${id} belongs to another cluster`))
+    await hosts.wipe(id)
+    await hosts.start(id)
+    await until('the report is cleared', async () => !(await causesAt(1)).includes('another cluster'))
+  }
 })
 
 test('one empty controller rejoins its founding; two do not found another while the third is up', async () => {

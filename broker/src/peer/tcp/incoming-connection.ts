@@ -4,7 +4,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
 import { type ChannelKind, encodeFrame, type Hello, type PeerFrame } from '../frame-codec.ts'
-import { foundingRejection, isFoundingRejection, type Rejection, rejectionOf } from '../handshake.ts'
+import { clusterRejection, isFoundingRejection, type Rejection, rejectionOf } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerIdentity } from '../peer-port.ts'
 import { errorToSend } from '../request-errors.ts'
@@ -86,9 +86,9 @@ export class IncomingConnection {
   }
 
   #onPeerFrame(frame: PeerFrame, peer: PeerIdentity): void {
-    const otherFounding = foundingRejection(peer, this.#context.identity())
-    if (otherFounding !== null) {
-      this.#refuse(otherFounding, peer)
+    const otherCluster = clusterRejection(peer, this.#context.identity())
+    if (otherCluster !== null) {
+      this.#refuse(otherCluster, peer)
       return
     }
     if (!this.#hasBegun) {
@@ -200,12 +200,12 @@ export class IncomingConnection {
     const { reason, code } = refusal
     const details = { remote: this.#connection.remote, ...(peer === null ? {} : { peer }) }
     this.#context.refusals.warn('refused a connection of a broker', reason, details)
-    if (peer !== null && isFoundingRejection(refusal)) {
+    if (peer !== null && code === 'INCONSISTENT_CLUSTER_ID') {
       this.#context.listener.onForeignPeer?.({
         brokerId: peer.brokerId,
         reason,
         isDialled: false,
-        isOtherFounding: true,
+        isOtherFounding: isFoundingRejection(refusal),
       })
     }
     this.#connection.sendLast({ kind: 'refusal', reason, code }, REFUSED)

@@ -13,6 +13,7 @@ import { RawListener, RawPeer, rawHello, rawIdentity } from '../../testing/raw-p
 import { RecordingPeerListener } from '../../testing/recording-peer-listener.ts'
 import { waitFor } from '../../testing/wire-client.ts'
 import { encodeFrame } from '../frame-codec.ts'
+import type { ForeignPeer } from '../peer-port.ts'
 import { encodePause, PAUSE } from './pause-announcement.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { TcpPeers } from './tcp-peers.ts'
@@ -138,6 +139,23 @@ test('a refused broker gets the reason', async (t) => {
   const refusal = await raw.heard('refusal')
   assert.match(refusal.reason, /broker 2 belongs to cluster z, broker 1 to c/)
   assert.equal(refusal.code, 'INCONSISTENT_CLUSTER_ID')
+})
+
+test('a broker of another cluster is reported, whatever its id and whenever the cluster id is learned', async (t) => {
+  let clusterId: string | null = null
+  const subject = await start(t, 1, {}, () => rawIdentity(1, { clusterId }))
+  const reported: number[] = []
+  Object.assign(subject.listener, { onForeignPeer: ({ brokerId }: ForeignPeer) => reported.push(brokerId) })
+  const early = await shaken(subject, 2)
+  clusterId = 'z'
+  early.say({ kind: 'ping' })
+  assert.equal((await early.heard('refusal')).code, 'INCONSISTENT_CLUSTER_ID')
+  for (const brokerId of [3, 1]) {
+    const raw = await RawPeer.dial(subject.peers.address)
+    raw.say(rawHello(rawIdentity(brokerId), 'request'))
+    assert.equal((await raw.heard('refusal')).code, 'INCONSISTENT_CLUSTER_ID')
+  }
+  assert.deepEqual(reported, [2, 3, 1])
 })
 
 test('random bytes after a good handshake close the connection and nothing else', async (t) => {
