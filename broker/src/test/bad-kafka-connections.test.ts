@@ -103,7 +103,13 @@ test('readers that take nothing hold a bounded number of bytes, and are cut off'
     for (let count = 0; count < 10; count++) socket.write(Buffer.concat(fetch))
   }
   await kept.assertUnharmed()
-  await waitFor(() => kept.broker.broker.connectionCount <= 3, 'the end of the stalled connections')
+  // A reader whose requests all expire while it waits for memory gets empty responses, holds nothing, and stays connected.
+  const { broker } = kept.broker
+  const isFree = (): boolean => broker.fetchMemory.usedBytes === 0 && broker.fetchMemory.waitingCount === 0
+  await waitFor(
+    () => broker.connectionCount < sockets.length && isFree(),
+    'the end of the connections that hold memory',
+  )
   // The budget, what is being read, and a batch or two for each connection, of 6,400 MiB that were asked for.
   assert.ok(meter.peakMib < 16 + 32 + 80, `${meter.peakMib} MiB were held`)
   await kept.assertUnharmed()

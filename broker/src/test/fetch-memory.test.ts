@@ -57,7 +57,8 @@ let broker: TestBroker
 let groupCount = 0
 
 before(async () => {
-  const settings = { 'offsets.topic.partitions': 1 }
+  // The scrubber's reads would be counted with those of clients.
+  const settings = { 'offsets.topic.partitions': 1, 'log.scrub.bytes.per.second': 0 }
   broker = await startTestBroker({ settings, dependencies: { fileSystem: disk } })
   using admin = new WireClient(broker.bootstrap)
   using producer = await KafkaWireClient.connect(broker.bootstrap)
