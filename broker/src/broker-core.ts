@@ -84,7 +84,7 @@ export class BrokerCore {
   readonly #directory: BrokerDirectory
   readonly #founding: Founding
   readonly #foreign: ForeignBrokers
-  /** Another founding has replaced the controllers, and the broker is stopping. */
+  /** Foreign brokers have replaced the controllers, and the broker is stopping. */
   #isReplaced = false
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
@@ -132,14 +132,7 @@ export class BrokerCore {
     this.#founding = new Founding(options)
     this.#foreign = new ForeignBrokers(clock)
     this.status = this.#newClusterView()
-    this.#directory = new BrokerDirectory({
-      brokerId,
-      configured: options.controllers,
-      introduced: () => this.#member.introduced,
-      image,
-      clusterId: () => options.identity().clusterId,
-      foundingId: () => options.identity().foundingId,
-    })
+    this.#directory = this.#newDirectory()
     const survey = new LeaderSurvey(clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
     this.#member = new QuorumMember(this.#context, {
       ...options,
@@ -325,6 +318,18 @@ export class BrokerCore {
     this.#teardown.add('lost replicas', () => this.#lost.close())
   }
 
+  #newDirectory(): BrokerDirectory {
+    const { identity, controllers } = this.#options
+    return new BrokerDirectory({
+      brokerId: identity().brokerId,
+      configured: controllers,
+      introduced: () => this.#member.introduced,
+      image: () => this.image,
+      clusterId: () => identity().clusterId,
+      foundingId: () => identity().foundingId,
+    })
+  }
+
   #newCoordinators(): Coordinators {
     const { features } = this.environment
     const options = { ...this.#options, ...this.#options.groups, features }
@@ -351,10 +356,12 @@ export class BrokerCore {
 
   #onForeignPeer(peer: ForeignPeer): void {
     this.#foreign.add(peer)
-    const error = this.#foreign.replacedQuorum(this.image.controllers.map(({ brokerId }) => brokerId))
+    const isStarting = this.#options.identity().registeredAt === null
+    const controllerIds = this.image.controllers.map(({ brokerId }) => brokerId)
+    const error = this.#foreign.replacedQuorum(controllerIds, isStarting ? 'starting' : 'running')
     if (error === null || this.#isReplaced) return
     this.#isReplaced = true
-    if (this.#options.identity().registeredAt === null) this.#member.cancelEntry(error)
+    if (isStarting) this.#member.cancelEntry(error)
     else this.#options.onFatal(error)
   }
 

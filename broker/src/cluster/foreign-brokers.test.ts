@@ -23,17 +23,23 @@ test('a foreign broker is reported until a member connects under its id or the r
   assert.equal(brokers.problems().length, 20)
 })
 
-test('the quorum is replaced only if another founding keeps responding at the addresses of too many controllers', () => {
-  const replacedAfter = (ids: readonly number[], forMs: number, fields: Partial<ForeignPeer> = {}) => {
+test('the quorum is replaced only if a foreign broker keeps responding at the addresses of too many controllers', () => {
+  const replacedAfter = (
+    ids: readonly number[],
+    forMs: number,
+    fields: Partial<ForeignPeer> = {},
+    isStarting = false,
+  ) => {
     const { time, brokers, add } = setUp()
     for (const id of ids) add(id, fields)
     time.nowMs += forMs
     for (const id of ids) add(id, fields)
-    return brokers.replacedQuorum([1, 2, 3])
+    return brokers.replacedQuorum([1, 2, 3], isStarting ? 'starting' : 'running')
   }
   assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS)?.message, 'controllers 2, 3 were replaced: why')
   assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS - 1), null)
   assert.equal(replacedAfter([3, 4], REPLACED_AFTER_MS), null)
   assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS, { isDialled: false }), null)
   assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS, { isOtherFounding: false }), null)
+  assert.ok(replacedAfter([2, 3], REPLACED_AFTER_MS, { isOtherFounding: false }, true))
 })

@@ -7,7 +7,7 @@ import type { Clock } from '../runtime/clock.ts'
 /** A refused broker usually exits, so it is reported for this long after the last contact. */
 export const FOREIGN_BROKER_REPORT_MS: number = 10 * 60_000
 
-/** How long another founding must respond at a controller's address. Meanwhile the controller's other addresses are tried. */
+/** How long a foreign broker must respond at a controller's address. Meanwhile the controller's other addresses are tried. */
 export const REPLACED_AFTER_MS = 3000
 
 /** Any process that reaches the peer port can claim any broker id. */
@@ -16,8 +16,8 @@ const BROKER_COUNT_MAX = 20
 interface Contact {
   readonly reason: string
   readonly atMs: number
-  /** First and last time that another founding responded at the broker's own address; null if it never did. */
-  readonly replaced: { readonly firstMs: number; readonly lastMs: number } | null
+  /** First and last time that a foreign broker responded at the broker's own address; null if none did. */
+  readonly replaced: { readonly firstMs: number; readonly lastMs: number; readonly isOtherFounding: boolean } | null
 }
 
 export class ForeignBrokers {
@@ -32,7 +32,8 @@ export class ForeignBrokers {
   add({ brokerId, reason, isDialled, isOtherFounding }: ForeignPeer): void {
     const atMs = this.#clock.monotonicMs()
     const before = this.#contacts.get(brokerId)?.replaced ?? null
-    const replaced = isDialled && isOtherFounding ? { firstMs: before?.firstMs ?? atMs, lastMs: atMs } : before
+    const firstMs = before?.isOtherFounding === isOtherFounding ? before.firstMs : atMs
+    const replaced = isDialled ? { firstMs, lastMs: atMs, isOtherFounding } : before
     this.#contacts.delete(brokerId)
     this.#contacts.set(brokerId, { reason, atMs, replaced })
     if (this.#contacts.size > BROKER_COUNT_MAX) this.#contacts.delete(this.#contacts.keys().next().value!)
@@ -52,13 +53,17 @@ export class ForeignBrokers {
   }
 
   /**
-   * An error if another founding has replaced so many controllers that the rest is no majority, else null. The broker must stop
-   * then, or clients would reach two clusters under one id. Brokers that merely connect to this one do not count.
+   * An error if foreign brokers have replaced so many controllers that the rest is no majority, else null. Brokers that merely
+   * connect to this one do not count.
+   *
+   * A starting broker could never register then. A running one stops only for another founding, because clients would reach two
+   * clusters under one id; it outlasts a cluster with another id, which may have been given the addresses by accident.
    */
-  replacedQuorum(controllerIds: readonly number[]): StratalogError | null {
+  replacedQuorum(controllerIds: readonly number[], phase: 'starting' | 'running'): StratalogError | null {
     const replacedIds = controllerIds.filter((id) => {
       const replaced = this.#contacts.get(id)?.replaced ?? null
-      return replaced !== null && replaced.lastMs - replaced.firstMs >= REPLACED_AFTER_MS
+      if (replaced === null || (phase === 'running' && !replaced.isOtherFounding)) return false
+      return replaced.lastMs - replaced.firstMs >= REPLACED_AFTER_MS
     })
     const [firstId] = replacedIds
     if (firstId === undefined || controllerIds.length - replacedIds.length >= quorumOf(controllerIds.length))
