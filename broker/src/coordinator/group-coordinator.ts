@@ -164,6 +164,13 @@ export class GroupCoordinator {
     return [...this.actives()].some((active) => active.hasBegunWith(groupId, topicId))
   }
 
+  /** Partitions whose groups this broker coordinates now. */
+  activePartitions(): number[] {
+    return [...this.#hosted]
+      .filter(([, { coordinator }]) => coordinator.activeOrNull !== null)
+      .map(([partition]) => partition)
+  }
+
   /** Partitions that this broker leads and whose groups it is still building. */
   loadingPartitions(): number[] {
     return [...this.#hosted].filter(([, { coordinator }]) => coordinator.isLoading).map(([partition]) => partition)

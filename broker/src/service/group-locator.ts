@@ -124,13 +124,19 @@ export class GroupLocator {
     return this.#atCoordinator(groupId, GROUP_OFFSETS)
   }
 
-  /** Brokers that coordinate groups; null while a part of the groups has no coordinator. */
-  coordinatorIds(): readonly number[] | null {
+  /** The presumed coordinator of each partition of the offsets topic; null while one of them has none. */
+  coordinatorsByPartition(): readonly number[] | null {
     const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
     const ids = (topic?.partitions ?? []).map(({ partition }) => {
       return this.#options.cluster.leaderOf(topic!.topicId, partition).leaderId
     })
-    return ids.includes(null) ? null : ([...new Set(ids)] as number[])
+    return ids.includes(null) ? null : (ids as number[])
+  }
+
+  /** Brokers that coordinate groups; null while a part of the groups has no coordinator. */
+  coordinatorIds(): readonly number[] | null {
+    const ids = this.coordinatorsByPartition()
+    return ids === null ? null : [...new Set(ids)]
   }
 
   /** Asks each coordinator once, all at the same time. */

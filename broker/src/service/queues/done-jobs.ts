@@ -1,7 +1,8 @@
 /**
  * Deletes jobs that every group has done, where the topic says so (`queue.done.jobs`): otherwise the log of a queue would grow for ever.
  *
- * Each coordinator says how far its groups have got. Nothing is deleted while one of them does not answer.
+ * Invariant: nothing is deleted unless the responses of the coordinators cover every partition of the offsets topic. The leader table alone
+ * does not show that: a broker that has just lost a partition reports nothing about its groups.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -13,8 +14,11 @@ import { QUEUE_STARTS } from './queue-messages.ts'
 
 export interface DoneJobsOptions {
   readonly cluster: Pick<ClusterView, 'deleteRecords'>
-  readonly coordinator: Pick<GroupCoordinator, 'queueStarts' | 'hasBegunWith' | 'loadingPartitions'>
-  readonly locator: Pick<GroupLocator, 'coordinatorIds'>
+  readonly coordinator: Pick<
+    GroupCoordinator,
+    'queueStarts' | 'hasBegunWith' | 'loadingPartitions' | 'activePartitions'
+  >
+  readonly locator: Pick<GroupLocator, 'coordinatorsByPartition'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
 }
 
@@ -28,6 +32,7 @@ export class DoneJobs {
       groups: coordinator.queueStarts(topicId, partitionCount),
       hasOwn: coordinator.hasBegunWith(queue, topicId),
       isComplete: coordinator.loadingPartitions().length === 0,
+      partitions: coordinator.activePartitions(),
     }))
   }
 
@@ -37,12 +42,17 @@ export class DoneJobs {
    */
   async delete({ name, topicId, partitionCount }: QueueTopic, from: readonly number[]): Promise<readonly number[]> {
     const { locator, requests, cluster } = this.#options
-    const ids = locator.coordinatorIds()
-    if (ids === null) return from
+    const coordinators = locator.coordinatorsByPartition()
+    if (coordinators === null) return from
+    const ids = [...new Set(coordinators)]
     const answers = await Promise.all(
       ids.map((id) => requests.ask(id, QUEUE_STARTS, { queue: name, topicId, partitionCount })),
     )
-    if (answers.some(({ isComplete }) => !isComplete)) return from
+    const isCovered = (brokerId: number, partition: number): boolean => {
+      const { isComplete, partitions } = answers[ids.indexOf(brokerId)]!
+      return isComplete && (partitions?.includes(partition) ?? true)
+    }
+    if (!coordinators.every(isCovered)) return from
     // Its own workers have not begun: all jobs are still theirs.
     if (!answers.some(({ hasOwn }) => hasOwn)) return from
     const groups = answers.flatMap((answer) => answer.groups)

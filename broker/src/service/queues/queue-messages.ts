@@ -266,13 +266,20 @@ export const QUEUE_STARTS: PeerRequestType<
     /** Whether the queue's own group is among them. */
     readonly hasOwn: boolean
     readonly isComplete: boolean
+    /** The partitions of the offsets topic that `groups` covers. Releases before 0.3.0 do not report them. */
+    readonly partitions?: readonly number[] | undefined
   }
 > = {
   kind: 'queue-starts',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody(v.object({ queue: v.string(), topicId: v.string(), partitionCount: v.number() })),
   answer: jsonBody(
-    v.object({ groups: v.array(v.array(v.union(v.number(), v.null()))), hasOwn: v.boolean(), isComplete: v.boolean() }),
+    v.object({
+      groups: v.array(v.array(v.union(v.number(), v.null()))),
+      hasOwn: v.boolean(),
+      isComplete: v.boolean(),
+      partitions: v.array(v.number()).optional(),
+    }),
   ),
 }
 
