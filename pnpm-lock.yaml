@@ -32,6 +32,9 @@ importers:
       find-my-way:
         specifier: 9.10.2
         version: 9.10.2
+      jose:
+        specifier: 6.3.1
+        version: 6.3.1
       koffi:
         specifier: 3.3.4
         version: 3.3.4
@@ -166,6 +169,9 @@ importers:
       find-my-way:
         specifier: 9.10.2
         version: 9.10.2
+      jose:
+        specifier: 6.3.1
+        version: 6.3.1
       level:
         specifier: 10.0.0
         version: 10.0.0
@@ -1517,6 +1523,9 @@ packages:
     resolution: {integrity: sha512-mE00Gnza5EEB3Ds0HfMyllZzbBrmLOX3vfWoj9A9PEnTfratQ/BcaJOuMhnkhjXvb2+FkY3VuHqtAGpTPmglFQ==}
     engines: {node: '>=18'}
 
+  jose@6.3.1:
+    resolution: {integrity: sha512-mk93iX+xGxYGLrE4ClUZQ7ejfBIr6BO8ZZJ0/sFHlMAA1lJJRkVTN1eOOf+OWHvX6d0yEAixxyPOE7P6oZhOEg==}
+
   js-yaml@4.3.3:
     resolution: {integrity: sha512-Ba8qCsNXxvfnGJyExbqwstn5IFwq8XC2HkzWmJasttDy0B+wDPhZ6CfwcSpSUcgjChic8VBPQG0yumFhofT0rQ==}
     hasBin: true
@@ -2683,6 +2692,8 @@ snapshots:
   is-interactive@2.0.0: {}
 
   is-unicode-supported@2.1.0: {}
+
+  jose@6.3.1: {}
 
   js-yaml@4.3.3:
     dependencies:

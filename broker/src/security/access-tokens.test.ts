@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
 import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import { test } from 'node:test'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
+import { withResolvers } from '@stratalog/proto'
+import { exportJWK, generateKeyPair, SignJWT } from 'jose'
+import { ManualClock } from '../testing/manual-clock.ts'
 import { AccessTokens, readTokenMessage } from './access-tokens.ts'
+import { TOKEN_ALGORITHMS } from './json-web-token.ts'
 import { LoginError } from './scram.ts'
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 })
@@ -33,17 +36,19 @@ const KEYS = [
 
 async function start(keys: object[] = KEYS) {
   const reads: object[][] = []
-  const source = { keys, isDown: false }
+  const source = { keys, isDown: false, delay: Promise.resolve() }
   const tokens = new AccessTokens({
     ...{ issuer: 'https://issuer', audiences: ['stratalog'], userClaim: 'sub', clockSkewMs: 30_000 },
     ...{ refreshMs: 3_600_000, clock, logger: { warn: () => undefined } },
     readKeys: async () => {
       reads.push(source.keys)
+      await source.delay
       if (source.isDown) throw new Error('down')
       return JSON.stringify({ keys: source.keys })
     },
   })
-  await settled()
+  // Waits for the first read.
+  await tokens.check(token())
   return { tokens, source, reads }
 }
 
@@ -104,6 +109,50 @@ test('an unknown key has the keys read again, once in ten seconds; the old ones 
   assert.ok('refusal' in (await tokens.check(token({}, { kid: 'new' }))))
   assert.ok('user' in (await tokens.check(token())))
   assert.equal(reads.length, 3)
+  tokens.close()
+})
+
+test('every listed algorithm is accepted, also from a file of whole key pairs', async () => {
+  for (const alg of TOKEN_ALGORITHMS) {
+    const pair = alg.startsWith('R') || alg.startsWith('P') ? rsa : await generateKeyPair(alg, { extractable: true })
+    const { tokens } = await start([{ ...(await exportJWK(pair.privateKey)), key_ops: ['sign'] }])
+    const signed = await new SignJWT(CLAIMS).setProtectedHeader({ alg }).sign(pair.privateKey)
+    assert.deepEqual(await tokens.check(signed), { user: 'alice', expiresAtMs: CLAIMS.exp * 1000 }, alg)
+    tokens.close()
+  }
+})
+
+test('a token without a key id is tried with each key; unusable keys verify nothing', async () => {
+  const weak = generateKeyPairSync('rsa', { modulusLength: 1024 })
+  const { tokens } = await start([KEYS[3]!, jwk(other.publicKey, {}), KEYS[1]!, jwk(weak.publicKey, { kid: 'weak' })])
+  const refusalOf = async (text: string) => JSON.stringify(await tokens.check(text))
+  assert.ok('user' in (await tokens.check(token({}, { kid: undefined }))))
+  assert.match(await refusalOf(token({ aud: 'other' }, { kid: undefined })), /another audience/)
+  assert.match(await refusalOf(token({}, { kid: 'broken' })), /key is malformed/)
+  assert.match(await refusalOf(token({}, { alg: 'RS256', kid: 'weak' }, weak.privateKey)), /2048 bits/)
+  tokens.close()
+})
+
+test('a key server that hangs delays only tokens whose key is not cached', async () => {
+  const { tokens, source, reads } = await start()
+  const response = withResolvers<void>()
+  source.delay = response.promise
+  source.keys = [...KEYS, jwk(other.publicKey, { kid: 'new' })]
+  await clock.advance(10_000)
+  const waiting = tokens.check(token({}, { kid: 'new' }, other.privateKey))
+  while (reads.length < 2) await clock.advance(1)
+  assert.ok('user' in (await tokens.check(token())))
+  response.resolve()
+  assert.ok('user' in (await waiting))
+  tokens.close()
+})
+
+test('a key that is rotated under the same id is picked up', async () => {
+  const { tokens, source } = await start()
+  source.keys = [jwk(other.publicKey, { kid: 'ec' })]
+  await clock.advance(10_000)
+  assert.ok('user' in (await tokens.check(token({}, {}, other.privateKey))))
+  assert.ok('refusal' in (await tokens.check(token())))
   tokens.close()
 })
 

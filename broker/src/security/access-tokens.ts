@@ -1,19 +1,17 @@
 /**
- * Logins by access token (OAUTHBEARER, RFC 7628): what clients send, and the keys that tokens are signed with.
+ * Authentication with access tokens (OAUTHBEARER, RFC 7628): the client's message, and the cache of the issuer's keys.
  *
- * Keys are read at the start, then now and then, and when a token names one that is not known, which all connections together may cause
- * once in ten seconds. Those that are known stay while they cannot be read.
+ * Keys are read at startup, periodically, and when no cached key verifies a token; all connections together cause that at most once in ten
+ * seconds. Cached keys stay in use while a read is in flight or fails, so only tokens with an unknown key wait for the key server.
  */
 import { messageOf } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
-import { checkToken, readTokenKeys, type TokenAnswer, type TokenKey, type TokenRules } from './json-web-token.ts'
+import type { TokenKeySet, TokenResult, TokenRules } from './json-web-token.ts'
 import { LoginError, unescapeName } from './scram.ts'
 
-export type { TokenAnswer } from './json-web-token.ts'
-
 export interface AccessTokensOptions extends TokenRules {
-  /** The JWKS document. */
+  /** Returns the JWKS document. */
   readonly readKeys: () => Promise<string>
   readonly refreshMs: number
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'every'>
@@ -21,11 +19,13 @@ export interface AccessTokensOptions extends TokenRules {
 }
 
 const READ_AGAIN_MS = 10_000
+const NO_KEYS: TokenResult = { refusal: "the broker cannot read the token issuer's keys", isKeyUnknown: true }
 
 export class AccessTokens {
   readonly #options: AccessTokensOptions
   readonly #stopRefreshing: () => void
-  #keys: readonly TokenKey[] = []
+  /** Null until the first read has succeeded. */
+  #keys: TokenKeySet | null = null
   #reading: Promise<void> | null = null
   #readAtMs = Number.NEGATIVE_INFINITY
 
@@ -35,34 +35,34 @@ export class AccessTokens {
     void this.#readKeys()
   }
 
-  async check(token: string): Promise<TokenAnswer> {
-    await this.#reading
-    const answer = this.#check(token)
-    if (!('refusal' in answer) || !answer.isKeyUnknown) return answer
-    const { clock } = this.#options
-    if (this.#reading === null && clock.monotonicMs() - this.#readAtMs < READ_AGAIN_MS) return answer
-    await this.#readKeys()
-    return this.#check(token)
+  async check(token: string): Promise<TokenResult> {
+    const keys = this.#keys
+    const result = await this.#verify(token)
+    if (!('refusal' in result) || !result.isKeyUnknown) return result
+    const isReadDue = this.#options.clock.monotonicMs() - this.#readAtMs >= READ_AGAIN_MS
+    await (isReadDue ? this.#readKeys() : this.#reading)
+    return this.#keys === keys ? result : await this.#verify(token)
   }
 
   close(): void {
     this.#stopRefreshing()
   }
 
-  #check(token: string): TokenAnswer {
-    return checkToken(token, this.#keys, this.#options, this.#options.clock.nowMs())
+  async #verify(token: string): Promise<TokenResult> {
+    return (await this.#keys?.verify(token, this.#options, this.#options.clock.nowMs())) ?? NO_KEYS
   }
 
-  /** Whoever asks meanwhile waits for the same reading. */
+  /** Concurrent callers share one read. Never rejects. */
   #readKeys(): Promise<void> {
     const { readKeys, clock, logger } = this.#options
     const read = async (): Promise<void> => {
       this.#readAtMs = clock.monotonicMs()
       try {
-        this.#keys = readTokenKeys(await readKeys())
+        const [document, { TokenKeySet }] = await Promise.all([readKeys(), import('./json-web-token.ts')])
+        this.#keys = new TokenKeySet(document)
       } catch (error) {
         const reason = messageOf(error)
-        logger.warn({ reason, knownKeys: this.#keys.length }, 'the keys of access tokens cannot be read')
+        logger.warn({ reason, knownKeys: this.#keys?.size ?? 0 }, 'the keys of access tokens cannot be read')
       }
     }
     this.#reading ??= read().finally(() => {

@@ -1,133 +1,128 @@
 /**
- * Checks access tokens: JSON Web Tokens (RFC 7519) signed with a public key (RFC 7515). Pure.
+ * Verifies access tokens (JSON Web Tokens, RFC 7519) against a key set (JWKS, RFC 7517) with `jose`. Loaded on first use.
  *
- * Invariant: the kind of key decides how a signature is checked, never the token alone; there are no shared secrets and no `none`.
+ * Invariant: only public-key signatures are accepted; there are no shared secrets and no `none`.
  */
-import { constants, createPublicKey, type KeyObject, type VerifyKeyObjectInput, verify } from 'node:crypto'
+import { createLocalJWKSet, errors, type JWK, type JWTPayload, type JWTVerifyOptions, jwtVerify } from 'jose'
 
-/** A key of a set (RFC 7517) that may sign tokens. */
-export interface TokenKey {
-  /** Null: it fits tokens that name no key. */
-  readonly id: string | null
-  /** The only one that the key is for; null: any that its kind allows. */
-  readonly algorithm: string | null
-  readonly key: KeyObject
-}
+/** `Ed25519` is the fully specified name (RFC 9864) of `EdDSA` on that curve. */
+export const TOKEN_ALGORITHMS: readonly string[] = [
+  'RS256',
+  'RS384',
+  'RS512',
+  'PS256',
+  'PS384',
+  'PS512',
+  'ES256',
+  'ES384',
+  'ES512',
+  'EdDSA',
+  'Ed25519',
+]
 
 export interface TokenRules {
   readonly issuer: string
-  /** One of them is enough. */
+  /** A token must name at least one of them. */
   readonly audiences: readonly string[]
   readonly userClaim: string
-  /** How far the clock of the issuer may be ahead. */
+  /** How far the issuer's clock may be ahead. */
   readonly clockSkewMs: number
 }
 
-/** The text of a refusal is for the client. */
-export type TokenAnswer =
+/** `refusal` is sent to the client. `isKeyUnknown` means that a newer key set might verify the token. */
+export type TokenResult =
   | { readonly user: string; readonly expiresAtMs: number }
   | { readonly refusal: string; readonly isKeyUnknown?: boolean }
 
-interface Algorithm {
-  readonly hash: string
-  readonly options: Omit<VerifyKeyObjectInput, 'key'>
-  /** For a key on an elliptic curve; null for RSA. */
-  readonly curve: string | null
-}
+const PUBLIC_KEY_MEMBERS = ['kty', 'kid', 'alg', 'use', 'n', 'e', 'crv', 'x', 'y'] as const
 
-const PKCS1 = { padding: constants.RSA_PKCS1_PADDING }
-const PSS = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST }
-const EC = { dsaEncoding: 'ieee-p1363' } as const
-const ALGORITHMS: ReadonlyMap<unknown, Algorithm> = new Map<unknown, Algorithm>([
-  ['RS256', { hash: 'sha256', options: PKCS1, curve: null }],
-  ['RS384', { hash: 'sha384', options: PKCS1, curve: null }],
-  ['RS512', { hash: 'sha512', options: PKCS1, curve: null }],
-  ['PS256', { hash: 'sha256', options: PSS, curve: null }],
-  ['ES256', { hash: 'sha256', options: EC, curve: 'prime256v1' }],
-  ['ES384', { hash: 'sha384', options: EC, curve: 'secp384r1' }],
-])
-const RSA_BITS_MIN = 2048
-const FORM = /^([\w-]+)\.([\w-]+)\.([\w-]+)$/
+export class TokenKeySet {
+  readonly size: number
+  readonly #findKey: ReturnType<typeof createLocalJWKSet>
 
-/** Reads a JWKS document; keys that cannot be used here are left out. Errors: for what is no such document. */
-export function readTokenKeys(text: string): TokenKey[] {
-  const { keys } = asObject(JSON.parse(text))
-  if (!Array.isArray(keys)) throw new Error('a set of keys (JWKS) has a list "keys"')
-  return keys.map(asObject).flatMap((entry) => {
-    const { kid, use = 'sig', alg = null } = entry
-    const key = publicKeyOf(entry)
-    if (key === null || use !== 'sig' || (alg !== null && !ALGORITHMS.has(alg))) return []
-    return [{ id: typeof kid === 'string' ? kid : null, algorithm: alg === null ? null : String(alg), key }]
-  })
-}
+  /** @param document a JWKS document. Throws if it is not one. */
+  constructor(document: string) {
+    const keys: unknown = JSON.parse(document)?.keys
+    if (!Array.isArray(keys)) throw new Error('a JWKS document must have an array "keys"')
+    this.size = keys.length
+    this.#findKey = createLocalJWKSet({ keys: keys.map(publicPart) })
+  }
 
-function publicKeyOf(entry: Readonly<Record<string, unknown>>): KeyObject | null {
-  if (entry['kty'] !== 'RSA' && entry['kty'] !== 'EC') return null
-  try {
-    const key = createPublicKey({ format: 'jwk', key: entry })
-    return (key.asymmetricKeyDetails?.modulusLength ?? RSA_BITS_MIN) < RSA_BITS_MIN ? null : key
-  } catch {
-    return null
+  async verify(token: string, rules: TokenRules, nowMs: number): Promise<TokenResult> {
+    const options: JWTVerifyOptions = {
+      algorithms: [...TOKEN_ALGORITHMS],
+      issuer: rules.issuer,
+      audience: [...rules.audiences],
+      requiredClaims: ['exp', 'iat'],
+      clockTolerance: rules.clockSkewMs / 1000,
+      currentDate: new Date(nowMs),
+    }
+    try {
+      return resultOfClaims(await this.#verifiedClaims(token, options), rules, nowMs)
+    } catch (error) {
+      return resultOfError(error)
+    }
+  }
+
+  async #verifiedClaims(token: string, options: JWTVerifyOptions): Promise<JWTPayload> {
+    try {
+      return (await jwtVerify(token, this.#findKey, options)).payload
+    } catch (error) {
+      // A token without `kid` matches every key of its type.
+      if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error
+      for await (const key of error) {
+        try {
+          return (await jwtVerify(token, key, options)).payload
+        } catch (cause) {
+          if (cause instanceof errors.JWTClaimValidationFailed || cause instanceof errors.JWTExpired) throw cause
+        }
+      }
+      throw new errors.JWSSignatureVerificationFailed()
+    }
   }
 }
 
-export function checkToken(token: string, keys: readonly TokenKey[], rules: TokenRules, nowMs: number): TokenAnswer {
-  const [, head = '', body = '', signature = ''] = FORM.exec(token) ?? []
-  const header = readPart(head)
-  const claims = readPart(body)
-  if (header === null || claims === null) return { refusal: 'this is no signed token (JWT)' }
-  const algorithm = ALGORITHMS.get(header['alg'])
-  if (algorithm === undefined || header['crit'] !== undefined) {
-    return { refusal: `tokens must be signed with one of ${[...ALGORITHMS.keys()].join(', ')}` }
-  }
-  const { kid } = header
-  const fitting = keys.filter((key) => (kid === undefined || key.id === kid) && fits(key, header['alg'], algorithm))
-  if (fitting.length === 0)
-    return { refusal: 'the token is signed with a key that is not known here', isKeyUnknown: true }
-  const signed = Buffer.from(`${head}.${body}`)
-  const isSigned = fitting.some(({ key }) =>
-    verify(algorithm.hash, signed, { key, ...algorithm.options }, Buffer.from(signature, 'base64url')),
-  )
-  return isSigned ? checkClaims(claims, rules, nowMs) : { refusal: 'the signature of the token is wrong' }
+/** Key files often hold the issuer's whole key pair, which `jose` does not accept for verification. */
+function publicPart(key: Readonly<Record<string, unknown>> | null): JWK {
+  const members = PUBLIC_KEY_MEMBERS.map((name) => [name, key?.[name]])
+  return Object.fromEntries(members.filter(([, value]) => typeof value === 'string'))
 }
 
-function fits({ key, algorithm: only }: TokenKey, name: unknown, { curve }: Algorithm): boolean {
-  if (only !== null && only !== name) return false
-  if (curve === null) return key.asymmetricKeyType === 'rsa'
-  return key.asymmetricKeyType === 'ec' && key.asymmetricKeyDetails?.namedCurve === curve
-}
-
-function checkClaims(claims: Readonly<Record<string, unknown>>, rules: TokenRules, nowMs: number): TokenAnswer {
-  const { iss, aud, exp, iat, nbf = 0 } = claims
+/** The checks that `jose` does not make. */
+function resultOfClaims(claims: JWTPayload, rules: TokenRules, nowMs: number): TokenResult {
   const user = claims[rules.userClaim]
-  if (iss !== rules.issuer) return { refusal: 'the token is from another issuer' }
-  const audiences: readonly unknown[] = Array.isArray(aud) ? aud : [aud]
-  if (!rules.audiences.some((each) => audiences.includes(each))) return { refusal: 'the token is for another audience' }
-  if (!isTime(exp) || !isTime(iat) || !isTime(nbf)) return { refusal: 'the token needs the claims exp and iat' }
+  const expiresAtMs = claims.exp! * 1000
   if (typeof user !== 'string' || user === '') {
-    return { refusal: `the token names no user: it needs the claim ${rules.userClaim}` }
+    return { refusal: `the token's claim "${rules.userClaim}" must be a user name` }
   }
-  const latestMs = nowMs + rules.clockSkewMs
-  if (nbf * 1000 > latestMs || iat * 1000 > latestMs) return { refusal: 'the token is not valid yet' }
-  // The skew is not for this: a session that is over as it begins would send the client round in circles.
-  if (exp * 1000 <= nowMs) return { refusal: 'the token has expired' }
-  return { user, expiresAtMs: exp * 1000 }
+  if (!Number.isFinite(expiresAtMs)) return { refusal: `the token's claim "exp" is invalid` }
+  if (claims.iat! * 1000 > nowMs + rules.clockSkewMs) return { refusal: 'the token is not valid yet' }
+  // No skew applies here: a session that has expired when it begins would make the client authenticate in a loop.
+  if (expiresAtMs <= nowMs) return { refusal: 'the token has expired' }
+  return { user, expiresAtMs }
 }
 
-function isTime(value: unknown): value is number {
-  return typeof value === 'number' && Number.isFinite(value)
-}
-
-/** Null for what is not JSON. */
-function readPart(text: string): Readonly<Record<string, unknown>> | null {
-  try {
-    return asObject(JSON.parse(Buffer.from(text, 'base64url').toString()))
-  } catch {
-    return null
+function resultOfError(error: unknown): TokenResult {
+  if (error instanceof errors.JWTExpired) return { refusal: 'the token has expired' }
+  if (error instanceof errors.JWTClaimValidationFailed) return { refusal: claimRefusal(error) }
+  if (error instanceof errors.JOSEAlgNotAllowed) {
+    return { refusal: `tokens must be signed with one of ${TOKEN_ALGORITHMS.join(', ')}` }
   }
+  if (error instanceof errors.JWKSNoMatchingKey) {
+    return { refusal: 'the token is signed with an unknown key', isKeyUnknown: true }
+  }
+  // An issuer may rotate a key without changing its id, or use no ids.
+  if (error instanceof errors.JWSSignatureVerificationFailed) {
+    return { refusal: "the token's signature is invalid", isKeyUnknown: true }
+  }
+  if (error instanceof errors.JOSEError) return { refusal: 'the token is not a valid signed JWT' }
+  return { refusal: "the token's key is malformed, or an RSA key of fewer than 2048 bits", isKeyUnknown: true }
 }
 
-function asObject(value: unknown): Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error('this is no JSON object')
-  return value as Record<string, unknown>
+function claimRefusal({ claim, reason }: errors.JWTClaimValidationFailed): string {
+  if (reason === 'missing') return `the token has no claim "${claim}"`
+  if (claim === 'iss') return 'the token is from another issuer'
+  if (claim === 'aud') return 'the token is for another audience'
+  if (claim === 'nbf' && reason === 'check_failed') return 'the token is not valid yet'
+  return `the token's claim "${claim}" is invalid`
 }

@@ -33,7 +33,7 @@ const ANSWER_MS = 120_000
 const TOKEN_MS = 3_600_000
 
 const REASONS = {
-  'a wrong password': /Invalid username or password|signature of the token is wrong/,
+  'a wrong password': /Invalid username or password|token's signature is invalid/,
   'a foreign authority': /certificat(e|ion path)/i,
   'a wrong host name': /host ?name|altname|alternative DNS name|valid for/i,
   'no right to the topic': /topic.?authorization.?failed|not authorized|has no right/i,

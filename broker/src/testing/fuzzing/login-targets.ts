@@ -4,7 +4,7 @@ import { scramDigest, scramHmac, scramVerifierOf } from '@stratalog/proto'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { readTokenMessage } from '../../security/access-tokens.ts'
 import { subjectName } from '../../security/certificate-names.ts'
-import { checkToken, readTokenKeys } from '../../security/json-web-token.ts'
+import { TokenKeySet } from '../../security/json-web-token.ts'
 import { ITERATIONS_MIN, LoginError, ScramLogin } from '../../security/scram.ts'
 import { newAuthority, newClientCertificate } from '../certificates.ts'
 import { TokenIssuer } from '../token-issuer.ts'
@@ -28,7 +28,7 @@ function sampleLogin(): Buffer {
 
 const isLoginError = (error: unknown): boolean => error instanceof LoginError
 const issuer = new TokenIssuer()
-const keys = readTokenKeys(issuer.keys)
+const keys = new TokenKeySet(issuer.keys)
 const RULES = { issuer: 'https://issuer.example', audiences: ['stratalog'], userClaim: 'sub', clockSkewMs: 0 }
 
 export const loginTargets: readonly FuzzTarget[] = [
@@ -52,7 +52,7 @@ export const loginTargets: readonly FuzzTarget[] = [
   {
     name: 'network/token',
     samples: () => [Buffer.from(issuer.tokenFor('alice'))],
-    parse: (input) => checkToken(input.toString(), keys, RULES, Date.now()),
+    parse: (input) => keys.verify(input.toString(), RULES, Date.now()),
     isRefusal: () => false,
   },
   {
