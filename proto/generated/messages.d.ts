@@ -21005,6 +21005,77 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a ForwardedWorker.
+         * @deprecated Use stratalog.v1.ForwardedWorker.$Properties instead.
+         */
+        interface IForwardedWorker extends stratalog.v1.ForwardedWorker.$Properties {
+        }
+
+        /** Represents a ForwardedWorker. */
+        class ForwardedWorker {
+
+            /**
+             * Constructs a new ForwardedWorker.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ForwardedWorker.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ForwardedWorker deadLettersDenied. */
+            deadLettersDenied: boolean;
+
+            /** ForwardedWorker bytesMax. */
+            bytesMax: number;
+
+            /**
+             * Creates a new ForwardedWorker instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ForwardedWorker instance
+             */
+            static create(properties: stratalog.v1.ForwardedWorker.$Shape): stratalog.v1.ForwardedWorker & stratalog.v1.ForwardedWorker.$Shape;
+            static create(properties?: stratalog.v1.ForwardedWorker.$Properties): stratalog.v1.ForwardedWorker;
+
+            /**
+             * Encodes the specified ForwardedWorker message. Does not implicitly {@link stratalog.v1.ForwardedWorker.verify|verify} messages.
+             * @param message ForwardedWorker message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ForwardedWorker.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ForwardedWorker message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ForwardedWorker & stratalog.v1.ForwardedWorker.$Shape} ForwardedWorker
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ForwardedWorker & stratalog.v1.ForwardedWorker.$Shape;
+        }
+
+        namespace ForwardedWorker {
+
+            /** Properties of a ForwardedWorker. */
+            interface $Properties {
+
+                /** ForwardedWorker deadLettersDenied */
+                deadLettersDenied?: (boolean|null);
+
+                /** ForwardedWorker bytesMax */
+                bytesMax?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ForwardedWorker. */
+            type $Shape = stratalog.v1.ForwardedWorker.$Properties;
+        }
+
+        /**
          * Properties of an InitTransactionsRequest.
          * @deprecated Use stratalog.v1.InitTransactionsRequest.$Properties instead.
          */
@@ -21873,4 +21944,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 61e36ac14cc40acd314bef852105b223fe5a3690a7ab5e2eb91e2d630aa6edce
+// Seal: d15f0fd7ec6153e25aa28f43aad37f1ad1930e08c8f2fc3092fa8a52e41481a4

@@ -28590,6 +28590,97 @@ return message;
 };
 return RaftSnapshot;
 })();
+v1.ForwardedWorker = (function() {
+const ForwardedWorker = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ForwardedWorker.prototype.deadLettersDenied = false;
+ForwardedWorker.prototype.bytesMax = 0;
+ForwardedWorker.create = function(properties) {
+return new ForwardedWorker(properties);
+};
+ForwardedWorker.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.deadLettersDenied != null && $Object.hasOwnProperty.call(message, "deadLettersDenied") && message.deadLettersDenied !== false)
+writer.uint32(/* id 1000, wireType 0 =*/8000).bool(message.deadLettersDenied);
+if (message.bytesMax != null && $Object.hasOwnProperty.call(message, "bytesMax") && (typeof message.bytesMax === "object" ? message.bytesMax.low || message.bytesMax.high : message.bytesMax !== 0))
+writer.uint32(/* id 1001, wireType 0 =*/8008).uint64(message.bytesMax);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ForwardedWorker.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ForwardedWorker();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1000: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.deadLettersDenied = value;
+else
+delete message.deadLettersDenied;
+continue;
+}
+case 1001: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+message.bytesMax = value;
+else
+delete message.bytesMax;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ForwardedWorker;
+})();
 v1.InitTransactionsRequest = (function() {
 const InitTransactionsRequest = function (properties) {
 if (properties)
@@ -29685,4 +29776,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 6a1cf35ce9b1d2fb75fc3275845c2d4a59090a0ca281299bbd9023d258c1e63f
+// Seal: 26ffb0acbbe481b4ba7058998d60ece634414baddfb51f7e1a7a7551d7cd1092

@@ -37,6 +37,7 @@ import { ProduceApi } from './produce-api.ts'
 import { QueueApi } from './queue-api.ts'
 import { BatchAppend } from './queues/batch-append.ts'
 import { CoordinatorRequests } from './queues/coordinator-requests.ts'
+import { DeadLetterAccess } from './queues/dead-letter-access.ts'
 import { DeadLetters } from './queues/dead-letters.ts'
 import { DelayedJobs } from './queues/delayed-jobs.ts'
 import { DoneJobs } from './queues/done-jobs.ts'
@@ -146,6 +147,7 @@ export class ClientServices {
   /** What is written, read and stored now. */
   readonly statistics: Statistics
   readonly history: HistoryServices
+  readonly #deadLetterAccess: DeadLetterAccess
   readonly #errorDelay: LeaderErrorDelay
   #hasStarted = false
 
@@ -181,7 +183,9 @@ export class ClientServices {
     this.addresses = new BrokerAddresses(options.brokerId, settings.rack, options.image)
     this.topicNames = new TopicNames(options.image, this.access)
     const metadata = { ...options, access, addresses: this.addresses, lookup: new TopicLookup(options.image, cluster) }
-    this.topics = new TopicApi({ ...metadata, ...settings, errors, quotas })
+    this.#deadLetterAccess = new DeadLetterAccess(shared)
+    const limits = { quotas, deadLetterAccess: this.#deadLetterAccess }
+    this.topics = new TopicApi({ ...metadata, ...settings, ...limits, errors })
     const groups = async () => (await this.groups.allProgress()).groups
     this.cluster = new ClusterApi({ ...metadata, version: VERSION, groups })
     this.balance = new BalanceApi(metadata)
@@ -195,9 +199,9 @@ export class ClientServices {
     const groupSettings = new GroupSettings({ ...options, coordinators, locator: this.groups.locator })
     this.configs = new ConfigApi({ ...withTopics, groupSettings })
     this.fetch = new FetchApi({ ...shared, nameError: (error) => nameError(error, 'a read') })
-    const answers = new JobAnswers({ ...options, access, produce: this.produce })
+    const answers = new JobAnswers({ ...options, access, quotas, produce: this.produce })
     const queueHost = this.#openQueues(options, metadata.lookup, answers, coordinators)
-    const withQueues = { ...metadata, groups: this.groups, topics: this.topics, coordinators }
+    const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
     this.queues = new QueueApi({ ...withQueues, ...settings, host: queueHost, answers })
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, queues: queueHost })
@@ -233,6 +237,7 @@ export class ClientServices {
     const queues = new QueueHost({
       ...parts,
       answers,
+      deadLetterAccess: this.#deadLetterAccess,
       ...{ deadLetters, delayed, warn, doneJobs: new DoneJobs({ ...options, locator: groups.locator }) },
       read: (request, signal) => fetch.fetchOwn(request, signal),
     })

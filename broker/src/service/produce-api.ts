@@ -1,5 +1,5 @@
 /** What clients may write: whole record batches, or plain records that become batches here. */
-import { StratalogError } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import type { ControllerClient, ProducerIdentity } from '../controller/controller-client.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -8,6 +8,7 @@ import { BatchAppender, type BatchAppenderOptions } from './batch-appender.ts'
 import { PlainAppender, type PlainAppenderOptions } from './plain-records/append-records.ts'
 import type { PlainRecords, RecordResult } from './plain-records/record-types.ts'
 import type { Quotas } from './quotas.ts'
+import { totalRecordBytes } from './record-bytes.ts'
 import type { RequestContext } from './request-context.ts'
 
 export interface ProduceApiOptions
@@ -17,7 +18,7 @@ export interface ProduceApiOptions
     get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce' | 'state'> | StratalogError
   }
   readonly controller: () => Pick<ControllerClient, 'allocateProducerId' | 'nextProducerEpoch'>
-  readonly quotas: Pick<Quotas, 'written' | 'whenWithin'>
+  readonly quotas: Pick<Quotas, 'written' | 'admitWrite'>
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
@@ -51,13 +52,7 @@ export class ProduceApi {
     const { produceBudget } = context.connection
     const { access, quotas } = this.#options
     access.assert(context, 'write', 'topic', request.topic)
-    if (quotas.written.isUsed) {
-      const bytes = sizeOf(request)
-      if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
-      produceBudget.take(bytes)
-      await quotas.whenWithin(quotas.written, context).finally(() => produceBudget.give(bytes))
-      quotas.written.spend(context, bytes)
-    }
+    if (quotas.written.isUsed) await quotas.admitWrite(context, () => totalRecordBytes(request.records))
     return await this.#records.append(produceBudget, request)
   }
 
@@ -69,10 +64,4 @@ export class ProduceApi {
     if (known === null) return await controller.allocateProducerId()
     return await controller.nextProducerEpoch(known.producerId, known.producerEpoch)
   }
-}
-
-function sizeOf({ records }: PlainRecords): number {
-  let bytes = 0
-  for (const { key, value } of records) bytes += (key?.length ?? 0) + (value?.length ?? 0)
-  return bytes
 }

@@ -4,16 +4,20 @@
  * A worker that holds a stream is served by the group's coordinator. Other requests are forwarded to it.
  */
 import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { TopicDefaults } from '../config/topic-config.ts'
+import { resolveTopicConfig, type TopicDefaults } from '../config/topic-config.ts'
 import { PRIORITIES, PRIORITY_COUNT } from '../coordinator/queues/priorities.ts'
-import type { Delivery, JobResult, WorkerOptions } from '../coordinator/queues/queue-types.ts'
+import type { Delivery, DeliveryBudget, JobResult, WorkerOptions } from '../coordinator/queues/queue-types.ts'
 import type { Worker } from '../coordinator/queues/waiting-workers.ts'
+import { internalTopic, isInternalTopic } from '../metadata/topic-name.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
+import type { Clock } from '../runtime/clock.ts'
 import type { AccessControl } from '../security/access-control.ts'
 import type { GroupApi } from './group-api.ts'
 import { invalidField } from './invalid-field.ts'
 import type { CoordinatorRequests } from './queues/coordinator-requests.ts'
+import type { DeadLetterAccess } from './queues/dead-letter-access.ts'
 import { DEAD_CONFIGS, isDeadLetterQueue } from './queues/dead-letters.ts'
+import { assertAcceptable } from './queues/delayed-job-check.ts'
 import type { NewDelayedJob } from './queues/delayed-queue.ts'
 import type { JobAnswers, JobRequest } from './queues/job-answers.ts'
 import { firstRunMs } from './queues/job-times.ts'
@@ -29,8 +33,10 @@ import {
   type QueueName,
   SETTLE_JOBS,
   TAKE_JOBS,
-  type TakeRequest,
 } from './queues/queue-messages.ts'
+import type { Quotas } from './quotas.ts'
+import { ReadLimit } from './read-limit.ts'
+import { recordBytes, totalRecordBytes } from './record-bytes.ts'
 import type { RequestContext } from './request-context.ts'
 import type { TopicApi } from './topic-api.ts'
 import type { TopicLookup } from './topic-lookup.ts'
@@ -44,6 +50,9 @@ export interface QueueApiOptions {
   readonly lookup: TopicLookup
   readonly coordinators: CoordinatorRequests
   readonly topicDefaults: TopicDefaults
+  readonly deadLetterAccess: DeadLetterAccess
+  readonly quotas: Pick<Quotas, 'read' | 'admitWrite' | 'meterRead'>
+  readonly clock: Pick<Clock, 'schedule'>
 }
 
 export interface CreateQueue {
@@ -107,7 +116,7 @@ export class QueueApi {
     request: CreateQueue,
   ): Promise<{ readonly created: boolean; readonly priorities: boolean }> {
     const { queue, partitionCount, byKey, priorities } = request
-    const known = await this.hasPriorities(queue)
+    const known = await this.#hasPriorities(queue)
     if (known !== null) {
       this.#options.access.assert(context, 'describe', 'topic', queue)
       return { created: false, priorities: known }
@@ -124,11 +133,21 @@ export class QueueApi {
     }
     const count = priorities ? PRIORITY_COUNT : partitionCount || 1
     const created = await this.#createTopic(context, request, queue, count, configs)
-    return { created, priorities: created ? priorities : ((await this.hasPriorities(queue)) ?? priorities) }
+    return { created, priorities: created ? priorities : ((await this.#hasPriorities(queue)) ?? priorities) }
+  }
+
+  /**
+   * For a user who is about to put a job: creates the queue if it does not exist.
+   * @returns whether it has priorities. Errors: TOPIC_AUTHORIZATION_FAILED; those of {@link create}.
+   */
+  async ensure(context: RequestContext, queue: string, priorities: boolean): Promise<boolean> {
+    this.#options.access.assert(context, 'write', 'topic', queue)
+    const creation = { queue, partitionCount: 0, replicationFactor: 0, byKey: false, priorities }
+    return (await this.#hasPriorities(queue)) ?? (await this.create(context, creation)).priorities
   }
 
   /** Null for a queue that does not exist. */
-  async hasPriorities(queue: string): Promise<boolean | null> {
+  async #hasPriorities(queue: string): Promise<boolean | null> {
     try {
       return (await this.#options.lookup.topic(queue)).configs.get('queue.priorities') === 'yes'
     } catch (error) {
@@ -162,28 +181,52 @@ export class QueueApi {
 
   /** Errors: those of {@link JobAnswers.request}; UNKNOWN_TOPIC_OR_PARTITION. */
   async request(context: RequestContext, request: JobRequest): Promise<Buffer | null> {
-    const partition = (await this.hasPriorities(request.queue)) ? PRIORITIES.normal : null
-    return await this.answers.request(context, request, partition)
+    const { access, quotas } = this.#options
+    access.assert(context, 'write', 'topic', request.queue)
+    const partition = (await this.#hasPriorities(request.queue)) ? PRIORITIES.normal : null
+    const call = (): Promise<Buffer | null> => this.answers.request(context, request, partition)
+    return await quotas.meterRead(context, call, (response) => response?.length ?? 0)
   }
 
   /** On the group's coordinator. Errors: NOT_COORDINATOR with its address; INVALID_REQUEST; those of {@link QueueHost.open}. */
   async join(
     context: RequestContext,
     start: WorkStart,
-    handlers: Omit<WorkerOptions, 'lockMs' | 'isBound'>,
+    handlers: Omit<WorkerOptions, 'lockMs' | 'isBound' | 'mayDeadLetter' | 'budget'>,
   ): Promise<WorkSession> {
     const name = this.#nameOf(context, start)
     const lockMs = lockOf(start)
     const queue = await this.#options.groups.withCoordinator(context, name.groupId, this.#options.host.openToWork(name))
-    return { queue, worker: queue.join({ lockMs, isBound: true, ...handlers }) }
+    const mayDeadLetter = (): boolean => this.#options.deadLetterAccess.authorize(context, name.queue)
+    const budget = this.#readBudget(context, queue)
+    return { queue, worker: queue.join({ lockMs, isBound: true, mayDeadLetter, budget, ...handlers }) }
+  }
+
+  /** Holds back jobs from a worker that is over its read quota. */
+  #readBudget(context: RequestContext, queue: Queue): DeliveryBudget {
+    const { quotas, clock } = this.#options
+    const limit = new ReadLimit(context, quotas.read, clock)
+    const resume = (): void => queue.resume()
+    return {
+      hasCapacity: () => limit.mayRead(resume),
+      charge: (content) => {
+        if (quotas.read.isUsed) limit.spend(recordBytes(content))
+      },
+    }
   }
 
   /** Errors: INVALID_REQUEST; those of {@link QueueHost.open}. */
   async take(context: RequestContext, start: WorkStart, count: number, waitMs: number): Promise<readonly Delivery[]> {
     const name = this.#nameOf(context, start)
     checkTake(count, waitMs)
-    const request: TakeRequest = { ...name, lockMs: lockOf(start), count: count || 1, waitMs }
-    return await this.#ask(TAKE_JOBS, request, { timeoutMs: TAKE_JOBS.timeoutMs + waitMs })
+    const { deadLetterAccess, quotas } = this.#options
+    const lockMs = lockOf(start)
+    const take = (bytesMax: number): Promise<readonly Delivery[]> => {
+      const mayDeadLetter = deadLetterAccess.allows(context, name.queue)
+      const request = { ...name, lockMs, count: count || 1, waitMs, mayDeadLetter, bytesMax }
+      return this.#ask(TAKE_JOBS, request, { timeoutMs: TAKE_JOBS.timeoutMs + waitMs })
+    }
+    return await quotas.meterRead(context, take, sizeOf)
   }
 
   /** One for each result: null, LOCK_LOST, INVALID_REQUEST. */
@@ -193,12 +236,19 @@ export class QueueApi {
     group: string,
     results: readonly JobResult[],
   ): Promise<readonly (StratalogError | null)[]> {
-    return await this.#ask(SETTLE_JOBS, { ...this.#nameOf(context, { queue, group }), results })
+    const name = this.#nameOf(context, { queue, group })
+    const mayDeadLetter = this.#options.deadLetterAccess.allowsResults(context, queue, results)
+    return await this.#ask(SETTLE_JOBS, { ...name, results, mayDeadLetter })
   }
 
-  /** Jobs that are to be put later. @returns their ids. Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST. */
+  /**
+   * Delayed jobs, schedules and jobs with an id. @returns their ids.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link assertAcceptable} and {@link Quotas.admitWrite}.
+   */
   async delay(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[]): Promise<readonly string[]> {
-    this.#options.access.assert(context, 'write', 'topic', queue)
+    const { access, deadLetterAccess, quotas, topicDefaults } = this.#options
+    access.assert(context, 'write', 'topic', queue)
+    if (isInternalTopic(queue)) throw internalTopic(queue)
     if (jobs.length > COUNT_MAX)
       throw invalidField('jobs', `jobs has ${jobs.length} entries; at most ${COUNT_MAX} are allowed`)
     const timed = jobs.map((job) => {
@@ -212,6 +262,14 @@ export class QueueApi {
     if (configs.get('queue.priorities') !== 'yes' && jobs.some(({ priority }) => priority > 0)) {
       throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without`)
     }
+    // A job that its topic rejects when it is due becomes a dead letter, which this user must not be able to cause.
+    if (!deadLetterAccess.allows(context, queue)) {
+      const config = resolveTopicConfig(configs, topicDefaults)
+      for (const job of jobs) assertAcceptable(queue, config, job)
+    }
+    await quotas.admitWrite(context, () =>
+      jobs.reduce((sum, job) => sum + recordBytes(job) + Buffer.byteLength(job.jobId ?? ''), 0),
+    )
     const isRepeatable = timed.every(({ unlessPut }) => unlessPut)
     return await this.#ask(DELAY_JOBS, { queue, groupId: queue, jobs: timed }, { isRepeatable })
   }
@@ -228,12 +286,14 @@ export class QueueApi {
     // In the order in which jobs move on: one that does so meanwhile counts twice, and never not at all.
     const scheduled = await this.#ask(COUNT_DELAYED_JOBS, { queue, groupId: queue })
     const stats = await this.#ask(DESCRIBE_QUEUE, name)
-    return { ...stats, scheduled, dead: await this.#deadCount(queue) }
+    return { ...stats, scheduled, dead: await this.#deadCount(context, queue) }
   }
 
-  async #deadCount(queue: string): Promise<number | null> {
+  async #deadCount(context: RequestContext, queue: string): Promise<number | null> {
     const name = queue + DEAD_SUFFIX
-    if (isDeadLetterQueue(queue) || (await this.hasPriorities(name)) === null) return null
+    const { access, deadLetterAccess } = this.#options
+    if (!deadLetterAccess.isQueue(queue) && !access.allows(context, 'describe', 'topic', name)) return null
+    if (isDeadLetterQueue(queue) || (await this.#hasPriorities(name)) === null) return null
     const { ready, taken, delayed } = await this.#ask(DESCRIBE_QUEUE, { queue: name, groupId: name })
     return ready + taken + delayed
   }
@@ -241,7 +301,10 @@ export class QueueApi {
   /** @param count 0 = 10. */
   async peek(context: RequestContext, queue: string, group: string, count: number): Promise<readonly Delivery[]> {
     checkTake(count, 0)
-    return await this.#ask(PEEK_JOBS, { ...this.#nameOf(context, { queue, group }), count: count || PEEK_COUNT })
+    const request = { ...this.#nameOf(context, { queue, group }), count: count || PEEK_COUNT }
+    const peek = async (bytesMax: number): Promise<readonly Delivery[]> =>
+      firstWithin(await this.#ask(PEEK_JOBS, request), bytesMax)
+    return await this.#options.quotas.meterRead(context, peek, sizeOf)
   }
 
   async purge(context: RequestContext, queue: string, group: string): Promise<void> {
@@ -281,6 +344,20 @@ export class QueueApi {
 export function checkTake(count: number, waitMs: number): void {
   if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
   if (waitMs > WAIT_MS_MAX) throw invalidField('wait_ms', `wait_ms is ${waitMs}; at most ${WAIT_MS_MAX} is allowed`)
+}
+
+function sizeOf(deliveries: readonly Delivery[]): number {
+  return totalRecordBytes(deliveries.map(({ content }) => content))
+}
+
+/** The first jobs, up to and including the one that reaches `bytesMax`. */
+function firstWithin(deliveries: readonly Delivery[], bytesMax: number): readonly Delivery[] {
+  let bytes = 0
+  return deliveries.filter(({ content }) => {
+    const isWithin = bytes < bytesMax
+    bytes += recordBytes(content)
+    return isWithin
+  })
 }
 
 function lockOf({ lockMs }: WorkStart): number {

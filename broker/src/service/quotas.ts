@@ -59,6 +59,46 @@ export class Quotas {
   }
 
   /**
+   * For calls with one response that write records: waits for the quota, then counts their bytes. The waiting request is charged to its
+   * connection's memory. Errors: THROTTLING_QUOTA_EXCEEDED, OVERLOADED, CANCELLED.
+   * @param sizeOf is called only if a quota exists.
+   */
+  async admitWrite(context: RequestContext, sizeOf: () => number): Promise<void> {
+    const { written } = this
+    if (!written.isUsed) return
+    const bytes = sizeOf()
+    const { produceBudget } = context.connection
+    // Without an await between the check and the charge, concurrent calls cannot all pass on the same allowance.
+    while (written.waitMs(context) > 0) {
+      if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
+      produceBudget.take(bytes)
+      await this.whenWithin(written, context).finally(() => produceBudget.give(bytes))
+      if (context.signal.aborted) throw cancellation(context.signal)
+    }
+    written.spend(context, bytes)
+  }
+
+  /**
+   * For calls with one response that return records: waits for the quota, reads, and counts the result.
+   * Errors: THROTTLING_QUOTA_EXCEEDED, CANCELLED; those of `read`.
+   * @param read receives the size at which its response should end; Infinity without a quota.
+   */
+  async meterRead<Result>(
+    context: RequestContext,
+    read: (bytesMax: number) => Promise<Result>,
+    sizeOf: (result: Result) => number,
+  ): Promise<Result> {
+    const meters = this.read
+    if (meters.waitMs(context) > 0) {
+      await this.whenWithin(meters, context)
+      if (context.signal.aborted) throw cancellation(context.signal)
+    }
+    const result = await read(Math.ceil(meters.freeMax(context)))
+    if (meters.isUsed) meters.spend(context, sizeOf(result))
+    return result
+  }
+
+  /**
    * Makes a change that creates or deletes partitions. Whoever is over the quota waits, before or after it, or is refused, as the protocol
    * has it. Errors: THROTTLING_QUOTA_EXCEEDED; those of the change.
    */
@@ -94,6 +134,10 @@ export class Quotas {
     if (meters.waitMs(client) > CONNECTION_WAIT_MS_MAX) return null
     return meters.spend(client, 1)
   }
+}
+
+function cancellation({ reason }: AbortSignal): StratalogError {
+  return reason instanceof StratalogError ? reason : new StratalogError('CANCELLED')
 }
 
 function quotaExceeded(waitMs: number): StratalogError {

@@ -12,6 +12,7 @@ import type { AccessControl } from '../security/access-control.ts'
 import type { NamedPartition } from './batch-appender.ts'
 import { invalidField } from './invalid-field.ts'
 import type { LeaderErrors } from './leader-errors.ts'
+import type { Quotas } from './quotas.ts'
 import type { RequestContext } from './request-context.ts'
 
 export interface RestoreApiOptions {
@@ -20,6 +21,7 @@ export interface RestoreApiOptions {
     get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'restore'> | StratalogError
   }
   readonly errors: Pick<LeaderErrors, 'of'>
+  readonly quotas: Pick<Quotas, 'admitWrite'>
 }
 
 export class RestoreApi {
@@ -31,10 +33,11 @@ export class RestoreApi {
 
   /**
    * See RestorePath.restore; on the leader only.
-   * @returns the end of what was written (exclusive). Errors: CLUSTER_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER, OVERLOADED.
+   * @returns the end of what was written (exclusive). Errors: CLUSTER_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER, OVERLOADED,
+   * THROTTLING_QUOTA_EXCEEDED.
    */
   async restoreBatches(context: RequestContext, target: NamedPartition, range: StoredRange): Promise<number> {
-    const { access, registry, errors } = this.#options
+    const { access, registry, errors, quotas } = this.#options
     access.assertOnCluster(context, 'alter')
     const { topic, partition, topicId } = target
     if (isInternalTopic(topic)) throw internalTopic(topic)
@@ -42,6 +45,7 @@ export class RestoreApi {
     if (!(startOffset >= 0 && endOffset >= startOffset && Number.isSafeInteger(endOffset))) {
       throw invalidField('end_offset', `the range is ${startOffset} to ${endOffset}; it must lie in 0 to 2^53-1`)
     }
+    await quotas.admitWrite(context, () => batches.length)
     const { produceBudget } = context.connection
     produceBudget.take(batches.length)
     try {

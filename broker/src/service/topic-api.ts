@@ -18,6 +18,7 @@ import { type AccessControl, creationRights } from '../security/access-control.t
 import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from './broker-addresses.ts'
 import { invalidField } from './invalid-field.ts'
 import type { LeaderErrors } from './leader-errors.ts'
+import type { DeadLetterAccess } from './queues/dead-letter-access.ts'
 import type { Quotas } from './quotas.ts'
 import type { RequestContext } from './request-context.ts'
 import type { TopicLookup } from './topic-lookup.ts'
@@ -114,6 +115,7 @@ export interface TopicApiOptions {
   readonly addresses: BrokerAddresses
   readonly errors: LeaderErrors
   readonly quotas: Pick<Quotas, 'change'>
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'assertConfigurable'>
   readonly clock: Clock
   readonly defaultPartitionCount: Live<number>
   /** 0 = by the number of brokers. */
@@ -159,6 +161,7 @@ export class TopicApi {
       configs: new Map(Object.entries(changeableConfigs(request.configs, quorumOf(replicationFactor)))),
       assignments,
     }
+    this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
     const newCount = validateOnly ? 0 : command.partitionCount
     const create = (): Promise<TopicImage> =>
       this.#changeAs(context, () => controller().createTopic(command, validateOnly, commandId))
@@ -241,6 +244,7 @@ export class TopicApi {
     const set = changeableConfigs(request.set, quorumOf(partitions[0]!.replicas.length))
     const unset = request.unset.filter((key) => !isFixedConfig(key))
     const command = { name, set: new Map(Object.entries(set)), unset }
+    this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
     const { controller } = this.#options
     const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)
     const topic = await this.#changeAs(context, alter)

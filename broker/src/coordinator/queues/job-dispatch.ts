@@ -35,6 +35,7 @@ import type {
   JobResult,
   LoadedJob,
   QueueRules,
+  WorkerOptions,
 } from './queue-types.ts'
 import { StagedJobs } from './staged-jobs.ts'
 import { type Claim, isIn, type KnownJob, placeOf, WaitingWorkers, type Worker } from './waiting-workers.ts'
@@ -58,7 +59,7 @@ const OPEN_BY_KEY_COUNT_MAX = 200_000
 /** Of jobs that are taken or wait: beyond it they are read from the log again when they are repeated. */
 const KEPT_BYTES_MAX = 8 * 1024 * 1024
 
-const NEW = { key: null, content: null, worker: null, lockMs: 0, isSaved: true, isDue: false }
+const NEW = { key: null, content: null, worker: null, lockMs: 0, mayDeadLetter: undefined, isSaved: true, isDue: false }
 
 export class JobDispatch {
   /** May change, but for `isByKey`. */
@@ -77,6 +78,7 @@ export class JobDispatch {
   /** Workers that will have room soon: they are served when nobody is left in the line. */
   readonly #ahead = new WaitingWorkers()
   #dead: DeadJob[] = []
+  #discarded: DeadJob[] = []
   #missing: JobPlace[] = []
   readonly #afterSave = new AfterSave()
   /** By partition: jobs that are to be handed out again, before new ones, when they are saved. */
@@ -175,8 +177,12 @@ export class JobDispatch {
     for (const { partition, job } of worker.taken) this.#ledger(partition).extend(job, nowMs + worker.options.lockMs)
   }
 
-  /** Errors: LOCK_LOST, INVALID_REQUEST. */
-  settle({ delivery, outcome }: JobResult, nowMs: number): StratalogError | null {
+  /** Errors: LOCK_LOST, INVALID_REQUEST. @param mayDeadLetter that of the sender, which need not be the worker that took the job. */
+  settle(
+    { delivery, outcome }: JobResult,
+    nowMs: number,
+    mayDeadLetter?: WorkerOptions['mayDeadLetter'],
+  ): StratalogError | null {
     const { partition, offset } = delivery
     const { epoch } = this.#options
     const ledger = this.#options.ledgers[partition]
@@ -197,6 +203,7 @@ export class JobDispatch {
     const isDead = known.job.deadlineMs === Number.POSITIVE_INFINITY
     if (isDead || delivery.epoch !== epoch || delivery.attempt !== known.job.attempts) return lockLost(delivery)
     if (outcome.kind !== 'done' && this.staged.isPostponed(known)) return lockLost(delivery)
+    if (outcome.kind === 'fail' || outcome.kind === 'retry') known.mayDeadLetter = mayDeadLetter
     if (outcome.kind === 'extend') ledger.extend(known.job, nowMs + known.lockMs)
     else if (outcome.kind === 'done') this.#finish(known)
     else if (outcome.kind === 'stage') return this.staged.add(known, outcome.transaction)
@@ -272,8 +279,9 @@ export class JobDispatch {
       worker.options.lost(deliveries)
     }
     this.#handOut(nowMs)
-    const effects = { dead: this.#dead, missing: this.#missing }
+    const effects = { dead: this.#dead, discarded: this.#discarded, missing: this.#missing }
     this.#dead = []
+    this.#discarded = []
     this.#missing = []
     return effects
   }
@@ -313,10 +321,12 @@ export class JobDispatch {
 
   /** Buries those whose time is over. */
   #next({ worker, partitions }: Claim, nowMs: number): Delivery | null {
+    if (worker.options.budget?.hasCapacity() === false) return null
     for (;;) {
       const next = this.#takeNext(nowMs + worker.options.lockMs, partitions)
       if (next === null) return null
       const { known, content } = next
+      known.mayDeadLetter = worker.options.mayDeadLetter
       if (nowMs < expiryMs(content, this.rules.ttlMs)) return this.#give(known, content, worker)
       this.#bury(known, 'nobody did it in time')
     }
@@ -384,6 +394,7 @@ export class JobDispatch {
     taken.worker = worker
     taken.lockMs = worker.options.lockMs
     worker.taken.add(taken)
+    worker.options.budget?.charge(content)
     return { ...this.#idOf(taken), content, lockedUntilMs: taken.job.deadlineMs }
   }
 
@@ -440,12 +451,23 @@ export class JobDispatch {
   /** Keeps the job taken, by nobody, until {@link buried}. */
   #bury(taken: KnownJob, reason: string): void {
     if (this.#postpone(taken, () => this.#bury(taken, reason))) return
+    // Decided before the save, because a later coordinator writes a dead letter for every condemned job that it finds.
+    if (taken.mayDeadLetter?.() === false) {
+      this.#discard(taken, reason)
+      return
+    }
     this.#leave(taken)
     this.#ledger(taken.partition).condemn(taken.job)
     this.#afterSave.add(() => {
       const isOpen = this.#known[taken.partition]!.has(taken.job.offset)
       if (isOpen) this.#dead.push({ delivery: this.#idOf(taken), content: taken.content, reason })
     })
+  }
+
+  #discard(taken: KnownJob, reason: string): void {
+    const discarded = { delivery: this.#idOf(taken), content: taken.content, reason }
+    this.#finish(taken)
+    this.#afterSave.add(() => this.#discarded.push(discarded))
   }
 
   #finish(known: KnownJob): void {

@@ -67,8 +67,17 @@ export interface DeadJob {
 /** What the owner of a queue has to do. */
 export interface DispatchEffects {
   readonly dead: readonly DeadJob[]
+  /** Failed jobs that were finished without a dead letter: see {@link WorkerOptions.mayDeadLetter}. */
+  readonly discarded: readonly DeadJob[]
   /** Jobs that are to be repeated, and whose content was not kept. */
   readonly missing: readonly JobPlace[]
+}
+
+/** Limits the bytes that a worker receives. */
+export interface DeliveryBudget {
+  /** Checked before each job. While it is false, jobs go to other workers. */
+  hasCapacity(): boolean
+  charge(content: JobContent): void
 }
 
 export interface WorkerOptions {
@@ -77,6 +86,10 @@ export interface WorkerOptions {
   readonly isBound: boolean
   /** Whether it gets jobs only when no other worker that says so is there. */
   readonly isExclusive?: boolean
+  /** Called when a job fails while this worker holds it. If false, the job is finished without a dead letter. Default: true. */
+  readonly mayDeadLetter?: () => boolean
+  /** Default: unlimited. */
+  readonly budget?: DeliveryBudget
   readonly deliver: (deliveries: readonly Delivery[]) => void
   /** Jobs for which it will have room soon. Default: `deliver`. */
   readonly deliverAhead?: (deliveries: readonly Delivery[]) => void

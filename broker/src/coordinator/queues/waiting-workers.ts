@@ -13,6 +13,8 @@ export interface KnownJob {
   worker: Worker | null
   /** Of the delivery under way. */
   lockMs: number
+  /** That of the worker which took or failed it last. It outlives the worker, whose lock may expire later. */
+  mayDeadLetter: WorkerOptions['mayDeadLetter']
   /** Whether the log knows how often it was handed out. Before, nobody gets it again. */
   isSaved: boolean
   /** Whether somebody could have it now if it were saved. */

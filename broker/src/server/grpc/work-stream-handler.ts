@@ -122,7 +122,7 @@ export class WorkStreamHandler {
   }
 
   #settle(results: Parameters<WorkSession['queue']['settle']>[0], queue: WorkSession['queue']): void {
-    const settled = queue.settle(results)
+    const settled = queue.settle(results, this.#session!.worker.options.mayDeadLetter)
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail')
     // Whoever ends the queue ends the call with the error.
     settled.catch(() => undefined)

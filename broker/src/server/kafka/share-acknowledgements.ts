@@ -1,6 +1,7 @@
 /** What a share consumer says of the records that it has, as results of jobs. */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import { isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
+import type { RequestContext } from '../../service/request-context.ts'
 import type { JobResult, ShareApi } from '../../service/share-groups/share-api.ts'
 import { kafkaErrorCode } from './error-codes.ts'
 import type { SharePlace, ShareSession } from './share-sessions.ts'
@@ -26,6 +27,7 @@ export interface AcknowledgedPartition extends SharePlace {
 }
 
 export interface AcknowledgementServices {
+  readonly context: RequestContext
   readonly shares: ShareApi
   readonly nameOf: (topicId: string) => string | StratalogError
   readonly nowMs: () => number
@@ -91,7 +93,7 @@ function resultsOf(
 }
 
 async function settle(
-  { shares, nameOf, nowMs }: AcknowledgementServices,
+  { context, shares, nameOf, nowMs }: AcknowledgementServices,
   session: ShareSession,
   topicId: string,
   partitions: readonly Acknowledged[],
@@ -100,7 +102,7 @@ async function settle(
   if (isStratalogError(name)) return partitions.map((place) => refused(place, kafkaErrorCode(name), name.message))
   const results = partitions.flatMap((partition) => partition.results)
   try {
-    const errors = (await shares.settle(session.groupId, name, results)).values()
+    const errors = (await shares.settle(context, session.groupId, name, results)).values()
     return partitions.map((place) => {
       let failed: AcknowledgedPartition | null = null
       const ended: number[] = []

@@ -11,6 +11,7 @@ import { ID_CHARS_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
+import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
@@ -21,6 +22,8 @@ import {
   type StoredJob,
 } from '../queues/delayed-job-backup.ts'
 import { firstRunMs } from '../queues/job-times.ts'
+import type { Quotas } from '../quotas.ts'
+import { totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topic-lookup.ts'
 import {
@@ -40,6 +43,7 @@ export interface BackupApiOptions {
   readonly image: () => MetadataImage
   readonly lookup: TopicLookup
   readonly coordinators: CoordinatorRequests
+  readonly quotas: Pick<Quotas, 'admitWrite' | 'meterRead'>
 }
 
 export interface ExportedGroups {
@@ -101,22 +105,25 @@ export class BackupApi {
 
   /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator. */
   async exportDelayedJobs(context: RequestContext, request: QueueExport): Promise<DelayedJobPage> {
-    const { access, coordinators, lookup } = this.#options
+    const { access, coordinators, lookup, quotas } = this.#options
     access.assert(context, 'read', 'topic', request.queue)
     await lookup.topic(request.queue)
     if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
-    return await coordinators.ask(request.queue, EXPORT_DELAYED_JOBS, request)
+    const read = (): Promise<DelayedJobPage> => coordinators.ask(request.queue, EXPORT_DELAYED_JOBS, request)
+    return await quotas.meterRead(context, read, ({ jobs }) => sizeOf(jobs))
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator. */
   async importDelayedJobs(context: RequestContext, request: QueueImport): Promise<ImportProgress> {
-    const { access, coordinators, lookup } = this.#options
+    const { access, coordinators, lookup, quotas } = this.#options
     const { queue, importId, firstIndex, jobs } = request
     access.assertOnCluster(context, 'alter')
     checkRange('length of import_id', importId.length, IMPORT_ID_CHARS_MAX, 1)
     checkRange('first_index', firstIndex)
     checkRange('number of jobs', jobs.length, PAGE_JOBS_MAX)
+    if (isInternalTopic(queue)) throw internalTopic(queue)
     for (const job of jobs) checkJob(job)
+    await quotas.admitWrite(context, () => sizeOf(jobs))
     // The topic may have been re-created through another broker a moment ago.
     if (firstIndex === 0) await lookup.catchUp()
     const { topicId, partitions, configs } = await lookup.topic(queue)
@@ -157,6 +164,10 @@ export class BackupApi {
       return isAllowed
     })
   }
+}
+
+function sizeOf(jobs: readonly StoredJob[]): number {
+  return totalRecordBytes(jobs.map(({ value }) => value))
 }
 
 function checkState(state: ImportedState): void {

@@ -11,7 +11,6 @@
  */
 import { randomUUID } from 'node:crypto'
 import { type ErrorName, isStratalogError, partitionForKey, StratalogError, withResolvers } from '@stratalog/proto'
-import { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import type { DelayedJob, DelayedRecord, JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
@@ -27,6 +26,7 @@ import {
   planImport,
   readPage,
 } from './delayed-job-backup.ts'
+import { buildJobBatch } from './delayed-job-check.ts'
 import { JobCount } from './job-count.ts'
 import { ID_ONLY, nextRunMs } from './job-times.ts'
 
@@ -389,12 +389,8 @@ export class DelayedQueue {
     isRepeat: boolean,
   ): Promise<StratalogError | null> {
     const { appender, clock } = this.#options
-    const builder = new RecordBatchBuilder({ initialBytes: 4096 })
-    const timestamp = clock.nowMs()
-    for (const { value: job } of jobs) {
-      builder.append({ key: job.key, value: job.value, headers: [...job.headers], timestamp })
-    }
-    const batch = builder.buildSync({ producerId, producerEpoch: 0, baseSequence: sequence })
+    const records = jobs.map(({ value }) => value)
+    const batch = buildJobBatch(records, clock.nowMs(), producerId, sequence)
     for (let mayBeThere = isRepeat; ; ) {
       try {
         await appender.append({ topic: this.#queue, topicId, partition }, batch)

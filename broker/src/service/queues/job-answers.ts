@@ -8,6 +8,9 @@
  * ```
  * The broker that was asked keeps the caller in memory, under an id that cannot be guessed, and hands it the first answer. Answers are stored
  * nowhere: if that broker fails, so does the call, and the job is done all the same. A job that goes to the dead letters answers with the reason.
+ *
+ * Every reader of the topic sees the correlation id, so knowing it does not authorize a response. The id ends with the name of the queue
+ * that the request was sent to, and only a user who may work in that queue's own group may respond.
  */
 import { randomBytes } from 'node:crypto'
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
@@ -18,6 +21,7 @@ import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { LEADERSHIP } from '../leader-errors.ts'
 import type { PlainRecord, PlainRecords, RecordResult } from '../plain-records/record-types.ts'
+import type { Quotas } from '../quotas.ts'
 import type { RequestContext } from '../request-context.ts'
 import { ANSWER_JOB, type JobAnswer } from './answer-messages.ts'
 
@@ -30,7 +34,8 @@ export interface JobRequest {
 
 export interface JobAnswersOptions {
   readonly brokerId: number
-  readonly access: Pick<AccessControl, 'assert'>
+  readonly access: Pick<AccessControl, 'assert' | 'isEnforced'>
+  readonly quotas: Pick<Quotas, 'admitWrite'>
   readonly produce: {
     appendRecords(context: RequestContext, request: PlainRecords): Promise<readonly RecordResult[]>
   }
@@ -46,6 +51,8 @@ interface Caller {
 const REPLY_TO = 'reply-to'
 const CORRELATION_ID = 'correlation-id'
 const BROKER_ADDRESS = /^broker:(\d{1,10})$/
+/** Brokers of release 0.2.0 issue ids without the queue. */
+const ID_WITH_QUEUE = /^[0-9a-f]{32}:(.+)$/
 const TIMEOUT_MS = { default: 30_000, max: 3_600_000 }
 const ANSWER_BYTES_MAX = 1024 * 1024
 /** Of one broker. */
@@ -85,7 +92,7 @@ export class JobAnswers {
     }
     const { brokerId, clock } = this.#options
     const { promise, resolve, reject } = withResolvers<Buffer | null>()
-    const id = randomBytes(16).toString('hex')
+    const id = `${randomBytes(16).toString('hex')}:${queue}`
     const limitMs = timeoutMs || TIMEOUT_MS.default
     const stopTimer = clock.schedule(limitMs, () => {
       reject(new StratalogError('REQUEST_TIMED_OUT', `no worker of ${queue} has answered within ${limitMs} ms`))
@@ -105,22 +112,32 @@ export class JobAnswers {
     }
   }
 
-  /** A worker has done a job of the queue. Resolves when the caller has the answer, or is gone. Errors: TOPIC_AUTHORIZATION_FAILED. */
+  /**
+   * A worker has done a job of the queue. Resolves when the caller has the response, or is gone.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link Quotas.admitWrite}.
+   */
   async answer(context: RequestContext, queue: string, answer: JobAnswer): Promise<void> {
-    this.#options.access.assert(context, 'read', 'topic', queue)
+    const { access, quotas } = this.#options
+    const requested = queueOf(answer.correlationId) ?? queue
+    access.assert(context, 'read', 'topic', requested)
+    access.assert(context, 'read', 'group', requested)
     if ((answer.value?.length ?? 0) > ANSWER_BYTES_MAX) {
       throw invalidField(
         'value',
         `the answer has ${answer.value?.length} bytes; at most ${ANSWER_BYTES_MAX} are allowed`,
       )
     }
+    await quotas.admitWrite(context, () => (answer.value?.length ?? 0) + Buffer.byteLength(answer.failure ?? ''))
     await this.#passOn(answer)
   }
 
   /** Nobody could do a job: whoever waits for its answer is told why. */
-  async failed(headers: readonly RecordHeader[], reason: string): Promise<void> {
+  async failed(queue: string, headers: readonly RecordHeader[], reason: string): Promise<void> {
     const [replyTo, correlationId] = [REPLY_TO, CORRELATION_ID].map((name) => textOf(headers, name))
-    if (replyTo && correlationId) await this.#passOn({ replyTo, correlationId, value: null, failure: reason })
+    if (!replyTo || !correlationId) return
+    // Any writer can copy these headers into a job of another queue, and fail it there.
+    if (this.#options.access.isEnforced && (queueOf(correlationId) ?? queue) !== queue) return
+    await this.#passOn({ replyTo, correlationId, value: null, failure: reason })
   }
 
   /** Waits for a leader as long as the caller does. */
@@ -159,6 +176,10 @@ export class JobAnswers {
     else caller?.reject(new StratalogError('JOB_FAILED', failure))
     return null
   }
+}
+
+function queueOf(correlationId: string): string | null {
+  return ID_WITH_QUEUE.exec(correlationId)?.[1] ?? null
 }
 
 function headerOf(key: string, text: string): RecordHeader {

@@ -2,16 +2,18 @@
  * The queues whose groups this broker coordinates, opened when somebody first asks for one and closed when nobody has used it for a while,
  * and the requests about them that other brokers forward.
  */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
-import type { Delivery, QueueRules } from '../../coordinator/queues/queue-types.ts'
+import type { DeadJob, Delivery, DeliveryBudget, QueueRules } from '../../coordinator/queues/queue-types.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import { recordBytes } from '../record-bytes.ts'
 import type { TopicLookup } from '../topic-lookup.ts'
+import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { type DeadLetters, isDeadLetterQueue } from './dead-letters.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
 import type { DoneJobs } from './done-jobs.ts'
@@ -29,6 +31,7 @@ import {
   SETTLE_JOBS,
   TAKE_JOBS,
   type TakeRequest,
+  type WorkerPermissions,
 } from './queue-messages.ts'
 
 export interface QueueHostOptions extends Pick<QueueOptions, 'read' | 'warn'> {
@@ -36,6 +39,7 @@ export interface QueueHostOptions extends Pick<QueueOptions, 'read' | 'warn'> {
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly lookup: TopicLookup
   readonly deadLetters: DeadLetters
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   readonly answers: Pick<JobAnswers, 'failed'>
   readonly doneJobs: DoneJobs
   readonly delayed: DelayedJobs
@@ -80,7 +84,9 @@ export class QueueHost {
       for (const stop of stops) stop()
     }
     requests.serve(TAKE_JOBS, (request) => this.take(request, null))
-    requests.serve(SETTLE_JOBS, async ({ results, ...name }) => (await this.openToWork(name)).settle(results))
+    requests.serve(SETTLE_JOBS, async (request) => {
+      return (await this.openToWork(request)).settle(request.results, this.deadLetterCheck(request))
+    })
     requests.serve(DESCRIBE_QUEUE, async (name) => (await this.open(name)).describe())
     requests.serve(PEEK_JOBS, async ({ count, ...name }) => (await this.open(name)).peek(count))
     requests.serve(DELAY_JOBS, ({ queue, jobs }) => options.delayed.add(queue, jobs))
@@ -113,14 +119,37 @@ export class QueueHost {
         const { partition, offset } = dead.delivery
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })
         // Other groups work on copies: nobody waits for what they make of it.
-        if (groupId === name) void answers.failed(content.headers, dead.reason)
+        if (groupId === name) void answers.failed(name, content.headers, dead.reason)
       },
+      onDiscarded: this.#discardReporter({ queue: name, groupId }),
     })
     this.#hosted.set(key, { active, queue, topic, deletedEnds: partitions.map(() => 0), nextDeletionMs: 0 })
     queue.catch(() => {
       if (this.#hosted.get(key)?.queue === queue) this.#hosted.delete(key)
     })
     return await queue
+  }
+
+  /** Logs one warning for each time that the queue is opened, because every record of a topic may fail. */
+  #discardReporter({ queue, groupId }: QueueName): (job: DeadJob) => void {
+    const { answers, warn } = this.#options
+    let hasWarned = false
+    return ({ delivery, content, reason }) => {
+      if (groupId === queue && content !== null) void answers.failed(queue, content.headers, reason)
+      if (hasWarned) return
+      hasWarned = true
+      const text = `${queue} is not configured as a queue, and a worker of group ${groupId} is not authorized to create or write to ${queue}${DEAD_SUFFIX}`
+      const error = new StratalogError('TOPIC_AUTHORIZATION_FAILED', text, {
+        topic: queue,
+        partition: delivery.partition,
+      })
+      warn(error, 'failed jobs are skipped without a dead letter')
+    }
+  }
+
+  /** For a forwarded request. The broker that forwarded it may not have known the topic yet. */
+  deadLetterCheck({ queue, mayDeadLetter }: Pick<QueueName, 'queue'> & WorkerPermissions): () => boolean {
+    return () => mayDeadLetter || this.#options.deadLetterAccess.isQueue(queue)
   }
 
   /** Errors: as {@link open}; INVALID_REQUEST below the feature level. @param start see {@link Queue.begin}. */
@@ -146,13 +175,15 @@ export class QueueHost {
 
   /** Jobs whose locks only time ends; none when there is none in time. @param signal ends the wait. */
   async take(
-    { lockMs, count, waitMs, ...name }: TakeRequest,
+    { lockMs, count, waitMs, bytesMax, ...name }: TakeRequest,
     signal: AbortSignal | null,
   ): Promise<readonly Delivery[]> {
     const queue = await this.openToWork(name)
     const ended = new AbortController()
     const worker = queue.join({
       ...{ lockMs, isBound: false, deliver: () => undefined, lost: () => undefined },
+      mayDeadLetter: this.deadLetterCheck(name),
+      ...(Number.isFinite(bytesMax) && { budget: fixedBudget(bytesMax) }),
       end: (error) => ended.abort(error),
     })
     try {
@@ -219,6 +250,16 @@ export class QueueHost {
       if (!isStratalogError(error)) warn(error, 'jobs that are done could not be deleted')
     }
     hosted.nextDeletionMs = nowMs + (isPrompt ? PROMPT_DELETION_MS : DELETION_MS)
+  }
+}
+
+function fixedBudget(bytesMax: number): DeliveryBudget {
+  let bytes = 0
+  return {
+    hasCapacity: () => bytes < bytesMax,
+    charge: (content) => {
+      bytes += recordBytes(content)
+    },
   }
 }
 

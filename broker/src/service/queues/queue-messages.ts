@@ -17,7 +17,19 @@ export interface QueueName {
   readonly groupId: string
 }
 
-export interface TakeRequest extends QueueName {
+/** Decided by the broker that has authenticated the user, because the coordinator does not know the user of a forwarded request. */
+export interface WorkerPermissions {
+  /** See DeadLetterAccess.allows. */
+  readonly mayDeadLetter: boolean
+}
+
+export interface SettleRequest extends QueueName, WorkerPermissions {
+  readonly results: readonly JobResult[]
+}
+
+export interface TakeRequest extends QueueName, WorkerPermissions {
+  /** No further job is added to a response of this size; Infinity = no limit. */
+  readonly bytesMax: number
   readonly lockMs: number
   readonly count: number
   readonly waitMs: number
@@ -127,26 +139,41 @@ export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
   kind: 'take-jobs',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: ({ queue, groupId, lockMs, count, waitMs }) =>
-      bytesOf(v1.TakeJobsRequest.encode({ start: { queue, group: groupId, lockMs }, count, waitMs })),
+    encode: ({ queue, groupId, lockMs, count, waitMs, mayDeadLetter, bytesMax }) => {
+      const writer = v1.TakeJobsRequest.encode({ start: { queue, group: groupId, lockMs }, count, waitMs })
+      const worker = { deadLettersDenied: !mayDeadLetter, bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0 }
+      return bytesOf(v1.ForwardedWorker.encode(worker, writer))
+    },
     decode: (bytes) => {
       const { start, count, waitMs } = v1.TakeJobsRequest.decode(bytes)
       const { queue, group, lockMs } = v1.WorkStart.create(start ?? {})
-      return { queue, groupId: group, lockMs, count, waitMs }
+      const { deadLettersDenied, bytesMax } = v1.ForwardedWorker.decode(bytes)
+      return {
+        queue,
+        groupId: group,
+        lockMs,
+        count,
+        waitMs,
+        mayDeadLetter: !deadLettersDenied,
+        bytesMax: bytesMax || Number.POSITIVE_INFINITY,
+      }
     },
   },
   answer: JOBS,
 }
 
-export const SETTLE_JOBS: PeerRequestType<QueueName & { readonly results: readonly JobResult[] }, Settled> = {
+export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
   kind: 'settle-jobs',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: ({ queue, groupId, results }) =>
-      bytesOf(v1.SettleJobsRequest.encode({ queue, group: groupId, results: results.map(resultMessage) })),
+    encode: ({ queue, groupId, results, mayDeadLetter }) => {
+      const writer = v1.SettleJobsRequest.encode({ queue, group: groupId, results: results.map(resultMessage) })
+      return bytesOf(v1.ForwardedWorker.encode({ deadLettersDenied: !mayDeadLetter }, writer))
+    },
     decode: (bytes) => {
       const { queue, group, results } = v1.SettleJobsRequest.decode(bytes)
-      return { queue, groupId: group, results: results.map(jobResultOf) }
+      const { deadLettersDenied } = v1.ForwardedWorker.decode(bytes)
+      return { queue, groupId: group, results: results.map(jobResultOf), mayDeadLetter: !deadLettersDenied }
     },
   },
   answer: {

@@ -16,6 +16,7 @@ import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type {
+  DeadJob,
   Delivery,
   JobContent,
   JobPlace,
@@ -40,6 +41,8 @@ export interface QueueOptions extends Pick<BurialsOptions, 'bury'> {
   readonly active: ActiveCoordinator
   readonly rules: QueueRules
   readonly read: ReadRecords
+  /** A failed job was finished without a dead letter. */
+  readonly onDiscarded?: (job: DeadJob) => void
   readonly clock: Clock
   readonly random: () => number
   /** What should not happen, such as a partition that ends before the jobs that were handed out. */
@@ -53,6 +56,9 @@ const BURY_WAIT_MS = 1000
 /** A wait is extended by so much at most, in steps, until the queue has looked for jobs: one of 0 ms gets those that are there. */
 const LOOK_MS_MAX = 2000
 const LOOK_STEP_MS = 5
+/** The wait of a worker that is over its quota is extended likewise, because an empty response would report an empty queue. */
+const THROTTLED_MS_MAX = 30_000
+const THROTTLED_STEP_MS = 250
 
 export class Queue {
   readonly #options: QueueOptions
@@ -180,6 +186,11 @@ export class Queue {
     this.#run()
   }
 
+  /** Hands out jobs after the budget of a worker has regained capacity. */
+  resume(): void {
+    this.#run()
+  }
+
   /** The worker wants no more jobs than it has. */
   stop({ claim, aheadClaim }: Worker): void {
     this.#dispatch.withdraw(claim)
@@ -225,8 +236,14 @@ export class Queue {
     }
     const endAfter = (delayMs: number, extendedMs: number): void => {
       cancelTimer = this.#options.clock.schedule(delayMs, () => {
+        const isThrottled = worker.options.budget?.hasCapacity() === false
+        // Its capacity may have returned since jobs were last handed out.
+        if (worker.options.budget !== undefined) this.#run()
         const hasLooked = this.#hasRead && !this.#awaitsLead
-        if (hasLooked || this.isClosed || extendedMs >= LOOK_MS_MAX) end()
+        if (isAnswered || this.isClosed) end()
+        else if (isThrottled && extendedMs < THROTTLED_MS_MAX)
+          endAfter(THROTTLED_STEP_MS, extendedMs + THROTTLED_STEP_MS)
+        else if (hasLooked || extendedMs >= LOOK_MS_MAX) end()
         else endAfter(LOOK_STEP_MS, extendedMs + LOOK_STEP_MS)
       })
     }
@@ -253,10 +270,16 @@ export class Queue {
   /**
    * Resolves when what was said is committed. One for each result: null, LOCK_LOST, INVALID_REQUEST; for jobs of a transaction also
    * CONCURRENT_TRANSACTIONS, PRODUCER_FENCED, OVERLOADED. Rejects when the queue ends.
+   * @param mayDeadLetter see {@link JobDispatch.settle}.
    */
-  async settle(results: readonly JobResult[]): Promise<readonly (StratalogError | null)[]> {
+  async settle(
+    results: readonly JobResult[],
+    mayDeadLetter?: WorkerOptions['mayDeadLetter'],
+  ): Promise<readonly (StratalogError | null)[]> {
     const nowMs = this.#time.nowMs()
-    const errors = results.map((result) => this.#refusalOf(result) ?? this.#dispatch.settle(result, nowMs))
+    const errors = results.map(
+      (result) => this.#refusalOf(result) ?? this.#dispatch.settle(result, nowMs, mayDeadLetter),
+    )
     await this.#saved()
     return errors
   }
@@ -333,8 +356,9 @@ export class Queue {
     if (this.isClosed || !this.#hasBegun || this.#isGathering) return
     this.#awaitsLead = !this.#lead.isCertain()
     if (this.#awaitsLead) return
-    const { dead, missing } = this.#dispatch.run(this.#time.nowMs())
+    const { dead, discarded, missing } = this.#dispatch.run(this.#time.nowMs())
     for (const job of dead) this.#burials.begin(job)
+    for (const job of discarded) this.#options.onDiscarded?.(job)
     const { active, groupId } = this.#options
     for (const each of this.#dispatch.staged.takeAbandoned()) active.stagedJobs.abandon(groupId, each)
     if (missing.length > 0) void this.#load(missing)

@@ -16,6 +16,7 @@ import type { GroupApi } from '../group-api.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
 import type { FetchablePartition } from '../partition-fetch.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
+import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import { type JobResult, SETTLE_JOBS } from '../queues/queue-messages.ts'
 import type { Quotas } from '../quotas.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -32,6 +33,7 @@ export interface ShareApiOptions {
   readonly access: AccessControl
   readonly groups: GroupApi
   readonly host: ShareHost
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows' | 'allowsResults'>
   readonly coordinators: CoordinatorRequests
   readonly registry: {
     get(topic: string, partition: number, topicId?: Uint8Array): FetchablePartition | StratalogError
@@ -169,20 +171,34 @@ export class ShareApi {
   }
 
   /** Records for a member, which must have the right to the topics; none when there is none in time. Errors: those of the coordinator. */
-  async take({ count, waitMs, ...request }: TakeShared): Promise<SharedJobs> {
-    const limited = { ...request, count: Math.min(count, COUNT_MAX), waitMs: Math.min(waitMs, WAIT_MS_MAX) }
-    const { coordinators } = this.#options
+  async take(
+    context: RequestContext,
+    { count, waitMs, ...request }: Omit<TakeShared, 'deadLettersDenied'>,
+  ): Promise<SharedJobs> {
+    const { coordinators, deadLetterAccess } = this.#options
+    const deadLettersDenied = request.topics
+      .map(({ queue }) => queue)
+      .filter((queue) => !deadLetterAccess.allows(context, queue))
+    const limited = {
+      ...request,
+      deadLettersDenied,
+      count: Math.min(count, COUNT_MAX),
+      waitMs: Math.min(waitMs, WAIT_MS_MAX),
+    }
     const timeoutMs = TAKE_SHARED.timeoutMs + limited.waitMs
     return await coordinators.ask(request.groupId, TAKE_SHARED, limited, { timeoutMs })
   }
 
   /** One for each result: null, LOCK_LOST. Errors: those of the coordinator. */
   async settle(
+    context: RequestContext,
     groupId: string,
     queue: string,
     results: readonly JobResult[],
   ): Promise<readonly (StratalogError | null)[]> {
-    return await this.#options.coordinators.ask(groupId, SETTLE_JOBS, { queue, groupId, results })
+    const { coordinators, deadLetterAccess } = this.#options
+    const mayDeadLetter = deadLetterAccess.allowsResults(context, queue, results)
+    return await coordinators.ask(groupId, SETTLE_JOBS, { queue, groupId, results, mayDeadLetter })
   }
 
   /**
@@ -190,10 +206,12 @@ export class ShareApi {
    * Errors: those of the partition, with its leader.
    */
   async read(
-    { connection, signal }: RequestContext,
+    context: RequestContext,
     { topic, partition, offsets, maxBytes, untilMs }: ShareRead,
     reservation: Reservation,
   ): Promise<JobBatches> {
+    const { connection, signal } = context
+    const bytesMax = Math.min(maxBytes, Math.ceil(this.#options.quotas.read.freeMax(context)))
     const found = this.#partition(topic.name, topic.topicId, partition)
     const costOf = socketCost(connection.isEncrypted)
     const newCharge = (): ReadCharge => new ReadCharge(reservation, reservation.usedBytes === 0, costOf)
@@ -201,7 +219,7 @@ export class ShareApi {
     try {
       if (isStratalogError(found)) throw found
       for (;;) {
-        const batches = await readJobBatches(found.records, offsets, maxBytes, newCharge)
+        const batches = await readJobBatches(found.records, offsets, bytesMax, newCharge)
         found.traffic.read(batches.sizeBytes)
         if (!reservation.isRefused || reservation.usedBytes > 0) return batches
         const timeoutMs = Math.max(MEMORY_WAIT_MS_MIN, untilMs - this.nowMs())

@@ -177,7 +177,14 @@ export class ShareHost {
     }
   }
 
-  async #take({ groupId, topics, count, waitMs }: TakeShared): Promise<SharedJobs> {
+  async #take({ groupId, topics: asked, deadLettersDenied = [], count, waitMs }: TakeShared): Promise<SharedJobs> {
+    const topics = asked.map(({ queue, partitions }) => {
+      const mayDeadLetter = this.#options.queues.deadLetterCheck({
+        queue,
+        mayDeadLetter: !deadLettersDenied.includes(queue),
+      })
+      return { queue, partitions, mayDeadLetter }
+    })
     const { start, lockMs } = await this.#configOf(groupId)
     const open = ({ queue }: { readonly queue: string }): Promise<Queue> => {
       return this.#options.queues.openToWork({ queue, groupId }, start)
@@ -206,18 +213,20 @@ export class ShareHost {
 interface TakeOfQueue extends Pick<TakeShared, 'count' | 'waitMs'> {
   readonly partitions: readonly number[]
   readonly lockMs: number
+  readonly mayDeadLetter: () => boolean
 }
 
 /** @param found ends the wait of all queues with the first records. Errors: that with which the queue ends. */
 async function takeFrom(
   queue: Queue,
-  { partitions, lockMs, count, waitMs }: TakeOfQueue,
+  { partitions, lockMs, count, waitMs, mayDeadLetter }: TakeOfQueue,
   found: AbortController = new AbortController(),
 ): Promise<readonly Delivery[]> {
   let ended: StratalogError | null = null
   const worker = queue.join({
     // The leader gives them back when the member's connection ends.
     ...{ lockMs, isBound: false, deliver: () => undefined, lost: () => undefined },
+    mayDeadLetter,
     end: (error) => {
       ended = error
       found.abort()

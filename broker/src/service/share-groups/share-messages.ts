@@ -5,6 +5,8 @@ import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 export interface TakeShared {
   readonly groupId: string
   readonly topics: readonly { readonly queue: string; readonly partitions: readonly number[] }[]
+  /** Those of the topics for which the member is not authorized to write dead letters. Release 0.2.0 neither sends nor reads it. */
+  readonly deadLettersDenied?: readonly string[] | undefined
   readonly count: number
   /** On top of the request's timeout. */
   readonly waitMs: number
@@ -41,6 +43,7 @@ export const TAKE_SHARED: PeerRequestType<TakeShared, SharedJobs> = {
     v.object({
       groupId: v.string(),
       topics: v.array(v.object({ queue: v.string(), partitions: v.array(v.number()) })),
+      deadLettersDenied: v.array(v.string()).optional(),
       count: v.number(),
       waitMs: v.number(),
     }),

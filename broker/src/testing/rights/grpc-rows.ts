@@ -211,7 +211,7 @@ const QUEUES: readonly GrpcRow[] = [
   row([QueuesService.settleJobs], QUEUE, WORKS),
   row([QueuesService.delayJobs], { queue: TOPIC }, [need(29, 'write topic')]),
   row([QueuesService.requestJob], { queue: TOPIC, timeoutMs: 1 }, [need(29, 'write topic')]),
-  row([QueuesService.answerJob], { queue: TOPIC }, [need(29, 'read topic')]),
+  row([QueuesService.answerJob], { queue: TOPIC }, WORKS),
   row([QueuesService.cancelJob], { queue: TOPIC, id: 'x' }, [need(29, 'write topic')]),
   row([QueuesService.describeQueue], QUEUE, [need(29, 'describe topic'), need(30, 'describe group')]),
   row([QueuesService.peekJobs], QUEUE, WORKS),

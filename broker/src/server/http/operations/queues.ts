@@ -48,7 +48,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
     },
     putJob: async (call, { queue, key, priority, delayMs, id, ...times }) => {
       const record = { key: keyOf(key), value: await call.readBody(), headers: [] }
-      const hasPriorities = await ensureQueue(queues, call, queue, priority !== undefined)
+      const hasPriorities = await queues.ensure(call, queue, priority !== undefined)
       if (priority !== undefined && !hasPriorities) {
         throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without`)
       }
@@ -86,19 +86,13 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
   }
 }
 
-/** Creates the queue if there is none. @returns whether it has priorities. */
-async function ensureQueue(queues: Queues, call: HttpCall, queue: string, priorities: boolean): Promise<boolean> {
-  const creation = { queue, partitionCount: 0, replicationFactor: 0, byKey: false, priorities }
-  return (await queues.hasPriorities(queue)) ?? (await queues.create(call, creation)).priorities
-}
-
 async function requestJob(
   queues: Queues,
   call: HttpCall,
   { queue, key, timeoutMs }: { readonly queue: string; readonly key?: string; readonly timeoutMs: number },
 ): Promise<null> {
   const job = { key: keyOf(key), value: await call.readBody(), headers: [] }
-  await ensureQueue(queues, call, queue, false)
+  await queues.ensure(call, queue, false)
   const answer = await queues.request(call, { queue, job, timeoutMs })
   call.send(200, { 'content-type': 'application/octet-stream' }, answer ?? Buffer.alloc(0))
   return null

@@ -140,7 +140,7 @@ class ShareRequest {
   async #acknowledge(session: ShareSession, topics: ShareAcknowledgeRequest['topics']) {
     const { shares, topicNames } = this.#services
     const nameOf = (topicId: string): string | StratalogError => topicNames.of(this.#context, 'read', topicId)
-    const services = { shares, nameOf, nowMs: () => shares.nowMs() }
+    const services = { context: this.#context, shares, nameOf, nowMs: () => shares.nowMs() }
     const answers: readonly AcknowledgedPartition[] = await acknowledge(services, session, topics)
     return answers.map(({ partition, ...answer }) => ({ ...answer, partitionIndex: partition }))
   }
@@ -159,7 +159,12 @@ class ShareRequest {
       const { groupId } = session
       const asked = topics.map(({ name, partitions }) => ({ queue: name, partitions }))
       try {
-        const taken = await shares.take({ groupId, topics: asked, count: maxRecords, waitMs: hasNews ? 0 : maxWaitMs })
+        const taken = await shares.take(this.#context, {
+          groupId,
+          topics: asked,
+          count: maxRecords,
+          waitMs: hasNews ? 0 : maxWaitMs,
+        })
         const lockedUntilMs = shares.nowMs() + taken.lockMs
         session.lockMs = taken.lockMs
         for (const [i, { epoch, runs }] of taken.topics.entries()) {
@@ -255,6 +260,7 @@ class ShareRequest {
     if (isStratalogError(name)) return
     try {
       await shares.settle(
+        this.#context,
         groupId,
         name,
         deliveries.map((delivery) => ({ delivery, outcome })),

@@ -1,0 +1,81 @@
+/**
+ * Decides whether failed jobs may be written to `TOPIC.dead`.
+ *
+ * Any topic can be consumed as a queue with Read alone, so consuming must not be enough to create or write to another topic. Dead letters
+ * are written on the authority of one of two users:
+ *
+ * - the user who configured the topic as a queue, who needed a permission on the dead-letter topic to do so;
+ * - on any other topic, the worker itself.
+ */
+import { DEAD_SUFFIX } from '@stratalog/proto'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { JobResult } from '../../coordinator/queues/queue-types.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { type AccessCaller, type AccessControl, CLUSTER, creationRights } from '../../security/access-control.ts'
+
+export interface DeadLetterAccessOptions {
+  readonly access: Pick<AccessControl, 'allows' | 'refusal' | 'refusalOfAll'>
+  readonly image: () => Pick<MetadataImage, 'topicsByName'>
+  readonly topicDefaults: TopicDefaults
+}
+
+/** Any of these makes a topic a queue. `queue.max.records` does not, because it also bounds ordinary topics. */
+const QUEUE_CONFIGS = ['queue.done.jobs', 'queue.attempts', 'queue.ttl.ms', 'queue.order', 'queue.priorities']
+
+export class DeadLetterAccess {
+  readonly #options: DeadLetterAccessOptions
+
+  constructor(options: DeadLetterAccessOptions) {
+    this.#options = options
+  }
+
+  /** Whether the topic is configured as a queue, by its own settings or by a broker default that deletes finished jobs. */
+  isQueue(topic: string): boolean {
+    const { image, topicDefaults } = this.#options
+    const configs = image().topicsByName.get(topic)?.configs
+    if (configs === undefined) return false
+    return hasQueueConfig(configs) || resolveTopicConfig(configs, topicDefaults).queueDoneJobs === 'delete'
+  }
+
+  /** For decisions made in advance, before any job has failed. Writes nothing to the audit log. */
+  allows(caller: AccessCaller, topic: string): boolean {
+    const { access } = this.#options
+    const name = topic + DEAD_SUFFIX
+    const mayCreate = (): boolean =>
+      access.allows(caller, 'create', 'cluster', CLUSTER) || access.allows(caller, 'create', 'topic', name)
+    return (access.allows(caller, 'write', 'topic', name) && (this.#exists(name) || mayCreate())) || this.isQueue(topic)
+  }
+
+  /** As {@link allows}, for a job that has failed. A denial is written to the audit log. */
+  authorize(caller: AccessCaller, topic: string): boolean {
+    if (this.isQueue(topic)) return true
+    const { access } = this.#options
+    const name = topic + DEAD_SUFFIX
+    if (access.refusal(caller, 'write', 'topic', name) !== null) return false
+    return this.#exists(name) || access.refusalOfAll(caller, creationRights(name)) === null
+  }
+
+  /** {@link authorize} if a result fails its job, else {@link allows}: a retry may be the last attempt. */
+  allowsResults(caller: AccessCaller, topic: string, results: readonly JobResult[]): boolean {
+    const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail')
+    return hasFailed ? this.authorize(caller, topic) : this.allows(caller, topic)
+  }
+
+  /** Checks settings that a topic is created or altered with. Errors: TOPIC_AUTHORIZATION_FAILED if they would make it a queue. */
+  assertConfigurable(caller: AccessCaller, topic: string, configs: ReadonlyMap<string, string>): void {
+    if (!hasQueueConfig(configs) || this.isQueue(topic)) return
+    const name = topic + DEAD_SUFFIX
+    const write = { operation: 'write', type: 'topic', name } as const
+    const alternatives = this.#exists(name) ? [...creationRights(name), write] : creationRights(name)
+    const refusal = this.#options.access.refusalOfAll(caller, alternatives)
+    if (refusal !== null) throw refusal
+  }
+
+  #exists(topic: string): boolean {
+    return this.#options.image().topicsByName.has(topic)
+  }
+}
+
+function hasQueueConfig(configs: ReadonlyMap<string, string>): boolean {
+  return QUEUE_CONFIGS.some((key) => configs.has(key))
+}
