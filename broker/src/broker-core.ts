@@ -367,6 +367,7 @@ export class BrokerCore {
 
   #onMetadata(): void {
     const { topicsById } = this.image
+    this.clients.login.reauthorizer.metadataChanged()
     this.#options.dynamicSettings?.refresh()
     this.#lostFolders.update(this.image, this.metadata.isLeader)
     this.#options.network.setPeers(this.#directory.addresses())

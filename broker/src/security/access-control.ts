@@ -11,10 +11,11 @@ import type { Acl, Operation, ResourceType } from '../metadata/security-image.ts
 import { type AccessRule, AccessRules, type AccessSettings, type Caller, type Decision } from './access-rules.ts'
 import { AddressPattern } from './address-pattern.ts'
 import type { AuditLog } from './audit-log.ts'
+import type { Revocable } from './call-authorization.ts'
 import { type Principal, principalText } from './principal.ts'
 
 /** Who asks; a request's context fits. */
-export interface AccessCaller {
+export interface AccessCaller extends Revocable {
   readonly principal: Principal
   readonly clientId: string
   /** `clientAddress`: with its port. */
@@ -122,10 +123,12 @@ export class AccessControl {
     return mode === 'on' ? refused(principal, operation, type, name) : null
   }
 
-  /** Errors: those of {@link refusal}. */
+  /** For a permission that the whole call needs: an open call is revoked when it loses it. Errors: those of {@link refusal}. */
   assert(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): void {
     const error = this.refusal(caller, operation, type, name)
     if (error !== null) throw error
+    if (!this.isEnforced) return
+    caller.authorization?.require(`${operation} ${type} ${name}`, () => this.refusal(caller, operation, type, name))
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */

@@ -15,6 +15,7 @@ import { BufferPool } from '../runtime/buffer-pool.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { FetchMemory, Reservation } from '../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../runtime/read-charge.ts'
+import type { Interruption } from '../security/call-authorization.ts'
 import type { NamedPartition } from './batch-appender.ts'
 import { type BatchQuery, type FetchablePartition, type PartitionBatches, PartitionFetch } from './partition-fetch.ts'
 import type { ReplayThrottle } from './replay-throttle.ts'
@@ -63,8 +64,12 @@ export class BatchFetcher {
     this.#pool = new BufferPool(options)
   }
 
-  /** Errors are those of single partitions. */
-  async fetch({ connection, signal }: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
+  /** Errors are those of single partitions. @param interruption ends the wait. */
+  async fetch(
+    { connection, signal }: RequestContext,
+    request: BatchRequest,
+    interruption?: Interruption,
+  ): Promise<BatchAnswer> {
     const { clock, find, errorOf } = this.#options
     const { queries, minBytes, maxWaitMs } = request
     const { memory } = connection.fetchAccount
@@ -86,7 +91,13 @@ export class BatchFetcher {
       if ((isEnough && !needsMemory) || mustYield || this.#isEnding || wait?.isOver === true) break
       if (!needsMemory && reads.some(({ isOver }) => isOver)) break
       if (wait === null) {
-        wait = new Wait(clock, needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs, signal, reads)
+        wait = new Wait(
+          clock,
+          needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs,
+          signal,
+          reads,
+          interruption,
+        )
         this.#waits.add(wait)
       }
       if (!needsMemory) await wait.forNews(bytes > 0 ? memory : null)
@@ -172,6 +183,7 @@ class Wait {
     maxWaitMs: number,
     signal: AbortSignal,
     reads: readonly PartitionFetch[],
+    interruption: Interruption | undefined,
   ) {
     // Those that came while the others were being read.
     this.#hasNews = reads.some(({ hasMore }) => hasMore)
@@ -185,6 +197,7 @@ class Wait {
     this.#stops = [
       () => signal.removeEventListener('abort', stop),
       ...reads.map((read) => read.onNews(() => this.#notify())),
+      ...(interruption === undefined ? [] : [interruption(stop)]),
     ]
   }
 

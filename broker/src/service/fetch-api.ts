@@ -7,6 +7,7 @@ import { FetchAccount, type FetchMemory, type Reservation } from '../runtime/fet
 import type { Live } from '../runtime/live.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { AccessControl } from '../security/access-control.ts'
+import { assertAuthorized } from '../security/call-authorization.ts'
 import type { NamedPartition } from './batch-appender.ts'
 import { type BatchAnswer, BatchFetcher, type BatchRequest } from './batch-fetcher.ts'
 import { invalidField } from './invalid-field.ts'
@@ -21,7 +22,7 @@ import {
   type SplitQuery,
 } from './offset-queries.ts'
 import type { BatchQuery, FetchablePartition, PartitionBatches } from './partition-fetch.ts'
-import { type FetchPosition, PartitionReader, type ReadablePartition } from './partition-reader.ts'
+import { type FetchPosition, PartitionReader, type ReadablePartition, type ReadPermission } from './partition-reader.ts'
 import { type Reader, RecordFetcher, type RecordFetcherOptions } from './plain-records/fetch-records.ts'
 import {
   checkRecordRequest,
@@ -117,8 +118,8 @@ export class FetchApi {
     if (endOffset < 0) return invalidField('end_offset', `end_offset is ${endOffset}; it must be 0 or more`)
     const { quotas, clock } = this.#options
     const rights = this.#rightsTo('read', context)
-    const refusal = (): StratalogError | null => rights.refusal(start.topic)
-    const reader = refusal() ?? this.#find(start, refusal, new ReadLimit(context, quotas.read, clock))
+    const permission = { refusal: () => rights.refusal(start.topic), onLost: rights.interruption([start]) }
+    const reader = permission.refusal() ?? this.#find(start, permission, new ReadLimit(context, quotas.read, clock))
     return isStratalogError(reader) ? reader : (reader.startFault() ?? reader)
   }
 
@@ -177,9 +178,11 @@ export class FetchApi {
     if (isCounted) await quotas.whenWithin(quotas.read, context)
     const answers = await this.#rightsTo('read', context).answerAllowed(
       request.queries,
-      (queries, isPart) => this.#records.fetch(context, isPart ? { ...request, queries, maxWaitMs: 0 } : request),
+      (queries, isPart, interruption) =>
+        this.#records.fetch(context, isPart ? { ...request, queries, maxWaitMs: 0 } : request, interruption),
       refusedRecords,
     )
+    assertAuthorized(context)
     if (isCounted) quotas.read.spend(context, sizeOf(answers.map(({ records }) => records)))
     return answers
   }
@@ -271,9 +274,9 @@ export class FetchApi {
     let release = (): void => undefined
     const partitions = await this.#rightsTo('read', context).answerAllowed(
       queries,
-      async (allowed, isPart) => {
+      async (allowed, isPart, interruption) => {
         const part = isPart ? { ...request, queries: allowed, maxWaitMs: 0 } : request
-        const answer = await this.#batches.fetch(context, part)
+        const answer = await this.#batches.fetch(context, part, interruption)
         release = answer.release
         return answer.partitions
       },
@@ -293,14 +296,9 @@ export class FetchApi {
     return { image, fetch: this.fetchRecords.bind(this), nowMs: () => clock.nowMs() }
   }
 
-  /** @param refusal see {@link PartitionReader}. */
-  #find(
-    start: FetchPosition,
-    refusal?: () => StratalogError | null,
-    limit?: ReadLimit,
-  ): PartitionReader | StratalogError {
+  #find(start: FetchPosition, permission?: ReadPermission, limit?: ReadLimit): PartitionReader | StratalogError {
     const found = this.#options.registry.get(start.topic, start.partition, start.topicId)
-    return isStratalogError(found) ? found : new PartitionReader(start, found, this.#throttle, refusal, limit)
+    return isStratalogError(found) ? found : new PartitionReader(start, found, this.#throttle, permission, limit)
   }
 
   #rightsTo(operation: 'read' | 'describe', context: RequestContext): TopicRights {

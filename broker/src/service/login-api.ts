@@ -21,8 +21,9 @@ import {
 import { principalText } from '../security/principal.ts'
 import { LoginError } from '../security/scram.ts'
 import { UserPasswords } from '../security/user-passwords.ts'
+import { Reauthorizer } from './reauthorizer.ts'
 import { ANONYMOUS, type ClientConnection, type Principal } from './request-context.ts'
-import { Session, SessionWatch } from './session.ts'
+import { Session } from './session.ts'
 
 export type { Login, LoginExchange, LoginStep, Mechanism } from '../security/login-exchange.ts'
 export { LoginError }
@@ -55,20 +56,21 @@ export interface LoginApiOptions {
 const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'OAUTHBEARER', 'PLAIN']
 
 export class LoginApi {
+  /** Watches what stays open after it was authenticated. */
+  readonly reauthorizer: Reauthorizer
   readonly #options: LoginApiOptions
   readonly #passwords: UserPasswords
   readonly #tokens: AccessTokens | null
   readonly #failures: FailureDelays
-  readonly #watch: SessionWatch
   readonly #anonymous: Session
 
   constructor(options: LoginApiOptions) {
-    const { rules, clock, image } = options
+    const { rules, image } = options
     this.#options = options
     this.#passwords = new UserPasswords(image)
     this.#tokens = rules.tokens === null ? null : new AccessTokens({ ...options, ...rules.tokens })
     this.#failures = new FailureDelays(rules.failureDelayMs)
-    this.#watch = new SessionWatch(clock)
+    this.reauthorizer = new Reauthorizer(options)
     this.#anonymous = this.#newSession({ principal: ANONYMOUS, mechanism: null, endsAtMs: null, credential: null })
   }
 
@@ -150,12 +152,8 @@ export class LoginApi {
     })
   }
 
-  /** For streams, which outlive the check of their request. @param onEnd is called once. @returns what ends the watch. */
-  whenOver(session: Session, onEnd: () => void): () => void {
-    return this.#watch.add(session, onEnd)
-  }
-
   close(): void {
+    this.reauthorizer.close()
     this.#tokens?.close()
   }
 

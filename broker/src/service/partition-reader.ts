@@ -4,6 +4,7 @@ import type { ReadOptions } from '../log/segment-read.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Isolation, PartitionBounds } from '../partition/partition-types.ts'
 import type { PartitionRead, PartitionReadOptions } from '../partition/read-path.ts'
+import type { Interruption } from '../security/call-authorization.ts'
 import type { NamedPartition } from './batch-appender.ts'
 import type { ReadLimit } from './read-limit.ts'
 import type { ReplayThrottle } from './replay-throttle.ts'
@@ -46,11 +47,20 @@ export interface FetchPosition extends NamedPartition {
   readonly checksCrc?: boolean
 }
 
+/** The client's permission to read the topic. */
+export interface ReadPermission {
+  /** Why the client may not read it, or no longer; null while it may. */
+  readonly refusal: () => StratalogError | null
+  readonly onLost: Interruption
+}
+
+const UNRESTRICTED: ReadPermission = { refusal: () => null, onLost: () => () => undefined }
+
 export class PartitionReader {
   readonly #start: FetchPosition
   readonly #partition: ReadablePartition
   readonly #throttle: ReplayThrottle
-  readonly #refusal: () => StratalogError | null
+  readonly #permission: ReadPermission
   readonly #limit: ReadLimit | null
   /** Next offset to be read. */
   position: number
@@ -58,22 +68,19 @@ export class PartitionReader {
   /** The last read found nothing, and nothing has changed since. */
   #isCaughtUp = false
 
-  /**
-   * @param refusal why the client may not read the topic, or may no longer; null while it may.
-   * @param limit the client's quota; null where it is not counted here.
-   */
+  /** @param limit the client's quota; null where it is not counted here. */
   constructor(
     start: FetchPosition,
     partition: ReadablePartition,
     throttle: ReplayThrottle,
-    refusal: () => StratalogError | null = () => null,
+    permission: ReadPermission = UNRESTRICTED,
     limit: ReadLimit | null = null,
   ) {
     this.#limit = limit
     this.#start = start
     this.#partition = partition
     this.#throttle = throttle
-    this.#refusal = refusal
+    this.#permission = permission
     this.position = start.offset
   }
 
@@ -104,10 +111,15 @@ export class PartitionReader {
 
   /** Calls `listener` whenever there may be more to read, or a reason to stop. @returns how to end that. */
   onAdvance(listener: () => void): () => void {
-    return this.#partition.onAdvance(() => {
+    const stopAdvances = this.#partition.onAdvance(() => {
       this.#isCaughtUp = false
       listener()
     })
+    const stopLosses = this.#permission.onLost(listener)
+    return () => {
+      stopAdvances()
+      stopLosses()
+    }
   }
 
   /**
@@ -153,13 +165,13 @@ export class PartitionReader {
     this.#isReading = true
     if (!this.isReplay) this.#throttle.liveBegan()
     try {
-      const refusal = this.#refusal()
-      if (refusal !== null) throw refusal
+      this.#assertPermitted()
       const { anyReplica, checksCrc = false, isolation = 'committed' } = this.#start
       const options = { memory, admission, enoughBytes, skipsCrc: checksCrc, isolation }
       const read = anyReplica
         ? await this.#partition.readCommitted(this.position, bytesMax, options)
         : await this.#partition.read(this.position, bytesMax, options)
+      this.#assertPermitted()
       bytes = read.bytes
       if (bytes !== null) {
         this.#limit?.spend(bytes.length)
@@ -180,7 +192,7 @@ export class PartitionReader {
    * position by now.
    */
   fault(): StratalogError | null {
-    const unavailable = this.#refusal() ?? this.#unavailable()
+    const unavailable = this.#permission.refusal() ?? this.#unavailable()
     if (unavailable !== null) return unavailable
     this.position = this.#partition.resumeOffset(this.position)
     const bounds = this.bounds()
@@ -211,6 +223,11 @@ export class PartitionReader {
     // What a replica lacks may exist elsewhere, so nothing is beyond its end.
     if (anyReplica || this.position <= bounds.logEndOffset) return this.#notCommittedYet(bounds)
     return this.#outOfRange(bounds, 'beyond-end', 'the log ends before it')
+  }
+
+  #assertPermitted(): void {
+    const refusal = this.#permission.refusal()
+    if (refusal !== null) throw refusal
   }
 
   #unavailable(): StratalogError | null {

@@ -12,6 +12,7 @@ import { internalTopic, isInternalTopic } from '../metadata/topic-name.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { AccessControl } from '../security/access-control.ts'
+import { whileAuthorized } from '../security/call-authorization.ts'
 import type { GroupApi } from './group-api.ts'
 import { invalidField } from './invalid-field.ts'
 import type { CoordinatorRequests } from './queues/coordinator-requests.ts'
@@ -33,6 +34,7 @@ import {
   type QueueName,
   SETTLE_JOBS,
   TAKE_JOBS,
+  type TakeRequest,
 } from './queues/queue-messages.ts'
 import type { Quotas } from './quotas.ts'
 import { ReadLimit } from './read-limit.ts'
@@ -224,9 +226,28 @@ export class QueueApi {
     const take = (bytesMax: number): Promise<readonly Delivery[]> => {
       const mayDeadLetter = deadLetterAccess.allows(context, name.queue)
       const request = { ...name, lockMs, count: count || 1, waitMs, mayDeadLetter, bytesMax }
-      return this.#ask(TAKE_JOBS, request, { timeoutMs: TAKE_JOBS.timeoutMs + waitMs })
+      return this.#takeFor(context, request)
     }
     return await quotas.meterRead(context, take, sizeOf)
+  }
+
+  /** The coordinator keeps waiting for a caller that was revoked or has gone. The jobs that it then hands out are given back. */
+  async #takeFor(context: RequestContext, request: TakeRequest): Promise<readonly Delivery[]> {
+    const { queue, groupId, waitMs } = request
+    const giveBack = (deliveries: readonly Delivery[]): void => {
+      const results = deliveries.map(({ partition, offset, attempt, epoch }): JobResult => {
+        return { delivery: { partition, offset, attempt, epoch }, outcome: { kind: 'give-back' } }
+      })
+      // If this fails, their locks expire.
+      if (results.length > 0)
+        this.#ask(SETTLE_JOBS, { queue, groupId, results, mayDeadLetter: false }).catch(() => undefined)
+    }
+    const { signal } = context
+    const taking = this.#ask(TAKE_JOBS, request, { timeoutMs: TAKE_JOBS.timeoutMs + waitMs })
+    const deliveries = await whileAuthorized(context, taking, giveBack)
+    if (!signal.aborted) return deliveries
+    giveBack(deliveries)
+    return []
   }
 
   /** One for each result: null, LOCK_LOST, INVALID_REQUEST. */

@@ -6,6 +6,7 @@
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { type Clock, pauseOn } from '../runtime/clock.ts'
+import { whileAuthorized } from '../security/call-authorization.ts'
 import { QuotaMeters, type QuotaUser } from '../security/quota-meters.ts'
 import type { RequestContext } from './request-context.ts'
 
@@ -54,7 +55,7 @@ export class Quotas {
         deadlineMs === null ? Number.POSITIVE_INFINITY : deadlineMs - this.#clock.nowMs(),
       )
       if (waitMs >= leftMs) throw quotaExceeded(waitMs)
-      await pauseOn(this.#clock, waitMs)
+      await whileAuthorized(context, pauseOn(this.#clock, waitMs))
     }
   }
 

@@ -2,6 +2,7 @@
 import type { HostPort } from '../config/host-port.ts'
 import type { ByteBudget } from '../runtime/byte-budget.ts'
 import type { FetchAccount } from '../runtime/fetch-memory.ts'
+import type { CallAuthorization } from '../security/call-authorization.ts'
 import type { Principal } from '../security/principal.ts'
 
 export { CLUSTER } from '../security/access-control.ts'
@@ -17,6 +18,8 @@ export interface RequestContext {
   readonly deadlineMs: number | null
   /** Aborted when nobody waits for the answer any more. */
   readonly signal: AbortSignal
+  /** Tells streams and waits that the caller has lost its session or a permission. Null or absent: the call is not watched. */
+  readonly authorization?: CallAuthorization | null
   /** Makes the client wait after the answer, as it is over a quota; absent where calls wait themselves. 0 = it need not wait. */
   throttle?(waitMs: number): void
   /** Whether a change over the quota is refused; else it is made, and the client waits afterwards. */

@@ -34,11 +34,6 @@ export class Session {
     this.#clock = clock
   }
 
-  /** Whether it ends before its connection does. */
-  get mayEnd(): boolean {
-    return this.endsAtMs !== null || this.#credential !== null
-  }
-
   /** How long it lasts at most; null for no limit. */
   get remainingMs(): number | null {
     return this.endsAtMs === null ? null : Math.max(0, this.endsAtMs - this.#clock.nowMs())
@@ -46,49 +41,16 @@ export class Session {
 
   /** To be asked for each request: it costs next to nothing. */
   get isOver(): boolean {
-    if (this.endsAtMs !== null && this.#clock.nowMs() >= this.endsAtMs) return true
+    return (this.endsAtMs !== null && this.#clock.nowMs() >= this.endsAtMs) || this.isRevoked
+  }
+
+  /** Whether its password was changed or its user removed. Unlike an expiry, a client cannot anticipate that. */
+  get isRevoked(): boolean {
     if (this.#credential === null) return false
     const { version } = this.#passwords
     if (version === this.#checkedVersion) return false
     if (!this.#passwords.isCurrent(this.#credential)) return true
     this.#checkedVersion = version
     return false
-  }
-}
-
-const CHECK_MS = 1_000
-
-/** Tells the streams whose session has ended: nobody asks for them. */
-export class SessionWatch {
-  readonly #clock: Pick<Clock, 'every'>
-  readonly #watched = new Map<() => void, Session>()
-  #stopChecking: (() => void) | null = null
-
-  constructor(clock: Pick<Clock, 'every'>) {
-    this.#clock = clock
-  }
-
-  /** @param onEnd is called once. @returns what ends the watch. */
-  add(session: Session, onEnd: () => void): () => void {
-    if (!session.mayEnd) return () => undefined
-    const end = (): void => onEnd()
-    this.#watched.set(end, session)
-    this.#stopChecking ??= this.#clock.every(CHECK_MS, () => this.#check())
-    return () => this.#remove(end)
-  }
-
-  #check(): void {
-    for (const [end, session] of [...this.#watched]) {
-      if (!session.isOver) continue
-      this.#remove(end)
-      end()
-    }
-  }
-
-  #remove(end: () => void): void {
-    this.#watched.delete(end)
-    if (this.#watched.size > 0) return
-    this.#stopChecking?.()
-    this.#stopChecking = null
   }
 }

@@ -28,6 +28,11 @@ export class TopicNames {
     if (name === undefined) return unknownTopicId(topicId)
     return refusalById(this.#access, context, operation, { name, topicId }) ?? name
   }
+
+  /** For the broker's own cleanup; the client may no longer be allowed to see it. Null for an unknown id. */
+  unchecked(topicId: string): string | null {
+    return this.#image().topicsById.get(topicId)?.name ?? null
+  }
 }
 
 /** Why the caller may not do it with a topic whose id it has named, or null. */

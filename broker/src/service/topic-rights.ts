@@ -4,6 +4,7 @@
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { AccessControl } from '../security/access-control.ts'
+import { type Interruption, interruptionOf } from '../security/call-authorization.ts'
 import type { RequestContext } from './request-context.ts'
 
 interface TopicQuery {
@@ -50,23 +51,30 @@ export class TopicRights {
     return refusal
   }
 
+  /** Happens when the caller loses its permission on one of these topics, or its whole call is revoked. */
+  interruption(queries: readonly TopicQuery[]): Interruption {
+    return interruptionOf(this.#context, () => queries.some(({ topic }) => this.refusal(topic) !== null))
+  }
+
   /**
    * Answers a request about several topics: those that the caller has no right to are refused, and the others answered. A right that
-   * is taken away while the answer is made counts.
+   * is taken away while the answer is made counts, and interrupts a wait.
    *
    * @param answer gets the allowed queries; `isPart` when others are refused, and the client should hear of that at once.
    * @returns in the order of the queries.
    */
   async answerAllowed<Query extends TopicQuery, Answer>(
     queries: readonly Query[],
-    answer: (allowed: readonly Query[], isPart: boolean) => Promise<readonly Answer[]>,
+    answer: (allowed: readonly Query[], isPart: boolean, interruption: Interruption) => Promise<readonly Answer[]>,
     refuse: (query: Query, error: StratalogError) => Answer,
   ): Promise<readonly Answer[]> {
-    if (!this.#access.isEnabled) return await answer(queries, false)
+    if (!this.#access.isEnabled) return await answer(queries, false, this.interruption([]))
     const refusals = queries.map(({ topic }) => this.refusal(topic))
     const allowed = queries.filter((_, place) => refusals[place] === null)
     const isPart = allowed.length < queries.length
-    const answers = (allowed.length === 0 && isPart ? [] : await answer(allowed, isPart)).values()
+    const answers = (
+      allowed.length === 0 && isPart ? [] : await answer(allowed, isPart, this.interruption(allowed))
+    ).values()
     return queries.map((query, place) => {
       const before = refusals[place]!
       if (before !== null) return refuse(query, before)

@@ -48,5 +48,6 @@ export class TestLogins {
     const credentials = new Map(this.#security.credentials)
     change(credentials)
     this.#security = { ...this.#security, credentials }
+    this.api.reauthorizer.metadataChanged()
   }
 }

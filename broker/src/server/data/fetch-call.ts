@@ -72,6 +72,11 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
       this.#held = null
       this.#socket?.destroy()
     })
+    call.context.authorization?.onRevoked(() => {
+      // Answers that wait for the connection are never sent, and a ticket is no longer honoured.
+      this.#isEnding = true
+      this.#held = null
+    })
   }
 
   get unflushedBytes(): number {

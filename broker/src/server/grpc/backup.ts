@@ -1,5 +1,6 @@
 /** The Backup service. */
 import { BackupService } from '@stratalog/proto'
+import { whileAuthorized } from '../../security/call-authorization.ts'
 import type { BackupApi } from '../../service/backup/backup-api.ts'
 import {
   entryMessage,
@@ -17,7 +18,10 @@ const GROUP_STATE: RequestLimits = { bytesMax: 8 * 1024 * 1024, fieldCountMax: 1
 /** @param messageBytesMax also limits the size of a delayed job. */
 export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMax: number): void {
   server.unary(BackupService.exportGroups, async (request, context) => {
-    const { entries, next, deniedGroups } = await backup.exportGroups(context, groupExportOf(request))
+    const { entries, next, deniedGroups } = await whileAuthorized(
+      context,
+      backup.exportGroups(context, groupExportOf(request)),
+    )
     return { entries: entries.map(entryMessage), next, deniedGroups: [...deniedGroups] }
   })
   server.unary(
@@ -29,7 +33,7 @@ export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMa
     GROUP_STATE,
   )
   server.unary(BackupService.exportDelayedJobs, async ({ queue, afterId }, context) => {
-    return jobPageMessage(await backup.exportDelayedJobs(context, { queue, afterId }))
+    return jobPageMessage(await whileAuthorized(context, backup.exportDelayedJobs(context, { queue, afterId })))
   })
   server.unary(
     BackupService.importDelayedJobs,
@@ -37,7 +41,7 @@ export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMa
     { bytesMax: messageBytesMax, fieldCountMax: 200_000, depth: 2 },
   )
   server.unary(BackupService.exportSettings, async (_, context) => {
-    const scopes = Array.from(await backup.exportSettings(context), ([scope, settings]) => {
+    const scopes = Array.from(await whileAuthorized(context, backup.exportSettings(context)), ([scope, settings]) => {
       return { brokerId: scope === 'all' ? null : scope, settings: Object.fromEntries(settings) }
     })
     return { scopes }

@@ -1,5 +1,6 @@
 /** The context of a gRPC call. What few calls need is made on first use. */
 import type { Deadline, Metadata } from '@grpc/grpc-js'
+import type { CallAuthorization } from '../../security/call-authorization.ts'
 import { ANONYMOUS, type ClientConnection, type Principal, type RequestContext } from '../../service/request-context.ts'
 
 export interface ClientCall {
@@ -11,6 +12,8 @@ export class CallContext implements RequestContext {
   readonly connection: ClientConnection
   /** Set before a handler sees it. */
   principal: Principal = ANONYMOUS
+  /** Set before a handler sees it, except in calls that need no authentication. */
+  authorization: CallAuthorization | null = null
   readonly #call: ClientCall
   readonly #onEnd: (listener: () => void) => void
   #end: AbortController | null = null

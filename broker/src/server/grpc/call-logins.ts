@@ -1,7 +1,8 @@
 /** Whom calls act for: their header `authorization`, else the certificate of their connection, else ANONYMOUS where that is allowed. */
 import { Metadata } from '@grpc/grpc-js'
-import { asStratalogError, StratalogError } from '@stratalog/proto'
+import { asStratalogError } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
+import { assertAuthorized, type CallAuthorization } from '../../security/call-authorization.ts'
 import { HeaderLogins } from '../../service/header-logins.ts'
 import type { LoginApi } from '../../service/login-api.ts'
 import type { Session } from '../../service/session.ts'
@@ -34,20 +35,26 @@ export class CallLogins {
     this.#headers = new HeaderLogins(logins, clock)
   }
 
-  /** Finds out whom a call acts for. @returns null when that is done already. Errors: SASL_AUTHENTICATION_FAILED. */
+  /**
+   * Finds out whom a call acts for, and watches it until the caller releases `context.authorization`.
+   * @returns null when that is done already. Errors: SASL_AUTHENTICATION_FAILED, that of a veto.
+   */
   identify(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
     if (isOpenToAll(path)) return this.#greet(context, metadata)
     const session = this.#sessionOf(context, metadata)
-    if (!(session instanceof Promise)) {
-      context.principal = session.principal
-      return null
-    }
-    return session.then(({ principal }) => {
-      context.principal = principal
-    })
+    if (session instanceof Promise) return session.then((known) => this.#admit(context, known))
+    this.#admit(context, session)
+    return null
   }
 
-  /** Begins a stream once it is known whom it acts for, and ends it with that session. @param work never throws. */
+  /** As {@link identify}, for a call whose request has not been read yet: it is not watched. */
+  authenticate(path: string, context: CallContext, metadata: Metadata): Promise<unknown> | null {
+    if (isOpenToAll(path)) return this.#greet(context, metadata)
+    const session = this.#sessionOf(context, metadata)
+    return session instanceof Promise ? session : null
+  }
+
+  /** Begins a stream once it is known whom it acts for, and fails it when it is revoked. @param work never throws. */
   begin(path: string, stream: IdentifiedStream, call: IncomingCall, work: () => void): void {
     if (isOpenToAll(path)) {
       void this.#greet(stream.context, call.metadata)
@@ -55,8 +62,15 @@ export class CallLogins {
       return
     }
     const begin = (session: Session): void => {
-      stream.context.principal = session.principal
-      this.#limit(session, stream, call)
+      const authorization = this.#watch(stream.context, session)
+      stream.onClose(() => authorization.release())
+      authorization.onRevoked((error) => stream.fail(error))
+      const { revocation } = authorization
+      if (revocation !== null) {
+        stream.fail(revocation)
+        return
+      }
+      announceLifetime(session, call)
       work()
     }
     const session = this.#sessionOf(stream.context, call.metadata)
@@ -86,14 +100,21 @@ export class CallLogins {
     return this.#headers.sessionOf(context, header === undefined ? null : String(header))
   }
 
-  #limit(session: Session, stream: IdentifiedStream, call: IncomingCall): void {
-    if (!session.mayEnd) return
-    const { remainingMs } = session
-    if (remainingMs !== null) {
-      const head = new Metadata()
-      head.set(LIFETIME_HEADER, String(remainingMs))
-      call.sendMetadata(head)
-    }
-    stream.onClose(this.#logins.whenOver(session, () => stream.fail(new StratalogError('SESSION_ENDED'))))
+  #admit(context: CallContext, session: Session): void {
+    this.#watch(context, session)
+    assertAuthorized(context)
   }
+
+  #watch(context: CallContext, session: Session): CallAuthorization {
+    context.principal = session.principal
+    context.authorization = this.#logins.reauthorizer.watch(context, session)
+    return context.authorization
+  }
+}
+
+function announceLifetime({ remainingMs }: Session, call: IncomingCall): void {
+  if (remainingMs === null) return
+  const head = new Metadata()
+  head.set(LIFETIME_HEADER, String(remainingMs))
+  call.sendMetadata(head)
 }

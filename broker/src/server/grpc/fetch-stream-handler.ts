@@ -93,6 +93,7 @@ export class FetchStreamHandler {
       this.#schedule()
     })
     call.onClose(() => this.#close())
+    call.context.authorization?.onRevoked(() => this.#close())
   }
 
   /** Ends the call with an error, such as SHUTTING_DOWN. */

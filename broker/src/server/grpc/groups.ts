@@ -1,5 +1,6 @@
 /** The Groups service: consumer groups. */
 import { GroupsService, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
+import { whileAuthorized } from '../../security/call-authorization.ts'
 import type { GroupApi, GroupHeartbeat, NamedOffset, TopicPartitions } from '../../service/group-api.ts'
 import type { GroupProgress } from '../../service/group-progress.ts'
 import { invalidField } from '../../service/invalid-field.ts'
@@ -19,7 +20,7 @@ export function bindGroups(server: GrpcServer, groups: GroupApi): void {
   server.unary(GroupsService.findCoordinator, ({ groupId }, context) => groups.findCoordinator(context, groupId))
   server.unary(
     GroupsService.heartbeat,
-    (request, context) => groups.heartbeat(context, heartbeatOf(request)),
+    (request, context) => whileAuthorized(context, groups.heartbeat(context, heartbeatOf(request))),
     GROUP_REQUEST,
   )
   server.unary(
@@ -47,7 +48,10 @@ export function bindGroups(server: GrpcServer, groups: GroupApi): void {
     GroupsService.fetchOffsets,
     async (request, context) => {
       const partitions = request.partitions as TopicPartitions[]
-      const results = await groups.fetchOffsets(context, request.groupId, memberOf(request), partitions)
+      const results = await whileAuthorized(
+        context,
+        groups.fetchOffsets(context, request.groupId, memberOf(request), partitions),
+      )
       return { offsets: results.map(offsetMessage) }
     },
     GROUP_REQUEST,

@@ -152,6 +152,7 @@ export class GrpcServer {
         meter.failed(named.code)
         callback(statusOf(errorForClient(context.connection, named)))
       }
+      context.authorization?.release()
       meter.ended((this.#clock.monotonicMs() - startMs) / 1000)
     }
     this.#register(method, handle, limits, 'unary')
@@ -195,9 +196,17 @@ export class GrpcServer {
     this.#register(method, handle, limits, 'bidi')
   }
 
-  /** For services with a registration of their own. Errors: SASL_AUTHENTICATION_FAILED. */
+  /** For streams with a registration of their own, which fail when they are revoked. Errors: those of {@link CallLogins.identify}. */
   async identify(path: string, call: ServerDuplexStream<unknown, unknown>): Promise<void> {
-    await this.#logins.identify(path, this.#contextOf(call), call.metadata)
+    const context = this.#contextOf(call)
+    try {
+      await this.#logins.identify(path, context, call.metadata)
+    } finally {
+      const release = (): void => context.authorization?.release()
+      if (call.cancelled) release()
+      else call.once('cancelled', release)
+    }
+    context.authorization?.onRevoked((error) => call.emit('error', statusOf(error)))
   }
 
   #register<RequestOut, ResponseIn>(

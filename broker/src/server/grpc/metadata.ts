@@ -1,5 +1,6 @@
 /** The Metadata service: the cluster and its topics. */
 import { MetadataService } from '@stratalog/proto'
+import { whileAuthorized } from '../../security/call-authorization.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { LeaderWait } from '../../service/topic-locator.ts'
 import { brokerMessage, hostMessage, problemMessage, topicsMessage } from './description-messages.ts'
@@ -19,7 +20,7 @@ export function bindMetadata(server: GrpcServer, services: ClientServices): Topi
     return { ...description, hosts: description.hosts.map(hostMessage) }
   })
   server.unary(MetadataService.describeTopics, async (filter, context) => {
-    if (filter.wait) await locator.nextLeader(context, filter.wait as LeaderWait)
+    if (filter.wait) await whileAuthorized(context, locator.nextLeader(context, filter.wait as LeaderWait))
     return topicsMessage(await topics.describe(context, filter))
   })
   server.serverStream(MetadataService.watchTopics, (filter, stream) => watches.open(filter, stream))

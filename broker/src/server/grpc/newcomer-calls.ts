@@ -40,7 +40,7 @@ export function newcomerCalls({ logins, connectionOf, nameError }: NewcomerCalls
         const refuse = (error: unknown): void => {
           guarded.sendStatus(statusOf(errorForClient(connection, nameError(error, path))))
         }
-        const login = logins.identify(path, context, metadata)
+        const login = logins.authenticate(path, context, metadata)
         if (login === null) pass(metadata)
         else login.then(() => pass(metadata), refuse)
       }

@@ -1,5 +1,6 @@
 /** The Queues service: work queues. */
 import { QueuesService, type stratalog } from '@stratalog/proto'
+import { whileAuthorized } from '../../security/call-authorization.ts'
 import type { QueueApi, WorkStart } from '../../service/queue-api.ts'
 import { jobAnswerOf } from '../../service/queues/answer-messages.ts'
 import {
@@ -63,11 +64,8 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return { cancelled: await queues.cancel(context, queue, id) }
   })
   server.unary(QueuesService.requestJob, async ({ queue, key, value, headers, timeoutMs }, context) => {
-    const answer = await queues.request(context, {
-      queue,
-      job: { key: key ?? null, value: value ?? null, headers },
-      timeoutMs,
-    })
+    const job = { key: key ?? null, value: value ?? null, headers }
+    const answer = await whileAuthorized(context, queues.request(context, { queue, job, timeoutMs }))
     return answer === null ? {} : { value: answer }
   })
   server.unary(QueuesService.answerJob, async (request, context) => {
@@ -79,7 +77,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return { ...statsMessage(description), scheduled: description.scheduled, dead: description.dead ?? -1 }
   })
   server.unary(QueuesService.peekJobs, async ({ queue, group, count }, context) => {
-    const deliveries = await queues.peek(context, queue, group, count)
+    const deliveries = await whileAuthorized(context, queues.peek(context, queue, group, count))
     chargeResponse(context, sizeOf(deliveries))
     return { jobs: deliveries.map(jobMessage) }
   })

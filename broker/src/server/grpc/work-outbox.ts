@@ -2,7 +2,7 @@
  * What a worker is to get: gathered for one turn of the event loop, as a message costs as much as dozens of jobs in it.
  */
 import type { StratalogError, stratalog } from '@stratalog/proto'
-import { type Delivery, jobMessage, refusalMessages } from '../../service/queues/queue-messages.ts'
+import { type Delivery, type JobResult, jobMessage, refusalMessages } from '../../service/queues/queue-messages.ts'
 import type { OutboundStream } from '../stream-call.ts'
 
 type WorkResponse = stratalog.v1.WorkResponse.$Properties
@@ -48,6 +48,15 @@ export class WorkOutbox {
     }
     this.#settledCount += errors.length
     this.#add(0)
+  }
+
+  /** Removes the jobs that have not been sent. @returns them, to be given back. */
+  withdrawJobs(): readonly JobResult['delivery'][] {
+    const jobs = [...this.#jobs, ...this.#taken.flatMap(({ jobs }) => jobs ?? [])]
+    this.#jobs = []
+    this.#aheadCount = 0
+    this.#taken = []
+    return jobs.map(({ delivery }) => delivery as JobResult['delivery'])
   }
 
   /** Sends what has gathered, and then the message. */

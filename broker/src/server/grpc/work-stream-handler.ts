@@ -22,6 +22,7 @@ export class WorkStreamHandler {
   #session: WorkSession | null = null
   #early: WorkRequest[] | null = null
   #wantCount = 0
+  #isRevoked = false
   /** How to end the takes that are not answered, by id. */
   readonly #takes = new Map<number, () => void>()
   readonly #outbox: WorkOutbox
@@ -45,6 +46,7 @@ export class WorkStreamHandler {
       })
     })
     call.onClose(() => this.#leave())
+    call.context.authorization?.onRevoked(() => this.#onRevoked())
   }
 
   #onRequest(request: WorkRequest): void {
@@ -72,8 +74,8 @@ export class WorkStreamHandler {
       },
     )
     this.#session = session
-    // The client may have gone in the meantime.
-    if (this.#call.context.signal.aborted) {
+    // The client may have gone, or lost its access, in the meantime.
+    if (this.#call.context.signal.aborted || this.#isRevoked) {
       this.#leave()
       return
     }
@@ -141,6 +143,20 @@ export class WorkStreamHandler {
   #fail(error: StratalogError): void {
     this.#outbox.flush()
     this.#call.fail(error)
+  }
+
+  /** Leaves without waiting for the call to close, which a client that does not read can delay. Unsent jobs keep their attempt. */
+  #onRevoked(): void {
+    this.#isRevoked = true
+    const unsent = this.#outbox.withdrawJobs()
+    this.#outbox.flush()
+    const queue = this.#session?.queue
+    queue?.together(() => {
+      const results = unsent.map((delivery) => ({ delivery, outcome: { kind: 'give-back' } }) as const)
+      // A queue that ends meanwhile redelivers them.
+      queue.settle(results, () => false).catch(() => undefined)
+      this.#leave()
+    })
   }
 
   #leave(): void {

@@ -1,5 +1,7 @@
 /** An answer of server-sent events. */
 import type { ServerResponse } from 'node:http'
+import type { StratalogError } from '@stratalog/proto'
+import { apiErrorOf } from './error-answer.ts'
 import { LastingAnswer } from './lasting-answer.ts'
 import type { UnsentBytes } from './unsent-bytes.ts'
 
@@ -10,5 +12,11 @@ export class EventStream extends LastingAnswer {
 
   send(event: string, data: object = {}): void {
     void this.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`)
+  }
+
+  /** Ends the stream with a `problem` event. */
+  fail(error: StratalogError): void {
+    this.send('problem', apiErrorOf(error))
+    this.end()
   }
 }

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
 import type { CallMeter } from '../../runtime/call-meter.ts'
+import type { CallAuthorization } from '../../security/call-authorization.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import { ANONYMOUS, type ClientConnection, type Principal, type RequestContext } from '../../service/request-context.ts'
 import type { Session } from '../../service/session.ts'
@@ -31,6 +32,8 @@ export class HttpCall implements RequestContext {
   readonly takesQuotaErrors: true = true
   /** Set before a handler sees it. */
   session: Session | null = null
+  /** Set before a handler sees it, except in operations that need no authentication. */
+  authorization: CallAuthorization | null = null
   /** Of the operation; null while that is not known. */
   meter: CallMeter | null = null
   /** Null when the client asks for none. */
@@ -121,7 +124,7 @@ export class HttpCall implements RequestContext {
     return lines
   }
 
-  /** @param end ends an answer that lasts: the login of the client is over, or the broker stops. */
+  /** @param end ends an answer that lasts: the broker stops. */
   onEnd(end: () => void): void {
     this.#endLasting = end
   }

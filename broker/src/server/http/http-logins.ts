@@ -13,6 +13,7 @@ import type { ClientConnection } from '../../service/request-context.ts'
 import type { Session } from '../../service/session.ts'
 import { isOnThisHost } from './browser-guard.ts'
 import type { HttpCall } from './http-call.ts'
+import { watchCall } from './reauthorization.ts'
 
 export const SESSION_COOKIE = 'stratalog-session'
 const SESSION_MS = 12 * 3_600_000
@@ -44,11 +45,7 @@ export class HttpLogins {
     const session = this.#sessionOfCookie(call) ?? (await this.#headers.sessionOf(call, authorization ?? null))
     call.session = session
     call.connection.newcomer?.loggedIn()
-    if (session.mayEnd)
-      call.response.once(
-        'close',
-        this.#logins.whenOver(session, () => call.endLasting()),
-      )
+    watchCall(this.#logins.reauthorizer, call, session)
   }
 
   /** For what everybody may ask. Who has logged in already is known, and a wrong login is no error. */

@@ -28,6 +28,8 @@ export interface KafkaHandler {
   readonly versions: VersionRange
   /** Whether the next request of the connection is begun before this one is answered. Answers keep their order in any case. */
   readonly isPipelined: boolean
+  /** Whether a request may wait for records or for other clients. It is then re-authorized while it waits. */
+  readonly waits: boolean
   /** From this version on clients know the error of a change over their quota. */
   readonly quotaErrorsSince: number
   readonly handle: Handle<unknown, unknown>
@@ -40,8 +42,16 @@ export function kafkaHandler<Request, Response>(
   handle: Handle<Request, Response>,
   {
     isPipelined = false,
+    waits = false,
     quotaErrorsSince = Number.POSITIVE_INFINITY,
-  }: Partial<Pick<KafkaHandler, 'isPipelined' | 'quotaErrorsSince'>> = {},
+  }: Partial<Pick<KafkaHandler, 'isPipelined' | 'waits' | 'quotaErrorsSince'>> = {},
 ): KafkaHandler {
-  return { api, versions, isPipelined, quotaErrorsSince, handle: handle as Handle<unknown, unknown> } as KafkaHandler
+  return {
+    api,
+    versions,
+    isPipelined,
+    waits,
+    quotaErrorsSince,
+    handle: handle as Handle<unknown, unknown>,
+  } as KafkaHandler
 }

@@ -101,6 +101,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     this.#reader = new RequestReader(this.#isNewcomer ? firstLimits : limits, mayBeGenerous, (bytes) =>
       this.#onRequest(bytes),
     )
+    this.#login.authorization.onRevoked(({ message }) => this.#onRevoked(message))
     socket.on('end', () => this.#release())
     socket.on('close', () => this.#release())
     socket.on('timeout', () => this.#onSilence())
@@ -258,12 +259,17 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   }
 
   /** Ends the connection after the answers to what came before. */
-  #refuse(closeReason: string): false {
+  #refuse(closeReason: string, isExpected = false): false {
     this.#stopReading()
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
-    request.answer = { closeReason }
+    request.answer = { closeReason, isExpected }
     this.#queue.add(request)
     return false
+  }
+
+  /** Writes in flight are still acknowledged. The client learns the reason when it authenticates again, as Kafka has no response for it. */
+  #onRevoked(reason: string): void {
+    if (!this.#isDraining) this.#refuse(reason, true)
   }
 
   #stopReading(): void {
@@ -343,6 +349,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   #release(): void {
     this.#isDraining = true
     this.#isEnding = true
+    this.#login.authorization.release()
     this.#queue.close()
     this.#shareSessions.close()
     this.#quotaPause.close()

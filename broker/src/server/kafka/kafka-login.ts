@@ -15,8 +15,11 @@ import {
 } from '@stratalog/kafka'
 import { invariant } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
+import type { CallAuthorization } from '../../security/call-authorization.ts'
 import { type Login, type LoginApi, LoginError, type LoginExchange, type Mechanism } from '../../service/login-api.ts'
+import type { Identity } from '../../service/reauthorizer.ts'
 import { ANONYMOUS, type ClientConnection, type Principal } from '../../service/request-context.ts'
+import type { Session } from '../../service/session.ts'
 import type { KafkaAnswer } from './kafka-answer.ts'
 import { NO_LOGIN, SaslState } from './sasl-state.ts'
 
@@ -38,8 +41,12 @@ const MISSING_SASL =
   'it asks without a login: give the client security.protocol=SASL_SSL (SASL_PLAINTEXT without TLS), sasl.mechanism, a user and a password'
 
 export class KafkaLogin {
+  /** Of the connection, which releases it. An expiry does not revoke it: the client may still re-authenticate. */
+  readonly authorization: CallAuthorization
   readonly #options: KafkaLoginOptions
   readonly #state: SaslState
+  /** Whom the connection acts for; null for nobody. */
+  #session: Session | null
   #exchange: LoginExchange | null = null
   #mechanism: Mechanism | null = null
   #clientId = ''
@@ -50,7 +57,25 @@ export class KafkaLogin {
   constructor(options: KafkaLoginOptions) {
     const { logins, connection } = options
     this.#options = options
-    this.#state = new SaslState(logins.withoutLogin(connection), logins.isOff)
+    this.#session = logins.withoutLogin(connection)
+    this.#state = new SaslState(this.#session, logins.isOff)
+    const isRevoked = (): boolean => this.#session?.isRevoked === true
+    this.authorization = logins.reauthorizer.watch(this, {
+      endsAtMs: null,
+      get isOver() {
+        return isRevoked()
+      },
+    })
+  }
+
+  get connection(): ClientConnection {
+    return this.#options.connection
+  }
+
+  /** Watches a request that waits, under the present session. */
+  watchRequest(request: Identity): CallAuthorization {
+    invariant(this.#session !== null, 'requests that wait are served only within a session')
+    return this.#options.logins.reauthorizer.watch(request, this.#session)
   }
 
   /** Whom requests act for. */
@@ -85,7 +110,7 @@ export class KafkaLogin {
 
   /** To be called before each request is begun. @returns why the connection must end instead, or null. */
   refusalOf(apiKey: number, clientId: string): string | null {
-    const refusal = this.#state.refusalOf(apiKey)
+    const refusal = this.authorization.revocation?.message ?? this.#state.refusalOf(apiKey)
     const { logins, connection } = this.#options
     connection.hasNoLogin = this.#state.isServing && this.#state.session?.mechanism === null
     if (refusal === NO_LOGIN) {
@@ -158,6 +183,7 @@ export class KafkaLogin {
     const session = logins.admitted({ connection, clientId: this.#clientId }, login)
     const refusal = this.#state.loggedIn(session)
     if (refusal !== null) throw new LoginError(refusal)
+    this.#session = session
     this.#exchange = null
     this.#takesBareMessages = false
     return session.remainingMs ?? 0

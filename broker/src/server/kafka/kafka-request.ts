@@ -1,5 +1,6 @@
 /** A request that was received and is not yet answered: its handler's context, and then its answer. */
 import type { KafkaReader, RequestHeader } from '@stratalog/kafka'
+import type { CallAuthorization } from '../../security/call-authorization.ts'
 import type { ClientConnection, Principal } from '../../service/request-context.ts'
 import type { KafkaContext, KafkaHandler } from './handler.ts'
 import type { KafkaAnswer } from './kafka-answer.ts'
@@ -23,6 +24,8 @@ export class KafkaRequest implements KafkaContext {
   readonly correlationId: number
   readonly deadlineMs: number | null = null
   takesQuotaErrors = false
+  /** Null unless its handler waits. */
+  authorization: CallAuthorization | null = null
   /** What the client must wait after the answer, ms. */
   throttleMs = 0
   /** Null unless the request comes from a member of a group. */
@@ -77,6 +80,7 @@ export class KafkaRequest implements KafkaContext {
   /** Nobody waits for the answer any more. */
   abort(): void {
     this.#isOver = true
+    this.authorization?.release()
     this.#end?.abort()
   }
 

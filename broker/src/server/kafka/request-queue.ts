@@ -97,6 +97,7 @@ export class RequestQueue {
       request.answer = { closeReason, isExpected: true }
       return
     }
+    if (handler.waits) request.authorization = request.login.watchRequest(request)
     try {
       const message = readRequest(handler.api, request.apiVersion, reader, { ignoresRest: true })
       const response = handler.handle(request, message)
@@ -142,6 +143,7 @@ export class RequestQueue {
 
   #passOn(request: KafkaRequest): void {
     const { answer } = request
+    request.authorization?.release()
     if (answer !== null && answer !== undefined && 'closeReason' in answer) {
       request.sent()
       if (answer.isExpected) this.#sink.end(answer.closeReason)

@@ -12,6 +12,7 @@ import { isStratalogError } from '@stratalog/proto'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
+import type { Interruption } from '../../security/call-authorization.ts'
 import { LEADERLESS, type LeaderErrors } from '../leader-errors.ts'
 import { decodeRecords, FETCH_RECORDS } from '../peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -77,8 +78,13 @@ export class RecordFetcher {
   /**
    * The bytes of the answer count against the connection's budget and the fetch memory until `context.signal` aborts. Errors: OVERLOADED.
    * @param request was checked, and the client may read all that it names.
+   * @param interruption ends the wait.
    */
-  async fetch({ connection, signal }: Reader, request: RecordRequest): Promise<readonly PartitionRecords[]> {
+  async fetch(
+    { connection, signal }: Reader,
+    request: RecordRequest,
+    interruption?: Interruption,
+  ): Promise<readonly PartitionRecords[]> {
     const wait = new AbortController()
     const { fetchBudget, fetchAccount } = connection
     const reservation = fetchAccount.open()
@@ -92,6 +98,7 @@ export class RecordFetcher {
     this.#waits.add(wait)
     if (signal.aborted) end()
     else signal.addEventListener('abort', end, { once: true })
+    const stopListening = interruption?.(() => wait.abort())
     try {
       if (fetchBudget.isOver) await whenDrained(fetchBudget, wait.signal)
       const answers = await this.#fetch(request, { reservation, signal: wait.signal, hasOlderLeader: false })
@@ -102,6 +109,8 @@ export class RecordFetcher {
     } catch (error) {
       reservation.release()
       throw error
+    } finally {
+      stopListening?.()
     }
   }
 

@@ -1,5 +1,6 @@
 /** All operations of the API, by the id that the description gives them. */
 import type { AnyHandler, HandlerOptions } from '../handlers.ts'
+import { onlyIfAuthorized } from '../reauthorization.ts'
 import { accessHandlers } from './access.ts'
 import { balanceHandlers } from './balance.ts'
 import { brokerHandlers } from './broker.ts'
@@ -16,7 +17,7 @@ import { topicSettingHandlers } from './topic-settings.ts'
 import { topicHandlers } from './topics.ts'
 
 export function allHandlers(options: HandlerOptions): Readonly<Record<string, AnyHandler>> {
-  return {
+  return onlyIfAuthorized({
     ...balanceHandlers(options),
     ...accessHandlers(options),
     ...brokerHandlers(options),
@@ -31,5 +32,5 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...topicHandlers(options),
     ...topicPartitionHandlers(options),
     ...topicSettingHandlers(options),
-  } as Readonly<Record<string, AnyHandler>>
+  } as Readonly<Record<string, AnyHandler>>)
 }

@@ -25,6 +25,7 @@ export function clusterHandlers({ services, settings }: HandlerOptions): Handler
         for (const part of parts) events.send(part)
       })
       events.onClose(stop)
+      call.authorization?.onRevoked((error) => events.fail(error))
       return null
     },
     drainBroker: async (call, { brokerId, dryRun }, { force = false }) =>

@@ -1,6 +1,7 @@
 /** Work queues, for programs with nothing but HTTP. No connection holds a job here: only time ends its lock. */
 
 import type { Job, QueuesOperations } from '@stratalog/proto/http-api'
+import { whileAuthorized } from '../../../security/call-authorization.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { PRIORITIES } from '../../../service/queue-api.ts'
 import type { Delivery, JobResult } from '../../../service/queues/queue-messages.ts'
@@ -47,7 +48,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
       }
     },
     putJob: async (call, { queue, key, priority, delayMs, id, ...times }) => {
-      const record = { key: keyOf(key), value: await call.readBody(), headers: [] }
+      const record = { key: keyOf(key), value: await whileAuthorized(call, call.readBody()), headers: [] }
       const hasPriorities = await queues.ensure(call, queue, priority !== undefined)
       if (priority !== undefined && !hasPriorities) {
         throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without`)
@@ -73,7 +74,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
       return { jobs: (await queues.take(call, { queue, group, lockMs }, count, waitMs)).map(jobAsJson) }
     },
     peekJobs: async (call, { queue, group = '', count }) => {
-      return { jobs: (await queues.peek(call, queue, group, count)).map(jobAsJson) }
+      return { jobs: (await whileAuthorized(call, queues.peek(call, queue, group, count))).map(jobAsJson) }
     },
     purgeQueue: async (call, { queue, group = '' }) => {
       await queues.purge(call, queue, group)
@@ -91,9 +92,9 @@ async function requestJob(
   call: HttpCall,
   { queue, key, timeoutMs }: { readonly queue: string; readonly key?: string; readonly timeoutMs: number },
 ): Promise<null> {
-  const job = { key: keyOf(key), value: await call.readBody(), headers: [] }
+  const job = { key: keyOf(key), value: await whileAuthorized(call, call.readBody()), headers: [] }
   await queues.ensure(call, queue, false)
-  const answer = await queues.request(call, { queue, job, timeoutMs })
+  const answer = await whileAuthorized(call, queues.request(call, { queue, job, timeoutMs }))
   call.send(200, { 'content-type': 'application/octet-stream' }, answer ?? Buffer.alloc(0))
   return null
 }

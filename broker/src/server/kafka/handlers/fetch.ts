@@ -5,6 +5,7 @@
  */
 import { type Draft, Fetch, type FetchRequest, type FetchResponse, KAFKA_ERRORS } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { revocationOf } from '../../../security/call-authorization.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { BatchQuery, PartitionBatches } from '../../../service/partition-fetch.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
@@ -38,7 +39,7 @@ const KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
 ])
 
 export function fetchHandlers(services: FetchServices): readonly KafkaHandler[] {
-  return [kafkaHandler(Fetch, [4, 18], (context, request) => fetch(services, context, request))]
+  return [kafkaHandler(Fetch, [4, 18], (context, request) => fetch(services, context, request), { waits: true })]
 }
 
 async function fetch(
@@ -62,6 +63,8 @@ async function fetch(
   const { partitions, release } = await api.fetchBatches(context, { queries, ...limits, isFollower })
   context.onSent(release)
   const leaders = new NamedLeaders(addresses, context)
+  // After an expiry the client may re-authenticate on this connection, so it gets no error, but no records either.
+  const hasSessionEnded = revocationOf(context) !== null
   let place = 0
   const responses = request.topics.map(({ topic, topicId, partitions: asked }) => ({
     topic,
@@ -71,7 +74,11 @@ async function fetch(
       if (error !== undefined) return refusalOf(partition, error, context, leaders)
       const found = partitions[place++]!
       if (found.error !== null) return refusalOf(partition, found.error, context, leaders)
-      return batchesOf(partition, found, isolation === 'committed')
+      return batchesOf(
+        partition,
+        hasSessionEnded ? { ...found, chunks: [], aborted: [] } : found,
+        isolation === 'committed',
+      )
     }),
   }))
   return { responses, nodeEndpoints: context.apiVersion >= ENDPOINTS_SINCE ? leaders.nodeEndpoints : [] }

@@ -1,9 +1,10 @@
 /** JoinGroup, SyncGroup, Heartbeat, LeaveGroup: members of groups that assign their partitions among themselves. */
-import { Heartbeat, JoinGroup, LeaveGroup, SyncGroup } from '@stratalog/kafka'
+import { Heartbeat, JoinGroup, KAFKA_ERRORS, LeaveGroup, SyncGroup } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { revocationOf, whileAuthorized } from '../../../security/call-authorization.ts'
 import type { ClassicGroupApi, ClassicIdentity } from '../../../service/classic-group-api.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
-import { type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 /** From this version on a new member is given its id before it joins. */
 const ID_FIRST_VERSION = 4
@@ -13,55 +14,68 @@ const SKIP_ASSIGNMENT_VERSION = 9
 const NULL_PROTOCOL_VERSION = 7
 /** From this version on several members can leave at once, and each gets an answer. */
 const LEAVES_VERSION = 3
+const WAITS = { waits: true } as const
 
 export function groupMemberHandlers(groups: ClassicGroupApi): readonly KafkaHandler[] {
   return [joinHandler(groups), syncHandler(groups), heartbeatHandler(groups), leaveHandler(groups)]
 }
 
 function joinHandler(groups: ClassicGroupApi): KafkaHandler {
-  return kafkaHandler(JoinGroup, [0, 9], async (context, request) => {
-    const { groupId, memberId, groupInstanceId, protocolType, sessionTimeoutMs, rebalanceTimeoutMs } = request
-    context.heartbeatsWithin(sessionTimeoutMs)
-    try {
-      const answer = await groups.join(context, {
-        ...{ groupId, memberId, instanceId: groupInstanceId, protocolType, sessionTimeoutMs },
-        // Version 0 has no time of its own for it.
-        rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
-        // The request's bytes are a view of its frame, and these are kept.
-        protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
-        takesIdFirst: context.apiVersion >= ID_FIRST_VERSION,
-        canSkipAssignment: context.apiVersion >= SKIP_ASSIGNMENT_VERSION,
-      })
-      return {
-        generationId: answer.generation,
-        protocolType: answer.protocolType,
-        protocolName: answer.protocol,
-        leader: answer.leaderId,
-        skipAssignment: answer.skipsAssignment,
-        memberId: answer.memberId,
-        members: answer.members.map(({ instanceId, ...member }) => ({ ...member, groupInstanceId: instanceId })),
+  return kafkaHandler(
+    JoinGroup,
+    [0, 9],
+    async (context, request) => {
+      const { groupId, memberId, groupInstanceId, protocolType, sessionTimeoutMs, rebalanceTimeoutMs } = request
+      context.heartbeatsWithin(sessionTimeoutMs)
+      try {
+        const joining = groups.join(context, {
+          ...{ groupId, memberId, instanceId: groupInstanceId, protocolType, sessionTimeoutMs },
+          // Version 0 has no time of its own for it.
+          rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
+          // The request's bytes are a view of its frame, and these are kept.
+          protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
+          takesIdFirst: context.apiVersion >= ID_FIRST_VERSION,
+          canSkipAssignment: context.apiVersion >= SKIP_ASSIGNMENT_VERSION,
+        })
+        const answer = await whileAuthorized(context, joining)
+        return {
+          generationId: answer.generation,
+          protocolType: answer.protocolType,
+          protocolName: answer.protocol,
+          leader: answer.leaderId,
+          skipAssignment: answer.skipsAssignment,
+          memberId: answer.memberId,
+          members: answer.members.map(({ instanceId, ...member }) => ({ ...member, groupInstanceId: instanceId })),
+        }
+      } catch (error) {
+        const protocolName = context.apiVersion >= NULL_PROTOCOL_VERSION ? null : ''
+        const givenId = isStratalogError(error, 'MEMBER_ID_REQUIRED') ? error.metadata['memberId'] : undefined
+        return { errorCode: waitErrorCode(context, error), protocolName, memberId: givenId ?? memberId }
       }
-    } catch (error) {
-      const protocolName = context.apiVersion >= NULL_PROTOCOL_VERSION ? null : ''
-      const givenId = isStratalogError(error, 'MEMBER_ID_REQUIRED') ? error.metadata['memberId'] : undefined
-      return { errorCode: coordinatorErrorCode(error), protocolName, memberId: givenId ?? memberId }
-    }
-  })
+    },
+    WAITS,
+  )
 }
 
 function syncHandler(groups: ClassicGroupApi): KafkaHandler {
-  return kafkaHandler(SyncGroup, [0, 5], async (context, request) => {
-    const { groupId, protocolType, protocolName, assignments } = request
-    try {
-      const answer = await groups.sync(context, {
-        ...{ groupId, ...identityOf(request), protocolType, protocol: protocolName },
-        assignments: new Map(assignments.map(({ memberId, assignment }) => [memberId, Buffer.from(assignment)])),
-      })
-      return { protocolType: answer.protocolType, protocolName: answer.protocol, assignment: answer.assignment }
-    } catch (error) {
-      return { errorCode: coordinatorErrorCode(error) }
-    }
-  })
+  return kafkaHandler(
+    SyncGroup,
+    [0, 5],
+    async (context, request) => {
+      const { groupId, protocolType, protocolName, assignments } = request
+      try {
+        const syncing = groups.sync(context, {
+          ...{ groupId, ...identityOf(request), protocolType, protocol: protocolName },
+          assignments: new Map(assignments.map(({ memberId, assignment }) => [memberId, Buffer.from(assignment)])),
+        })
+        const answer = await whileAuthorized(context, syncing)
+        return { protocolType: answer.protocolType, protocolName: answer.protocol, assignment: answer.assignment }
+      } catch (error) {
+        return { errorCode: waitErrorCode(context, error) }
+      }
+    },
+    WAITS,
+  )
 }
 
 function heartbeatHandler(groups: ClassicGroupApi): KafkaHandler {
@@ -94,6 +108,12 @@ function leaveHandler(groups: ClassicGroupApi): KafkaHandler {
       return { errorCode: coordinatorErrorCode(error) }
     }
   })
+}
+
+/** A member whose session has ended joins again, which it can do only after it has re-authenticated. */
+function waitErrorCode(context: KafkaContext, error: unknown): number {
+  const hasSessionEnded = revocationOf(context) !== null && !isStratalogError(error, 'GROUP_AUTHORIZATION_FAILED')
+  return hasSessionEnded ? KAFKA_ERRORS.REBALANCE_IN_PROGRESS : coordinatorErrorCode(error)
 }
 
 function identityOf(request: {

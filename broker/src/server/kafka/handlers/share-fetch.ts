@@ -16,18 +16,26 @@ import {
   type ShareFetchRequest,
   type ShareFetchResponse,
 } from '@stratalog/kafka'
-import { isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
+import { isStratalogError, messageOf, type StratalogError, withResolvers } from '@stratalog/proto'
+import { interruptionOf, revocationOf } from '../../../security/call-authorization.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
+import type { JobBatches } from '../../../service/share-groups/job-batches.ts'
 import type { JobResult } from '../../../service/share-groups/share-api.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { NamedLeaders } from '../named-topic.ts'
 import { type AcknowledgedPartition, acknowledge } from '../share-acknowledgements.ts'
-import { CLOSING_EPOCH, type SharePlace, type ShareSession } from '../share-sessions.ts'
+import { CLOSING_EPOCH, type SharePlace, ShareSession } from '../share-sessions.ts'
 
 export type ShareFetchServices = Pick<ClientServices, 'shares' | 'topicNames' | 'addresses'>
 
 type PartitionAnswer = Draft<ShareFetchResponse['responses'][number]['partitions'][number]>
+
+interface ReadableTopic {
+  readonly name: string
+  readonly topicId: string
+  readonly partitions: number[]
+}
 
 const OPENING_EPOCH = 0
 /** Consumers stop at any other. */
@@ -42,7 +50,9 @@ const KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
 
 export function shareFetchHandlers(services: ShareFetchServices): readonly KafkaHandler[] {
   return [
-    kafkaHandler(ShareFetch, [1, 2], (context, request) => new ShareRequest(services, context).fetch(request)),
+    kafkaHandler(ShareFetch, [1, 2], (context, request) => new ShareRequest(services, context).fetch(request), {
+      waits: true,
+    }),
     kafkaHandler(ShareAcknowledge, [1, 2], (context, request) =>
       new ShareRequest(services, context).acknowledge(request),
     ),
@@ -156,20 +166,8 @@ class ShareRequest {
     const topics = this.#readableTopics(session)
     if (session.unsent().length === 0 && topics.length > 0) {
       const hasNews = this.#answers.size > 0
-      const { groupId } = session
-      const asked = topics.map(({ name, partitions }) => ({ queue: name, partitions }))
       try {
-        const taken = await shares.take(this.#context, {
-          groupId,
-          topics: asked,
-          count: maxRecords,
-          waitMs: hasNews ? 0 : maxWaitMs,
-        })
-        const lockedUntilMs = shares.nowMs() + taken.lockMs
-        session.lockMs = taken.lockMs
-        for (const [i, { epoch, runs }] of taken.topics.entries()) {
-          for (const run of runs) session.add(topics[i]!.topicId, run, epoch, lockedUntilMs)
-        }
+        await this.#acquire(session, topics, maxRecords, hasNews ? 0 : maxWaitMs)
       } catch (error) {
         if (!isStratalogError(error)) throw error
         // The coordinator is changing, or its queue was closed: the client asks again.
@@ -178,13 +176,57 @@ class ShareRequest {
     }
     if (session.isClosed) await this.#release(session)
     else await this.#send(session, maxBytes, untilMs)
-    return null
+    // After the end of its session the client gets no error: it may re-authenticate on this connection.
+    const revocation = revocationOf(this.#context)
+    if (revocation?.code !== 'GROUP_AUTHORIZATION_FAILED') return null
+    return { errorCode: kafkaErrorCode(revocation), errorMessage: revocation.message }
+  }
+
+  /** Waits for records and adds them to the session. If the member loses its access first, they are given back when they arrive. */
+  async #acquire(
+    session: ShareSession,
+    topics: readonly ReadableTopic[],
+    count: number,
+    waitMs: number,
+  ): Promise<void> {
+    const { shares } = this.#services
+    const { groupId } = session
+    const asked = topics.map(({ name, partitions }) => ({ queue: name, partitions }))
+    const taking = shares.take(this.#context, { groupId, topics: asked, count, waitMs })
+    const addTo = (holder: ShareSession, taken: Awaited<typeof taking>): void => {
+      const lockedUntilMs = shares.nowMs() + taken.lockMs
+      holder.lockMs = taken.lockMs
+      for (const [i, { epoch, runs }] of taken.topics.entries()) {
+        for (const run of runs) holder.add(topics[i]!.topicId, run, epoch, lockedUntilMs)
+      }
+    }
+    const hasLostTopic = (): boolean => topics.some(({ topicId }) => this.#denialOf(topicId) !== null)
+    const interrupted = withResolvers<null>()
+    const stopListening = interruptionOf(this.#context, hasLostTopic)(() => interrupted.resolve(null))
+    const taken = await Promise.race([taking, interrupted.promise]).finally(stopListening)
+    if (taken !== null) {
+      addTo(session, taken)
+      return
+    }
+    // Adds the errors of the lost topics to the response.
+    this.#readableTopics(session)
+    const abandoned = new ShareSession(groupId, session.memberId)
+    taking
+      .then((late) => addTo(abandoned, late))
+      .then(() => this.#release(abandoned))
+      .catch(() => undefined)
+  }
+
+  /** Why the member must not get records of this topic now, or null. */
+  #denialOf(topicId: string): StratalogError | null {
+    const name = revocationOf(this.#context) ?? this.#services.topicNames.of(this.#context, 'read', topicId)
+    return isStratalogError(name) ? name : null
   }
 
   /** Topics with the partitions that this broker leads. The others are answered with the reason. */
-  #readableTopics(session: ShareSession): { name: string; topicId: string; partitions: number[] }[] {
+  #readableTopics(session: ShareSession): ReadableTopic[] {
     const { topicNames, shares } = this.#services
-    const topics = new Map<string, { name: string; topicId: string; partitions: number[] }>()
+    const topics = new Map<string, ReadableTopic>()
     for (const { topicId, partition } of session.partitions()) {
       const name = topicNames.of(this.#context, 'read', topicId)
       const refusal = isStratalogError(name) ? name : shares.refusalOf({ name, topicId }, partition)
@@ -204,6 +246,7 @@ class ShareRequest {
     const { shares, topicNames } = this.#services
     const reservation = this.#context.connection.fetchAccount.open()
     this.#context.onSent(() => reservation.release())
+    const found: (SharePlace & JobBatches)[] = []
     let bytes = 0
     for (const { topicId, partition, offsets } of session.unsent()) {
       if (bytes >= maxBytes) break
@@ -212,13 +255,10 @@ class ShareRequest {
         const name = topicNames.of(this.#context, 'read', topicId)
         if (isStratalogError(name)) throw name
         const read = { topic: { name, topicId }, partition, offsets, maxBytes: maxBytes - bytes, untilMs }
-        const { chunks, sizeBytes, endOffset } = await shares.read(this.#context, read, reservation)
-        bytes += sizeBytes
-        const acquiredRecords = session.sent(place, endOffset).map(({ firstOffset, lastOffset, attempt }) => {
-          return { firstOffset, lastOffset, deliveryCount: attempt }
-        })
-        this.#answer(topicId, partition, { records: chunks, acquiredRecords })
-        const isCutShort = endOffset <= offsets.at(-1)!
+        const batches = await shares.read(this.#context, read, reservation)
+        bytes += batches.sizeBytes
+        found.push({ ...place, ...batches })
+        const isCutShort = batches.endOffset <= offsets.at(-1)!
         if (isCutShort) break
       } catch (error) {
         if (!isStratalogError(error)) throw error
@@ -226,11 +266,31 @@ class ShareRequest {
         this.#refuse(place, error)
       }
     }
+    this.#deliver(session, found)
     shares.spend(this.#context, bytes)
     reservation.markSending()
   }
 
-  /** The partition has moved to another leader since: from there the records can be had, and nobody has seen them yet. */
+  /** Synchronous, so that the check of the member's access still holds when the response is sent. */
+  #deliver(session: ShareSession, found: readonly (SharePlace & JobBatches)[]): void {
+    for (const { topicId, partition, chunks, endOffset } of found) {
+      if (this.#denialOf(topicId) !== null) continue
+      const acquiredRecords = session
+        .sent({ topicId, partition }, endOffset)
+        .map(({ attempt, firstOffset, lastOffset }) => {
+          return { firstOffset, lastOffset, deliveryCount: attempt }
+        })
+      this.#answer(topicId, partition, { records: chunks, acquiredRecords })
+    }
+    for (const { offsets, ...place } of session.unsent()) {
+      const denial = this.#denialOf(place.topicId)
+      if (denial === null) continue
+      if (denial.code === 'TOPIC_AUTHORIZATION_FAILED') this.#refuse(place, denial)
+      void this.#giveBack(session, place, offsets)
+    }
+  }
+
+  /** For records that were never sent, such as those of a partition whose leader has changed: they keep their attempt. */
   async #giveBack(session: ShareSession, place: SharePlace, offsets: readonly number[]): Promise<void> {
     const deliveries = offsets.flatMap((offset) => {
       const held = session.find(place, offset)
@@ -242,11 +302,11 @@ class ShareRequest {
 
   /** Others may have the records at once. */
   async #release(session: ShareSession): Promise<void> {
-    await Promise.all(
-      session.release().map(({ topicId, deliveries }) => {
-        return this.#settle(session.groupId, topicId, deliveries, { kind: 'retry', delayMs: 0 })
-      }),
-    )
+    const unsent = session.unsent().map(({ offsets, ...place }) => this.#giveBack(session, place, offsets))
+    const sent = session.release().map(({ topicId, deliveries }) => {
+      return this.#settle(session.groupId, topicId, deliveries, { kind: 'retry', delayMs: 0 })
+    })
+    await Promise.all([...unsent, ...sent])
   }
 
   async #settle(
@@ -256,8 +316,8 @@ class ShareRequest {
     outcome: JobResult['outcome'],
   ): Promise<void> {
     const { shares, topicNames } = this.#services
-    const name = topicNames.of(this.#context, 'read', topicId)
-    if (isStratalogError(name)) return
+    const name = topicNames.unchecked(topicId)
+    if (name === null) return
     try {
       await shares.settle(
         this.#context,

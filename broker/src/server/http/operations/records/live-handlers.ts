@@ -2,9 +2,9 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
+import { assertAuthorized, whileAuthorized } from '../../../../security/call-authorization.ts'
 import type { FetchApi } from '../../../../service/fetch-api.ts'
 import type { LiveRecords } from '../../../../service/record-search/live-records.ts'
-import { apiErrorOf } from '../../error-answer.ts'
 import type { EventStream } from '../../event-stream.ts'
 import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
@@ -15,20 +15,18 @@ const UNSENT_CHECK_MS = 100
 export function liveHandlers(fetch: Pick<FetchApi, 'follow'>): Pick<Handlers<RecordsOperations>, 'followRecords'> {
   return {
     followRecords: async (call, { topic, filter }) => {
-      const live = await fetch.follow(call, topic, filter)
+      const live = await whileAuthorized(call, fetch.follow(call, topic, filter))
       const events = call.openEvents()
-      void send(call, live, events).catch((error: unknown) => {
-        events.send('problem', apiErrorOf(asStratalogError(error)))
-        events.end()
-      })
+      whileAuthorized(call, send(call, live, events)).catch((error: unknown) => events.fail(asStratalogError(error)))
       return null
     },
   }
 }
 
-async function send({ signal }: HttpCall, live: LiveRecords, events: EventStream): Promise<void> {
+async function send(call: HttpCall, live: LiveRecords, events: EventStream): Promise<void> {
   for await (const { records, committedCount, share } of live.events()) {
+    assertAuthorized(call)
     events.send('records', { records: records.map(foundAsJson), committedCount, share })
-    while (events.unsentBytes > 0 && !signal.aborted) await pause(UNSENT_CHECK_MS)
+    while (events.unsentBytes > 0 && !call.signal.aborted) await pause(UNSENT_CHECK_MS)
   }
 }

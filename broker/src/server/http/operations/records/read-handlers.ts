@@ -1,5 +1,6 @@
 /** Reads a partition forwards, searches a topic backwards, and shows how much there is when. */
 import type { RecordsOperations } from '@stratalog/proto/http-api'
+import { whileAuthorized } from '../../../../security/call-authorization.ts'
 import type { FetchApi } from '../../../../service/fetch-api.ts'
 import { decodeRecords } from '../../../../service/peer-requests.ts'
 import { apiErrorOf } from '../../error-answer.ts'
@@ -30,7 +31,7 @@ export function readingHandlers(
     },
     searchRecords: async (call, { topic, filter, cursor = null, before, limit }) => {
       const beforeMs = before === undefined ? null : readTime('before', before)
-      const answer = await fetch.searchRecords(call, { topic, filter, cursor, beforeMs, limit })
+      const answer = await whileAuthorized(call, fetch.searchRecords(call, { topic, filter, cursor, beforeMs, limit }))
       return {
         records: answer.matches.map(foundAsJson),
         searchedCount: answer.recordCount,
@@ -40,7 +41,7 @@ export function readingHandlers(
       }
     },
     readActivity: async (call, { topic, parts }) => {
-      const { startAtMs, endAtMs, counts, problems } = await fetch.activity(call, topic, parts)
+      const { startAtMs, endAtMs, counts, problems } = await whileAuthorized(call, fetch.activity(call, topic, parts))
       return { startAtMs, endAtMs, counts: [...counts], problems: problems.map(apiErrorOf) }
     },
   }

@@ -1,6 +1,7 @@
 /** Sends all records of a topic from a position on, as fast as the client takes them. */
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
+import { assertAuthorized, whileAuthorized } from '../../../../security/call-authorization.ts'
 import type { FetchApi } from '../../../../service/fetch-api.ts'
 import type { RecordTail, TailPiece } from '../../../../service/record-search/record-tail.ts'
 import type { Handlers } from '../../handlers.ts'
@@ -19,15 +20,15 @@ export function tailHandlers(
     tailRecords: async (call, { topic, filter, from }) => {
       const lastId = String(call.request.headers[LAST_EVENT_ID] ?? '')
       const start = lastId === '' ? readTailPositions('from', from) : readTailPositions(LAST_EVENT_ID, lastId)
-      const tail = await fetch.tail(call, { topic, filter, from: start, isEndless: true })
+      const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, isEndless: true }))
       const output = outputOf(call, tail)
-      if (output !== null) void send(tail, output)
+      if (output !== null) void send(call, tail, output)
       return null
     },
     readLines: async (call, { topic, filter, from, follow }) => {
       const start = readTailPositions('from', from)
-      const tail = await fetch.tail(call, { topic, filter, from: start, isEndless: follow })
-      void send(tail, new TailLines(call.openLines()))
+      const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, isEndless: follow }))
+      void send(call, tail, new TailLines(call.openLines()))
       return null
     },
   }
@@ -43,15 +44,20 @@ function outputOf(call: HttpCall, tail: RecordTail): TailOutput | null {
   return output
 }
 
-async function send(tail: RecordTail, output: TailOutput): Promise<void> {
+async function send(call: HttpCall, tail: RecordTail, output: TailOutput): Promise<void> {
   try {
-    for await (const piece of tail.pieces()) {
-      if (!output.isOpen) break
-      await output.send(partOf(piece, tail))
-    }
+    await whileAuthorized(call, sendPieces(call, tail, output))
     output.end(null)
   } catch (error) {
     output.end(asStratalogError(error))
+  }
+}
+
+async function sendPieces(call: HttpCall, tail: RecordTail, output: TailOutput): Promise<void> {
+  for await (const piece of tail.pieces()) {
+    if (!output.isOpen) break
+    assertAuthorized(call)
+    await output.send(partOf(piece, tail))
   }
 }
 

@@ -50,8 +50,8 @@ export class TailEvents implements TailOutput {
   }
 
   end(error: StratalogError | null): void {
-    if (error !== null) this.#events.send('problem', apiErrorOf(error))
-    this.#events.end()
+    if (error === null) this.#events.end()
+    else this.#events.fail(error)
   }
 }
 

@@ -7,6 +7,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
+import { whileAuthorized } from '../../../../security/call-authorization.ts'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce-api.ts'
 import { apiErrorOf, httpStatusOf, retryHeaders } from '../../error-answer.ts'
@@ -22,7 +23,7 @@ export function writingHandlers(
 ): Pick<Handlers<RecordsOperations>, 'writeRecords' | 'writeLines' | 'writeValue'> {
   return {
     writeRecords: async (call, { topic }) => {
-      const request = await readNewRecords(await call.readText())
+      const request = await readNewRecords(await whileAuthorized(call, call.readText()))
       const traced = { ...request, records: withTrace(request.records, call.request.headers) }
       const results = await produce.appendRecords(call, { topic, partition: null, timeoutMs: 0, ...traced })
       const records = results.map(writtenRecord)

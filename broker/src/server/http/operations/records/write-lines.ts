@@ -9,6 +9,7 @@
 import { isUtf8 } from 'node:buffer'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LinesAnswer, LinesFailure } from '@stratalog/proto/http-api'
+import { assertAuthorized, whileAuthorized } from '../../../../security/call-authorization.ts'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord, RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce-api.ts'
@@ -47,6 +48,7 @@ export async function writeLines(
     await write([])
     for await (const lines of batchesOf(call)) {
       nextLine = lines[0]!.number
+      assertAuthorized(call)
       const { records, fault } = recordsOf(lines)
       const results = records.length === 0 ? [] : await append(write, records)
       const place = results.findIndex(({ error }) => error !== null)
@@ -111,8 +113,8 @@ function recordOf({ number, bytes }: Line): PlainRecord {
 }
 
 /** Lines that are not empty. Errors: MESSAGE_TOO_LARGE, OVERLOADED; that of the request when the client is gone. */
-async function* batchesOf({ request, connection }: HttpCall): AsyncGenerator<readonly Line[], void, undefined> {
-  const { produceBudget } = connection
+async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void, undefined> {
+  const { produceBudget } = call.connection
   let lines: Line[] = []
   let number = 1
   let pieces: Buffer[] = []
@@ -129,7 +131,7 @@ async function* batchesOf({ request, connection }: HttpCall): AsyncGenerator<rea
     number++
   }
   try {
-    for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+    for await (const chunk of chunksOf(call)) {
       if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
       hold(heldBytes + chunk.length)
       let start = 0
@@ -157,6 +159,21 @@ async function* batchesOf({ request, connection }: HttpCall): AsyncGenerator<rea
     if (lines.length > 0) yield lines
   } finally {
     hold(0)
+  }
+}
+
+/** The body. A revocation ends it even while the client sends nothing. */
+async function* chunksOf(call: HttpCall): AsyncGenerator<Buffer, void, undefined> {
+  const chunks: AsyncIterator<Buffer> = call.request.iterator({ destroyOnReturn: false })
+  try {
+    for (;;) {
+      const { done, value } = await whileAuthorized(call, chunks.next())
+      if (done) return
+      yield value
+    }
+  } finally {
+    // Not awaited: it is queued behind a read that may never complete.
+    chunks.return?.().catch(() => undefined)
   }
 }
 

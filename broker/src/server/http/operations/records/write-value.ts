@@ -1,6 +1,7 @@
 /** Writes the body of a request as one record: a file, or what another system posts and nobody can change, such as a webhook. */
 import type { IncomingMessage } from 'node:http'
 import type { WriteValueParameters, WrittenRecord } from '@stratalog/proto/http-api'
+import { whileAuthorized } from '../../../../security/call-authorization.ts'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce-api.ts'
@@ -26,7 +27,7 @@ export async function writeValue(
     headers: headersOf(call.request, parameters.headers),
     ...(partition === undefined ? {} : { partition }),
     ...(timestamp === undefined ? {} : { timestampMs: timestamp }),
-    value: await call.readBody(),
+    value: await whileAuthorized(call, call.readBody()),
   }
   const records = withTrace([record], call.request.headers)
   const request = { topic, partition: null, acks: 'all', timeoutMs: 0, records } as const

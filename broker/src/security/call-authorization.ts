@@ -1,0 +1,158 @@
+/**
+ * The authorization of one open call, stream or connection: the session that it runs under and the permissions that it was granted.
+ *
+ * `AccessControl.assert` records each permission here, so handlers do not list them again. `Reauthorizer` re-checks them.
+ * Invariant: a revocation is final, and every listener hears of it exactly once.
+ */
+import type { StratalogError } from '@stratalog/proto'
+
+/** Returns the reason for a denial, or null. */
+export type Check = () => StratalogError | null
+
+/** Subscribes to an event that happens at most once; calls `listener` immediately if it has happened. Returns the unsubscribe function. */
+export type Interruption = (listener: () => void) => () => void
+
+type RevocationListener = (error: StratalogError) => void
+
+const NOTHING = (): void => undefined
+
+export class CallAuthorization {
+  readonly #checkIdentity: Check
+  readonly #onRelease: (authorization: CallAuthorization) => void
+  /** By permission. Null until the first one. */
+  #permissions: Map<string, Check> | null = null
+  readonly #listeners: RevocationListener[] = []
+  #recheckListeners: Set<() => void> | null = null
+  #revocation: StratalogError | null = null
+
+  constructor(checkIdentity: Check, onRelease: (authorization: CallAuthorization) => void) {
+    this.#checkIdentity = checkIdentity
+    this.#onRelease = onRelease
+  }
+
+  /** Why the call must not continue, or null. Does not depend on a timer: a session that expired a moment ago counts. */
+  get revocation(): StratalogError | null {
+    return this.#revocation ?? this.#checkIdentity()
+  }
+
+  /** The whole call is revoked when `check` fails. @param permission identifies the check, which is kept once. */
+  require(permission: string, check: Check): void {
+    this.#permissions ??= new Map()
+    this.#permissions.set(permission, check)
+  }
+
+  /**
+   * Calls `listener` synchronously on revocation, or immediately after one. The last listener is called first, so a handler cleans up
+   * before its protocol ends the call. @returns the unsubscribe function.
+   */
+  onRevoked(listener: RevocationListener): () => void {
+    if (this.#revocation !== null) {
+      listener(this.#revocation)
+      return NOTHING
+    }
+    this.#listeners.push(listener)
+    return () => {
+      const index = this.#listeners.indexOf(listener)
+      if (index !== -1) this.#listeners.splice(index, 1)
+    }
+  }
+
+  /** Calls `listener` after each re-check that the call survives, for parts that are authorized separately. @returns the unsubscribe function. */
+  onRecheck(listener: () => void): () => void {
+    this.#recheckListeners ??= new Set()
+    const listeners = this.#recheckListeners.add(listener)
+    return () => void listeners.delete(listener)
+  }
+
+  /** Checks the identity and every recorded permission. */
+  recheck(): void {
+    if (this.#revocation !== null) return
+    const denial = this.#checkIdentity() ?? this.#firstDenial()
+    if (denial === null) {
+      for (const listener of [...(this.#recheckListeners ?? [])]) listener()
+      return
+    }
+    this.#revocation = denial
+    this.release()
+    for (const listener of this.#listeners.splice(0).reverse()) listener(denial)
+  }
+
+  /** The call has ended: it is no longer re-checked. Idempotent. */
+  release(): void {
+    this.#onRelease(this)
+  }
+
+  #firstDenial(): StratalogError | null {
+    for (const check of this.#permissions?.values() ?? []) {
+      const denial = check()
+      if (denial !== null) return denial
+    }
+    return null
+  }
+}
+
+/** A request context. Without an authorization, such as in the broker's own calls, nothing is ever revoked. */
+export interface Revocable {
+  readonly authorization?: CallAuthorization | null
+}
+
+export function revocationOf({ authorization }: Revocable): StratalogError | null {
+  return authorization?.revocation ?? null
+}
+
+/** Errors: the revocation of the call. */
+export function assertAuthorized(context: Revocable): void {
+  const revocation = revocationOf(context)
+  if (revocation !== null) throw revocation
+}
+
+/**
+ * Settles as `wait` does, but rejects as soon as the call is revoked. `wait` is not cancelled; it ends with the signal of the call.
+ *
+ * @param onUndelivered receives a result that the caller does not get, to give back what it holds.
+ */
+export function whileAuthorized<Result>(
+  context: Revocable,
+  wait: Promise<Result>,
+  onUndelivered: (result: Result) => void = NOTHING,
+): Promise<Result> {
+  const { authorization } = context
+  if (!authorization) return wait
+  return new Promise((resolve, reject) => {
+    const unsubscribe = authorization.onRevoked(reject)
+    const onResult = (result: Result): void => {
+      const { revocation } = authorization
+      if (revocation === null) {
+        resolve(result)
+        return
+      }
+      reject(revocation)
+      onUndelivered(result)
+    }
+    void wait.then(onResult, reject).finally(unsubscribe)
+  })
+}
+
+/** Happens when the call is revoked, or when a re-check finds that it has lost a part that is authorized separately. */
+export function interruptionOf({ authorization }: Revocable, hasLostPart: () => boolean): Interruption {
+  if (!authorization) return () => NOTHING
+  return (listener) => {
+    if (authorization.revocation !== null || hasLostPart()) {
+      listener()
+      return NOTHING
+    }
+    const interrupt = (): void => {
+      unsubscribe()
+      listener()
+    }
+    const stopRevocations = authorization.onRevoked(interrupt)
+    const stopRechecks = authorization.onRecheck(() => {
+      if (hasLostPart()) interrupt()
+    })
+    const unsubscribe = (): void => {
+      stopRevocations()
+      stopRechecks()
+    }
+    return unsubscribe
+  }
+}

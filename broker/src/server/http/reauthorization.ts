@@ -1,0 +1,28 @@
+/** Connects HTTP requests to the broker's re-authorization. Operations that stream or wait react to it with `whileAuthorized`. */
+import { assertAuthorized } from '../../security/call-authorization.ts'
+import type { Reauthorizer } from '../../service/reauthorizer.ts'
+import type { Session } from '../../service/session.ts'
+import type { HttpCall } from './http-call.ts'
+
+type Handler = (call: HttpCall, parameters: object, body: unknown) => object | null | Promise<object | null>
+
+/** Watches an authenticated request until it ends. Errors: that of a veto. */
+export function watchCall(reauthorizer: Reauthorizer, call: HttpCall, session: Session): void {
+  const authorization = reauthorizer.watch(call, session)
+  call.authorization = authorization
+  if (call.signal.aborted) authorization.release()
+  else call.signal.addEventListener('abort', () => authorization.release(), { once: true })
+  assertAuthorized(call)
+}
+
+/** A client is authenticated before its body is read, and can take its time to send it. These handlers check it again afterwards. */
+export function onlyIfAuthorized(handlers: Readonly<Record<string, Handler>>): Readonly<Record<string, Handler>> {
+  const guarded = Object.entries(handlers).map(([id, handler]): [string, Handler] => [
+    id,
+    (call, parameters, body) => {
+      assertAuthorized(call)
+      return handler(call, parameters, body)
+    },
+  ])
+  return Object.fromEntries(guarded)
+}
