@@ -1,5 +1,5 @@
 /** Options of a broker's core. */
-import type { InvariantError } from '@stratalog/proto'
+import type { InvariantError, StratalogError } from '@stratalog/proto'
 import type { BalanceLimits } from './cluster/balance/cluster-balancer.ts'
 import type { ProcessInfo } from './cluster/broker-report.ts'
 import type { SettingsFollower } from './config/dynamic-settings.ts'
@@ -91,6 +91,8 @@ export interface BrokerCoreOptions {
   readonly storeFoundingId: (foundingId: string) => Promise<void>
   /** The broker must stop. */
   readonly onFatal: (error: unknown) => void
+  /** This broker was decommissioned and must stop serving. Called at most once, possibly during the start. */
+  readonly onRemoved?: (error: StratalogError) => void
   /** Must end the process, which can no longer vouch for its data. Default: {@link onFatal}. */
   readonly onInvariantBroken?: (error: InvariantError) => void
   /** For tests. */

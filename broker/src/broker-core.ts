@@ -23,6 +23,7 @@ import { isLeaving, LeaderBalancer } from './cluster/leader-balancer.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
 import { type LeaderEntry, LeaderTable } from './cluster/leader-table.ts'
 import { LostFolderWatch, RebuildNotice } from './cluster/lost-folders.ts'
+import { OwnRemoval } from './cluster/own-removal.ts'
 import { LEADERS } from './cluster/peer-requests.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
 import { ReplicaAssigner } from './cluster/replica-assigner.ts'
@@ -86,6 +87,7 @@ export class BrokerCore {
   readonly #foreign: ForeignBrokers
   /** Foreign brokers have replaced the controllers, and the broker is stopping. */
   #isReplaced = false
+  readonly #removal: OwnRemoval
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
   readonly #lost: ReplicaReplacer
@@ -131,6 +133,7 @@ export class BrokerCore {
     })
     this.#founding = new Founding(options)
     this.#foreign = new ForeignBrokers(clock)
+    this.#removal = new OwnRemoval(options.identity, (error) => options.onRemoved?.(error))
     this.status = this.#newClusterView()
     this.#directory = this.#newDirectory()
     const survey = new LeaderSurvey(clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
@@ -368,6 +371,7 @@ export class BrokerCore {
   #onMetadata(): void {
     const { topicsById } = this.image
     this.clients.login.reauthorizer.metadataChanged()
+    this.#removal.check(this.image)
     this.#options.dynamicSettings?.refresh()
     this.#lostFolders.update(this.image, this.metadata.isLeader)
     this.#options.network.setPeers(this.#directory.addresses())
@@ -422,6 +426,7 @@ export class BrokerCore {
         this.#announcements.sendAllTo(id)
       },
       onForeign: (peer) => this.#onForeignPeer(peer),
+      onDecommissioned: (reportedBy) => this.#removal.refusedBy(reportedBy),
       listeners,
       onChange: () => this.status.changed(),
       logger,

@@ -5,10 +5,10 @@
  *  data folder -> listening -> core (peers, metadata, registered, partitions recovered) -> serving -> ready
  * ```
  * Ready means: the broker is part of its cluster, all partitions are recovered or known to be damaged, and connections are
- * served. Signals, exit codes and the process itself belong to the command that starts it.
+ * served. A broker that is decommissioned stops by itself. Signals, exit codes and the process itself belong to the command that starts it.
  */
 import { randomBytes, randomUUID } from 'node:crypto'
-import { type InvariantError, invariant, isStratalogError, VERSION } from '@stratalog/proto'
+import { type InvariantError, invariant, isStratalogError, type StratalogError, VERSION } from '@stratalog/proto'
 import { BrokerCore } from './broker-core.ts'
 import {
   type ClientAddresses,
@@ -104,6 +104,9 @@ const UNREACHABLE_ADDRESS: HostPort = { host: 'in-process', port: 1 }
 /** How long a stop waits for other brokers to take over the partitions that this one leads. */
 const LEADERSHIP_TRANSFER_MS = 3000
 
+/** How long requests in flight may take after a removal. They can no longer reach other brokers. */
+const REMOVAL_GRACE_MS = 1000
+
 /** A started broker. */
 export class Broker {
   /** With the settings in force. */
@@ -114,6 +117,8 @@ export class Broker {
   readonly listeners: ReadonlyMap<string, HostPort>
   readonly clusterId: string
   readonly logger: Logger
+  /** Resolves with BROKER_DECOMMISSIONED when the cluster has removed this broker, which then stops by itself. */
+  readonly removed: Promise<StratalogError>
   readonly #server: BrokerServer
   readonly #core: BrokerCore
   readonly #certificates: readonly CertificateFiles[]
@@ -128,7 +133,7 @@ export class Broker {
     logger: Logger,
     server: BrokerServer,
     core: BrokerCore,
-    certificates: readonly CertificateFiles[],
+    { certificates, removal }: Pick<Dependencies, 'certificates' | 'removal'>,
     teardown: Teardown,
   ) {
     this.config = config
@@ -140,6 +145,8 @@ export class Broker {
     this.#core = core
     this.#certificates = certificates
     this.#teardown = teardown
+    this.removed = removal.signal.aborted ? Promise.resolve(removal.signal.reason) : removalOf(removal.signal)
+    void this.removed.then((error) => this.#stopAfterRemoval(error))
   }
 
   /**
@@ -156,10 +163,10 @@ export class Broker {
     const teardown = new Teardown(logger)
     const certificates: CertificateFiles[] = []
     dynamicSettings.onChange(followLogLevel(logger, settings['log.level']))
-    const given = { ...dependencies, logger, certificates, dynamicSettings }
+    const given = { ...dependencies, logger, certificates, dynamicSettings, removal: new AbortController() }
     try {
       return await startParts(config, given, teardown, (addresses, clusterId, server, core) => {
-        return new Broker(config, addresses, clusterId, logger, server, core, certificates, teardown)
+        return new Broker(config, addresses, clusterId, logger, server, core, given, teardown)
       })
     } catch (error) {
       await teardown.run()
@@ -212,20 +219,31 @@ export class Broker {
    * for the first one.
    */
   stop(options: StopOptions = {}): Promise<void> {
-    this.#stopping ??= this.#stop(options.graceMs ?? this.config.settings['shutdown.grace.ms'])
+    this.#stopping ??= this.#stop(options.graceMs ?? this.config.settings['shutdown.grace.ms'], true)
     return this.#stopping
   }
 
-  async #stop(graceMs: number): Promise<void> {
+  #stopAfterRemoval(error: StratalogError): void {
+    this.logger.error({ code: error.code, hint: error.hint }, `${error.message}; it stops serving`)
+    const graceMs = Math.min(REMOVAL_GRACE_MS, this.config.settings['shutdown.grace.ms'])
+    this.#stopping ??= this.#stop(graceMs, false)
+    this.#stopping.catch((err: unknown) => this.logger.error({ err }, 'the broker did not stop cleanly'))
+  }
+
+  async #stop(graceMs: number, isMember: boolean): Promise<void> {
     const startedMs = performance.now()
     this.logger.info({ graceMs }, 'stopping')
-    await this.#core.transferLeaderships(Math.min(graceMs / 2, LEADERSHIP_TRANSFER_MS))
+    if (isMember) await this.#core.transferLeaderships(Math.min(graceMs / 2, LEADERSHIP_TRANSFER_MS))
     const hasDrained = await this.#server.drain(Math.max(0, graceMs - (performance.now() - startedMs)))
     if (!hasDrained) this.logger.warn({ graceMs }, 'streams did not end in time and are cut off')
     await this.#server.stop(Math.max(0, graceMs - (performance.now() - startedMs)))
     await this.#teardown.run()
     this.logger.info({ tookMs: Math.round(performance.now() - startedMs) }, 'stopped')
   }
+}
+
+function removalOf(signal: AbortSignal): Promise<StratalogError> {
+  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason), { once: true }))
 }
 
 /** Sets the level when the setting has changed: a logger that was given may have another. */
@@ -242,6 +260,8 @@ type Dependencies = BrokerDependencies & {
   readonly logger: Logger
   /** Of all that speaks TLS. */
   readonly certificates: CertificateFiles[]
+  /** Aborted with BROKER_DECOMMISSIONED when the cluster has removed this broker. */
+  readonly removal: AbortController
 }
 
 async function startParts(
@@ -344,7 +364,8 @@ async function startCore(
 ): Promise<BrokerCore> {
   const { directory, runs, addresses } = parts
   const { settings } = config
-  const { clock = SYSTEM_CLOCK, random = Math.random, logger, signal, certificates, dynamicSettings } = dependencies
+  const { clock = SYSTEM_CLOCK, random = Math.random, logger, certificates, dynamicSettings, removal } = dependencies
+  const signal = AbortSignal.any([removal.signal, ...(dependencies.signal === undefined ? [] : [dependencies.signal])])
   const brokerId = settings['broker.id']
   let registeredAt: number | null = null
   const identity = (): PeerIdentity => {
@@ -389,6 +410,7 @@ async function startCore(
     },
     storeFoundingId: (foundingId) => directory.storeFoundingId(foundingId),
     onFatal: dependencies.onFatal ?? ((error) => failStop(logger, error)),
+    onRemoved: (error) => removal.abort(error),
     process: parts.process,
     // Clients and brokers may be shown the same certificate.
     problems: () => [...new Set(certificates.flatMap((files) => files.problems()))],
@@ -398,9 +420,9 @@ async function startCore(
     clients: parts.clients,
     onInvariantBroken: parts.onInvariantBroken,
     logger,
-    ...(signal === undefined ? {} : { signal }),
+    signal,
   }).catch((error: unknown) => {
-    throw refusalOf(error, brokerId)
+    throw refusalOf(removal.signal.reason ?? error, brokerId)
   })
   teardown.add('core', () => core.close())
   return core
@@ -446,7 +468,8 @@ function refusalOf(error: unknown, brokerId: number): unknown {
     return new StartupError('REGISTRATION_REFUSED', text, { cause: error, hint: OTHER_CLUSTER_HINT })
   }
   const text = `the cluster refused to register broker ${brokerId}: ${error.code}: ${error.message}`
-  return new StartupError('REGISTRATION_REFUSED', text, { cause: error })
+  const advice = error.code === 'BROKER_DECOMMISSIONED' ? { hint: error.hint } : {}
+  return new StartupError('REGISTRATION_REFUSED', text, { cause: error, ...advice })
 }
 
 const THREAD_POOL_MIN = 24

@@ -12,6 +12,7 @@ export type CommandErrorCode =
   | 'OUTPUT_FAILED'
   | 'OUTPUT_EXISTS'
   | 'BROKER_EXITED'
+  | 'BROKER_DECOMMISSIONED'
   | 'UNHEALTHY'
   | 'LAGGING'
   | 'BLOCKED'

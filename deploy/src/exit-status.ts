@@ -38,7 +38,7 @@ export const EXIT_STATUS_TEXT: readonly (readonly [ExitStatus, string])[] = [
   [EXIT_STATUS.defect, 'the broker stopped itself because an invariant was broken'],
   [EXIT_STATUS.dataFolder, "the data folder is foreign, another broker's, or cannot be read or written"],
   [EXIT_STATUS.inUse, 'the data or output folder or the port is in use by another process'],
-  [EXIT_STATUS.config, "the broker's configuration is not valid"],
+  [EXIT_STATUS.config, "the broker's configuration is not valid, or the broker was decommissioned"],
   [EXIT_STATUS.interrupted, 'stopped by Ctrl-C before the end'],
 ]
 

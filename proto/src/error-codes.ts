@@ -302,8 +302,9 @@ export const ERRORS = {
     text: "The change would leave a partition, or the cluster's metadata, without a majority of live replicas.",
     whatToDo: 'Bring the other replicas back first, or move the partition that the message names.' },
   BROKER_DECOMMISSIONED: { code: 1007, scope: 'broker', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
-    text: 'The broker was decommissioned; its data folder does not come back into the cluster.',
-    whatToDo: 'Start the broker with an empty data folder if it is to join anew.' },
+    text: 'The broker was decommissioned; its data directory cannot rejoin the cluster.',
+    whatToDo:
+      'Remove the service from its host. To add the host to the cluster again, start it with an empty data directory.' },
   PARTITION_NOT_OWNED: { code: 1008, scope: 'partition', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
     text: 'The member commits for a partition that it does not own.',
     whatToDo: 'The partition has moved on; its new owner begins at the last committed offset.' },

@@ -6,8 +6,15 @@
  * So all addresses of a broker are tried, and none of one that has left the cluster, whatever the settings say.
  */
 import { invariant } from '@stratalog/proto'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
-import { addressesOf, isReachable, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer/peer-port.ts'
+import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
+import {
+  addressesOf,
+  isReachable,
+  type PeerAddress,
+  type PeerIdentity,
+  type PeerRoute,
+  type Rejection,
+} from '../peer/peer-port.ts'
 
 export interface BrokerDirectoryOptions {
   readonly brokerId: number
@@ -58,12 +65,17 @@ export class BrokerDirectory {
   }
 
   /** See PeerListener. */
-  refusal(peer: PeerIdentity): string | null {
-    const { brokerId, clusterId } = this.#options
-    if (peer.brokerId === brokerId) return `it has this broker's own id, ${brokerId}`
+  refusal(peer: PeerIdentity): Rejection | null {
+    const { brokerId, clusterId, image } = this.#options
+    const code = 'BROKER_NOT_AVAILABLE'
+    if (peer.brokerId === brokerId) return { reason: `it has this broker's own id, ${brokerId}`, code }
     const own = clusterId()
-    if (own === null || peer.clusterId === null || own === peer.clusterId) return null
-    return `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, this one to ${own}`
+    if (own !== null && peer.clusterId !== null && own !== peer.clusterId) {
+      return { reason: `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, this one to ${own}`, code }
+    }
+    if (!isRemovedDirectory(image(), peer.directoryId)) return null
+    const reason = `broker ${peer.brokerId} with data directory ${peer.directoryId} was decommissioned`
+    return { reason, code: 'BROKER_DECOMMISSIONED' }
   }
 
   /**

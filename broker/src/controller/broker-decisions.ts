@@ -3,6 +3,7 @@ import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_UNSAID } from '../config/feature-levels.ts'
 import {
   type BrokerImage,
+  isRemovedDirectory,
   type MetadataImage,
   type PartitionImage,
   replicaOfPartition,
@@ -76,7 +77,7 @@ export function decideRegisterBroker(
   if (clusterId !== null && clusterId !== image.clusterId) return otherCluster(image.clusterId, clusterId)
   const tooOld = checkJoining(image, brokerId, featureLevelMax)
   if (tooOld !== null) return tooOld
-  if (isRemovedFolder(image, directoryId)) {
+  if (isRemovedDirectory(image, directoryId)) {
     const text = `broker ${brokerId} presents data folder ${directoryId}, whose broker was decommissioned`
     return new StratalogError('BROKER_DECOMMISSIONED', text)
   }
@@ -182,13 +183,6 @@ function checkRegistration(registration: BrokerRegistration): StratalogError | n
     if (value === '') return invalid(`${field} of broker ${brokerId} is empty`)
   }
   return null
-}
-
-function isRemovedFolder(image: MetadataImage, directoryId: string): boolean {
-  for (const { directoryIds } of image.removedBrokers.values()) {
-    if (directoryIds.includes(directoryId)) return true
-  }
-  return false
 }
 
 function registered(

@@ -109,6 +109,14 @@ export function metadataMembers(image: MetadataImage): MetadataMembers {
   return { voters: [...image.controllers].sort(byBrokerId), learners: learners.sort(byBrokerId) }
 }
 
+/** Whether a data directory belongs to a broker that was decommissioned. Its broker id may have been reused since. */
+export function isRemovedDirectory(image: Pick<MetadataImage, 'removedBrokers'>, directoryId: string): boolean {
+  for (const { directoryIds } of image.removedBrokers.values()) {
+    if (directoryIds.includes(directoryId)) return true
+  }
+  return false
+}
+
 /** Whether two lists hold the same replicas, in any order. */
 export function sameReplicas(left: readonly ReplicaId[], right: readonly ReplicaId[]): boolean {
   return (

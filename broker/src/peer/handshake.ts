@@ -1,16 +1,11 @@
 /** The checks of a hello, the same on both sides of a connection. Pure. */
-import type { ErrorName } from '@stratalog/proto'
 import { peerName } from '../config/peer-name.ts'
 import type { Hello } from './frame-codec.ts'
 import type { PeerCertificate } from './peer-certificate.ts'
-import type { PeerIdentity, PeerListener } from './peer-port.ts'
+import type { PeerIdentity, PeerListener, Rejection } from './peer-port.ts'
 import { agreedVersion, noCommonVersion, PROTOCOL_VERSIONS } from './protocol-version.ts'
 
-export interface Rejection {
-  /** A sentence without a full stop, as the side that refuses sees it. */
-  readonly reason: string
-  readonly code: ErrorName
-}
+export type { Rejection }
 
 export interface HelloExpectation {
   readonly own: PeerIdentity
@@ -18,7 +13,7 @@ export interface HelloExpectation {
   readonly brokerId: number | null
   /** What the other side has shown; null without TLS. */
   readonly certificate: PeerCertificate | null
-  readonly refusal: (peer: PeerIdentity) => string | null
+  readonly refusal: (peer: PeerIdentity) => Rejection | null
 }
 
 /** Part of the protocol: these words tell another founding from another cluster, as both refusals have the same code. */
@@ -50,8 +45,7 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
   if (expected.brokerId !== null && peer.brokerId !== expected.brokerId) {
     return unavailable(`broker ${peer.brokerId} answers at the address of broker ${expected.brokerId}`)
   }
-  const reason = expected.refusal(peer)
-  return reason === null ? null : unavailable(reason)
+  return expected.refusal(peer)
 }
 
 /**
@@ -91,16 +85,23 @@ function impostureOf(peer: PeerIdentity, own: PeerIdentity, certificate: PeerCer
 }
 
 /**
- * Why the answer of a dialled broker is refused, in a sentence, else null. Another process may answer at its address: a former
+ * Why the answer of a dialled broker is refused, else null. Another process may answer at its address: a former
  * one that still runs, or one that was started under its id by mistake.
  */
 export function rejectionOfDialled(
   listener: Pick<PeerListener, 'refusal' | 'mayReplicate'>,
   peer: PeerIdentity,
-): string | null {
-  const reason = listener.refusal(peer)
-  if (reason !== null || listener.mayReplicate(peer)) return reason
-  return `broker ${peer.brokerId} with data folder ${peer.directoryId}, run ${peer.runs.at(-1)}, is not the one that is registered`
+): Rejection | null {
+  const rejection = listener.refusal(peer)
+  if (rejection !== null || listener.mayReplicate(peer)) return rejection
+  return unavailable(
+    `broker ${peer.brokerId} with data folder ${peer.directoryId}, run ${peer.runs.at(-1)}, is not the one that is registered`,
+  )
+}
+
+/** A rejection of the peer by the side that dialled. BROKER_DECOMMISSIONED is reserved for this broker's own removal. */
+export function asLocalRejection(rejection: Rejection): Rejection {
+  return rejection.code === 'BROKER_DECOMMISSIONED' ? unavailable(rejection.reason) : rejection
 }
 
 function unavailable(reason: string): Rejection {

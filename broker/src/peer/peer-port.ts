@@ -4,6 +4,7 @@
  * Messages and announcements may be lost when a connection breaks, and messages may be reordered between connections. A request
  * is answered or rejected, never both; after a timeout or a broken connection it may have taken effect.
  */
+import type { ErrorName } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import type { PeerTransport } from '../replication/peer-transport.ts'
 import type { PeerStats } from './peer-stats.ts'
@@ -62,15 +63,22 @@ export interface ForeignPeer {
   readonly isOtherFounding: boolean
 }
 
+/** Why a connection between brokers is refused. */
+export interface Rejection {
+  /** A sentence without a full stop, as the side that refuses sees it. */
+  readonly reason: string
+  readonly code: ErrorName
+}
+
 /** Receives what peers send. Called synchronously, must not throw. */
 export interface PeerListener {
   /**
    * Whether this peer's Raft messages are accepted now: whether it is the process that the cluster knows under its id. Called for
-   * every frame. Requests are always accepted.
+   * every frame. Requests are accepted from every peer that is not refused.
    */
   mayReplicate(peer: PeerIdentity): boolean
-  /** Why connections with a peer are refused, in a sentence; null if they are not. */
-  refusal(peer: PeerIdentity): string | null
+  /** Why connections with a peer are refused; null if they are not. Called for every hello and every incoming frame. */
+  refusal(peer: PeerIdentity): Rejection | null
   onMessage(message: Message<Buffer>): void
   /** A message could not be sent: its queue was full, or its peer is not connected. Never from within `send`. */
   onSendFailed(message: Message<Buffer>): void
@@ -83,6 +91,8 @@ export interface PeerListener {
   /** A peer cannot be reached: its connection broke, or it has not answered for too long. */
   onPeerDown(brokerId: number): void
   onForeignPeer?(peer: ForeignPeer): void
+  /** A peer has refused this broker because it was decommissioned. May be called repeatedly. */
+  onDecommissioned?(reportedBy: number): void
 }
 
 /** One for each broker. */

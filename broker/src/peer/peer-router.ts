@@ -8,7 +8,7 @@ import type { RaftGroupTable } from '../replication/raft-group-table.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { TickLoop } from '../runtime/tick-loop.ts'
 import type { ListenerAddresses } from './listener-addresses.ts'
-import type { ForeignPeer, PeerIdentity, PeerListener } from './peer-port.ts'
+import type { ForeignPeer, PeerIdentity, PeerListener, Rejection } from './peer-port.ts'
 import type { PeerRequests } from './peer-requests.ts'
 
 /** Answers one kind of request. */
@@ -28,6 +28,8 @@ export interface PeerRouterOptions {
   /** A broker can be reached (again). */
   readonly onUp: (brokerId: number) => void
   readonly onForeign: (peer: ForeignPeer) => void
+  /** See PeerListener. */
+  readonly onDecommissioned: (reportedBy: number) => void
   readonly listeners?: ListenerAddresses | undefined
   /** The set of brokers that can be reached has changed. */
   readonly onChange: () => void
@@ -71,7 +73,7 @@ export class PeerRouter implements PeerListener {
     return this.#options.admission.mayReplicate(peer)
   }
 
-  refusal(peer: PeerIdentity): string | null {
+  refusal(peer: PeerIdentity): Rejection | null {
     return this.#options.admission.refusal(peer)
   }
 
@@ -109,6 +111,10 @@ export class PeerRouter implements PeerListener {
 
   onForeignPeer(peer: ForeignPeer): void {
     this.#options.onForeign(peer)
+  }
+
+  onDecommissioned(reportedBy: number): void {
+    this.#options.onDecommissioned(reportedBy)
   }
 
   onPeerDown(brokerId: number): void {

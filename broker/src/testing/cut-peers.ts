@@ -61,6 +61,9 @@ export class CutPeers implements PeerNetwork {
       onForeignPeer: (peer) => {
         if (!this.#isCut(peer.brokerId)) listener.onForeignPeer?.(peer)
       },
+      onDecommissioned: (reportedBy) => {
+        if (!this.#isCut(reportedBy)) listener.onDecommissioned?.(reportedBy)
+      },
     }
     this.#inner.begin(filtered, advertised)
   }

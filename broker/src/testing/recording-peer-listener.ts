@@ -1,7 +1,7 @@
 /** Records what arrives from a peer network, for tests. */
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
-import type { PeerIdentity, PeerListener } from '../peer/peer-port.ts'
+import type { PeerIdentity, PeerListener, Rejection } from '../peer/peer-port.ts'
 
 export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffer>
 
@@ -32,8 +32,9 @@ export class RecordingPeerListener implements PeerListener {
     return this.mayReplicateNow && this.knows(peer)
   }
 
-  refusal(peer: PeerIdentity): string | null {
-    return this.refuse(peer)
+  refusal(peer: PeerIdentity): Rejection | null {
+    const reason = this.refuse(peer)
+    return reason === null ? null : { reason, code: 'BROKER_NOT_AVAILABLE' }
   }
 
   onMessage(message: Message<Buffer>): void {

@@ -6,7 +6,7 @@
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
-import { type Rejection, rejectionOf, rejectionOfDialled } from '../peer/handshake.ts'
+import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled } from '../peer/handshake.ts'
 import type { PeerAddress, PeerAnswer, PeerIdentity, PeerListener, PeerNetwork, PeerRoute } from '../peer/peer-port.ts'
 import { PeerStats } from '../peer/peer-stats.ts'
 import { PendingRequests } from '../peer/pending-requests.ts'
@@ -172,9 +172,10 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
       refusal: (peer) => theirs.refusal(peer),
     })
     if (refused !== null) return { ...refused, reason: `it refuses: ${refused.reason}` }
-    const refusal = (peer: PeerIdentity): string | null =>
+    const refusal = (peer: PeerIdentity): Rejection | null =>
       brokerId === null ? ours.refusal(peer) : rejectionOfDialled(ours, peer)
-    return rejectionOf(hello(them), { own: us, brokerId, certificate: null, refusal })
+    const rejection = rejectionOf(hello(them), { own: us, brokerId, certificate: null, refusal })
+    return rejection === null ? null : asLocalRejection(rejection)
   }
 
   /** Whether TCP would fail: it needs both directions. */

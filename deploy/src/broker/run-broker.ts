@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url'
 import { Broker, type BrokerConfig, installFailStop, loadConfig, renderEffectiveConfig } from '@stratalog/broker'
 import { isStratalogError } from '@stratalog/proto'
 import { parentEnded, sendToParent } from '../cluster/broker-messages.ts'
+import { CommandError } from '../command-error.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
 import { goOnWithoutOutput } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
@@ -34,7 +36,7 @@ const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as cons
 const DYNAMIC_SETTINGS_NOTE =
   '# Values that were set while brokers ran precede these: `stratalog broker config ID` shows those in force.'
 
-/** Runs until a signal. Errors: StartupError with its own exit status. */
+/** Runs until a signal. Errors: StartupError with its own exit status; BROKER_DECOMMISSIONED when the cluster removes it. */
 export async function runBroker(options: BrokerOptions): Promise<void> {
   try {
     await serve(options)
@@ -81,8 +83,10 @@ async function serve(options: BrokerOptions): Promise<void> {
   })
   // With a terminal the same signal is the end of the terminal, and a stop.
   process.on('SIGHUP', () => void broker.reloadCertificates())
-  await stopped
+  const removal = await Promise.race([stopped.then(() => null), broker.removed])
   await broker.stop()
+  if (removal !== null)
+    throw new CommandError('BROKER_DECOMMISSIONED', removal.message, removal.hint, EXIT_STATUS.config)
 }
 
 /** `null` if it was stopped while it still waited for the other brokers. */

@@ -59,7 +59,9 @@ export async function decommissionBroker(
       yes === true,
     )
   }
-  await withClient(options, async ({ admin }) => {
+  await withClient(options, async ({ admin, metadata }) => {
+    // Learns the addresses of all brokers: the one that responds may be the one that is removed, and then exits.
+    await metadata.refresh([])
     let broker = await admin.decommissionBroker(brokerId, { cancel, validateOnly })
     if (validateOnly) {
       printDone(`broker ${brokerId} can be decommissioned`, { decommissioning: false, brokerId, broker }, output)
@@ -75,7 +77,7 @@ export async function decommissionBroker(
     }
     const sentence =
       broker === null
-        ? `broker ${brokerId} has left the cluster and can be stopped`
+        ? `broker ${brokerId} has left the cluster; if it still runs, it exits by itself`
         : `broker ${brokerId} is being decommissioned: ${counted((await partitionsOn(admin, brokerId)).length, 'partition')} to be moved away`
     printDone(sentence, { decommissioning: true, removed: broker === null, brokerId, broker }, output)
   })

@@ -5,6 +5,7 @@ import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { onAbort } from '@stratalog/client'
 import { CommandError } from '../command-error.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
 import type { Failure } from '../output/failure.ts'
 import type { BrokerMessage } from './broker-messages.ts'
 
@@ -104,6 +105,11 @@ export class BrokerProcess {
   /** `host:port` for other brokers, as in the settings. */
   get peerAddress(): string {
     return this.#options.settings?.['peer.listen'] ?? ''
+  }
+
+  /** Whether the process has exited because the cluster removed it: no other cause has this status after a start. */
+  get isDecommissioned(): boolean {
+    return this.#child.exitCode === EXIT_STATUS.config
   }
 
   get pid(): number {

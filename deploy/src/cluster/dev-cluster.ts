@@ -22,9 +22,10 @@ export interface DevClusterOptions {
   readonly nodeFlags?: (brokerId: number) => readonly string[]
 }
 
-/** A broker has ended by itself, or was restarted after that. */
+/** A broker has exited by itself, was restarted after that, or was decommissioned and is not restarted. */
 export type BrokerEvent =
   | { readonly kind: 'ended'; readonly brokerId: number; readonly how: string }
+  | { readonly kind: 'decommissioned'; readonly brokerId: number }
   | { readonly kind: 'back'; readonly brokerId: number; readonly address: string; readonly pid: number }
 
 /** A broker that ends within this time of its start SHORT_LIVES_MAX times in a row is not restarted any more. */
@@ -92,6 +93,7 @@ export class DevCluster implements AsyncDisposable {
       const how = await broker.exited
       if (this.#stopping) return
       const { brokerId, logPath } = broker
+      if (broker.isDecommissioned) return onEvent({ kind: 'decommissioned', brokerId })
       onEvent({ kind: 'ended', brokerId, how })
       shortLives = performance.now() - startedMs < SHORT_LIFE_MS ? shortLives + 1 : 0
       if (shortLives >= SHORT_LIVES_MAX) {

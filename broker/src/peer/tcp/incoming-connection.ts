@@ -86,9 +86,9 @@ export class IncomingConnection {
   }
 
   #onPeerFrame(frame: PeerFrame, peer: PeerIdentity): void {
-    const otherCluster = clusterRejection(peer, this.#context.identity())
-    if (otherCluster !== null) {
-      this.#refuse(otherCluster, peer)
+    const rejection = this.#currentRejection(peer)
+    if (rejection !== null) {
+      this.#refuse(rejection, peer)
       return
     }
     if (!this.#hasBegun) {
@@ -112,6 +112,12 @@ export class IncomingConnection {
       default:
         this.close(`a frame of kind ${frame.kind} came where none belongs`)
     }
+  }
+
+  /** The checks of the handshake whose result can change while the connection is open. */
+  #currentRejection(peer: PeerIdentity): Rejection | null {
+    const { identity, listener } = this.#context
+    return clusterRejection(peer, identity()) ?? listener.refusal(peer)
   }
 
   #onAnnouncement(kind: string, body: Buffer, brokerId: number): void {
@@ -181,6 +187,9 @@ export class IncomingConnection {
     this.#requestCount++
     try {
       const answer = await this.#context.listener.onRequest(request, body, peer)
+      // The peer may have lost its access while the request waited.
+      const rejection = this.#currentRejection(peer)
+      if (rejection !== null) return this.#refuse(rejection, peer)
       if (answer.length > limits.bodyBytesMax) throw tooLarge(request, answer.length, limits.bodyBytesMax)
       this.#connection.send([encodeFrame({ kind: 'answer', id, body: answer })])
     } catch (error) {

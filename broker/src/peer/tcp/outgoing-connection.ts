@@ -1,7 +1,7 @@
 /** A connection that this broker opens: dial, shake hands, then frames. It is not reused after it closes. */
 import { LineRate, type UnderWay } from '@stratalog/proto'
 import type { ChannelKind, EncodedFrame, Hello, PeerFrame } from '../frame-codec.ts'
-import { type Rejection, rejectionOf, rejectionOfDialled } from '../handshake.ts'
+import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress, PeerIdentity } from '../peer-port.ts'
 import { FrameConnection } from './frame-connection.ts'
@@ -167,7 +167,7 @@ export class OutgoingConnection {
       refusal: (peer) => (this.#target.brokerId === null ? listener.refusal(peer) : rejectionOfDialled(listener, peer)),
     })
     const isFirst = this.#peer === null
-    if (refusal !== null) this.#refuse(refusal)
+    if (refusal !== null) this.#refuse(asLocalRejection(refusal))
     else this.#peer = hello.identity
     if (refusal !== null || !isFirst) return
     this.#cancelTimeout()

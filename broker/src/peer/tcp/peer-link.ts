@@ -117,6 +117,7 @@ export class PeerLink {
       const isOtherFounding = isFoundingRejection(refusal)
       this.#context.listener.onForeignPeer?.({ brokerId: this.brokerId, reason, isDialled: true, isOtherFounding })
     }
+    if (code === 'BROKER_DECOMMISSIONED') this.#context.listener.onDecommissioned?.(this.brokerId)
     const details = { peerId: this.brokerId, ...this.#address }
     if (wasUp) this.#context.logger.warn({ ...details, reason }, 'the connection with a broker broke')
     else this.#context.refusals.warn(`cannot connect with broker ${this.brokerId}`, reason, details)

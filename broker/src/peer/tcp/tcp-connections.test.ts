@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, withResolvers } from '@stratalog/proto'
 import { NEVER_MS, testRandom } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
 import pino from 'pino'
@@ -156,6 +156,28 @@ test('a broker of another cluster is reported, whatever its id and whenever the 
     assert.equal((await raw.heard('refusal')).code, 'INCONSISTENT_CLUSTER_ID')
   }
   assert.deepEqual(reported, [2, 3, 1])
+})
+
+test('a peer that is refused after its handshake gets no further response on an open connection', async (t) => {
+  const subject = await start(t, 1)
+  const { promise: slow, resolve } = withResolvers<Buffer>()
+  const kinds: string[] = []
+  subject.listener.onRequest = (kind) => {
+    kinds.push(kind)
+    return slow
+  }
+  const [waiting, idle] = [await shaken(subject, 2), await shaken(subject, 3)]
+  waiting.say({ kind: 'request', id: 1, request: 'before', body: Buffer.alloc(0) })
+  await waitFor(() => kinds.length === 1, 'the first request')
+  subject.listener.refuse = () => 'it was removed'
+  resolve(Buffer.from('records'))
+  idle.say({ kind: 'request', id: 1, request: 'after', body: Buffer.alloc(0) })
+  for (const raw of [waiting, idle]) {
+    assert.equal((await raw.heard('refusal')).reason, 'it was removed')
+    await raw.closed()
+    assert.ok(raw.frames.every(({ kind }) => kind !== 'answer'))
+  }
+  assert.deepEqual(kinds, ['before'])
 })
 
 test('random bytes after a good handshake close the connection and nothing else', async (t) => {

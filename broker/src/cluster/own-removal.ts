@@ -1,0 +1,40 @@
+/**
+ * Detects that this broker was decommissioned.
+ *
+ * The other brokers disconnect it as soon as they apply its removal, so it may never receive that record. It then learns of the
+ * removal when a peer refuses its next connection, also after a network partition, a pause or a restart.
+ */
+import { StratalogError } from '@stratalog/proto'
+import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
+import type { PeerIdentity } from '../peer/peer-port.ts'
+
+export class OwnRemoval {
+  readonly #identity: () => Pick<PeerIdentity, 'brokerId' | 'directoryId'>
+  readonly #onRemoved: (error: StratalogError) => void
+  #isRemoved = false
+
+  /** @param onRemoved called at most once, with BROKER_DECOMMISSIONED. */
+  constructor(
+    identity: () => Pick<PeerIdentity, 'brokerId' | 'directoryId'>,
+    onRemoved: (error: StratalogError) => void,
+  ) {
+    this.#identity = identity
+    this.#onRemoved = onRemoved
+  }
+
+  /** To be called after each change of the metadata. */
+  check(image: Pick<MetadataImage, 'removedBrokers'>): void {
+    if (isRemovedDirectory(image, this.#identity().directoryId)) this.#report('its own metadata')
+  }
+
+  refusedBy(peerId: number): void {
+    this.#report(`broker ${peerId}`)
+  }
+
+  #report(source: string): void {
+    if (this.#isRemoved) return
+    this.#isRemoved = true
+    const text = `broker ${this.#identity().brokerId} was decommissioned and is no longer part of the cluster (according to ${source})`
+    this.#onRemoved(new StratalogError('BROKER_DECOMMISSIONED', text))
+  }
+}
