@@ -5910,6 +5910,83 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a ScheduleOwner.
+         * @deprecated Use stratalog.v1.ScheduleOwner.$Properties instead.
+         */
+        interface IScheduleOwner extends stratalog.v1.ScheduleOwner.$Properties {
+        }
+
+        /** Represents a ScheduleOwner. */
+        class ScheduleOwner {
+
+            /**
+             * Constructs a new ScheduleOwner.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ScheduleOwner.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ScheduleOwner user. */
+            user: string;
+
+            /** ScheduleOwner clientId. */
+            clientId: string;
+
+            /** ScheduleOwner address. */
+            address: string;
+
+            /**
+             * Creates a new ScheduleOwner instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ScheduleOwner instance
+             */
+            static create(properties: stratalog.v1.ScheduleOwner.$Shape): stratalog.v1.ScheduleOwner & stratalog.v1.ScheduleOwner.$Shape;
+            static create(properties?: stratalog.v1.ScheduleOwner.$Properties): stratalog.v1.ScheduleOwner;
+
+            /**
+             * Encodes the specified ScheduleOwner message. Does not implicitly {@link stratalog.v1.ScheduleOwner.verify|verify} messages.
+             * @param message ScheduleOwner message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ScheduleOwner.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ScheduleOwner message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ScheduleOwner & stratalog.v1.ScheduleOwner.$Shape} ScheduleOwner
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ScheduleOwner & stratalog.v1.ScheduleOwner.$Shape;
+        }
+
+        namespace ScheduleOwner {
+
+            /** Properties of a ScheduleOwner. */
+            interface $Properties {
+
+                /** ScheduleOwner user */
+                user?: (string|null);
+
+                /** ScheduleOwner clientId */
+                clientId?: (string|null);
+
+                /** ScheduleOwner address */
+                address?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ScheduleOwner. */
+            type $Shape = stratalog.v1.ScheduleOwner.$Properties;
+        }
+
+        /**
          * Properties of a DescribeClusterRequest.
          * @deprecated Use stratalog.v1.DescribeClusterRequest.$Properties instead.
          */
@@ -8252,6 +8329,9 @@ export namespace stratalog {
             /** StoredDelayedJob isPut. */
             isPut: boolean;
 
+            /** StoredDelayedJob owner. */
+            owner?: (stratalog.v1.ScheduleOwner.$Properties|null);
+
             /**
              * Creates a new StoredDelayedJob instance using the specified properties.
              * @param [properties] Properties to set
@@ -8316,6 +8396,9 @@ export namespace stratalog {
 
                 /** StoredDelayedJob isPut */
                 isPut?: (boolean|null);
+
+                /** StoredDelayedJob owner */
+                owner?: (stratalog.v1.ScheduleOwner.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -12235,6 +12318,9 @@ export namespace stratalog {
             /** DelayedJobValue priority. */
             priority: number;
 
+            /** DelayedJobValue owner. */
+            owner?: (stratalog.v1.ScheduleOwner.$Properties|null);
+
             /**
              * Creates a new DelayedJobValue instance using the specified properties.
              * @param [properties] Properties to set
@@ -12293,6 +12379,9 @@ export namespace stratalog {
 
                 /** DelayedJobValue priority */
                 priority?: (number|null);
+
+                /** DelayedJobValue owner */
+                owner?: (stratalog.v1.ScheduleOwner.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -21076,6 +21165,71 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a ForwardedSchedules.
+         * @deprecated Use stratalog.v1.ForwardedSchedules.$Properties instead.
+         */
+        interface IForwardedSchedules extends stratalog.v1.ForwardedSchedules.$Properties {
+        }
+
+        /** Represents a ForwardedSchedules. */
+        class ForwardedSchedules {
+
+            /**
+             * Constructs a new ForwardedSchedules.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ForwardedSchedules.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ForwardedSchedules owner. */
+            owner?: (stratalog.v1.ScheduleOwner.$Properties|null);
+
+            /**
+             * Creates a new ForwardedSchedules instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ForwardedSchedules instance
+             */
+            static create(properties: stratalog.v1.ForwardedSchedules.$Shape): stratalog.v1.ForwardedSchedules & stratalog.v1.ForwardedSchedules.$Shape;
+            static create(properties?: stratalog.v1.ForwardedSchedules.$Properties): stratalog.v1.ForwardedSchedules;
+
+            /**
+             * Encodes the specified ForwardedSchedules message. Does not implicitly {@link stratalog.v1.ForwardedSchedules.verify|verify} messages.
+             * @param message ForwardedSchedules message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ForwardedSchedules.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ForwardedSchedules message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ForwardedSchedules & stratalog.v1.ForwardedSchedules.$Shape} ForwardedSchedules
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ForwardedSchedules & stratalog.v1.ForwardedSchedules.$Shape;
+        }
+
+        namespace ForwardedSchedules {
+
+            /** Properties of a ForwardedSchedules. */
+            interface $Properties {
+
+                /** ForwardedSchedules owner */
+                owner?: (stratalog.v1.ScheduleOwner.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ForwardedSchedules. */
+            type $Shape = stratalog.v1.ForwardedSchedules.$Properties;
+        }
+
+        /**
          * Properties of an InitTransactionsRequest.
          * @deprecated Use stratalog.v1.InitTransactionsRequest.$Properties instead.
          */
@@ -21944,4 +22098,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: d15f0fd7ec6153e25aa28f43aad37f1ad1930e08c8f2fc3092fa8a52e41481a4
+// Seal: a0bbcaaa84c2b9cc667ae38d7e3188a4e603de1b907b26e84c4cd51969314bf9

@@ -7794,6 +7794,109 @@ return message;
 };
 return TransactionId;
 })();
+v1.ScheduleOwner = (function() {
+const ScheduleOwner = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ScheduleOwner.prototype.user = "";
+ScheduleOwner.prototype.clientId = "";
+ScheduleOwner.prototype.address = "";
+ScheduleOwner.create = function(properties) {
+return new ScheduleOwner(properties);
+};
+ScheduleOwner.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.user != null && $Object.hasOwnProperty.call(message, "user") && message.user !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.user);
+if (message.clientId != null && $Object.hasOwnProperty.call(message, "clientId") && message.clientId !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.clientId);
+if (message.address != null && $Object.hasOwnProperty.call(message, "address") && message.address !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.address);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ScheduleOwner.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ScheduleOwner();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.user = value;
+else
+delete message.user;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.clientId = value;
+else
+delete message.clientId;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.address = value;
+else
+delete message.address;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ScheduleOwner;
+})();
 v1.DescribeClusterRequest = (function() {
 const DescribeClusterRequest = function (properties) {
 if (properties)
@@ -11125,6 +11228,7 @@ StoredDelayedJob.prototype.value = null;
 StoredDelayedJob.prototype.headers = $util.emptyArray;
 StoredDelayedJob.prototype.keepsId = false;
 StoredDelayedJob.prototype.isPut = false;
+StoredDelayedJob.prototype.owner = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 // Virtual OneOf for proto3 optional field
@@ -11170,6 +11274,8 @@ if (message.keepsId != null && $Object.hasOwnProperty.call(message, "keepsId") &
 writer.uint32(/* id 10, wireType 0 =*/80).bool(message.keepsId);
 if (message.isPut != null && $Object.hasOwnProperty.call(message, "isPut") && message.isPut !== false)
 writer.uint32(/* id 11, wireType 0 =*/88).bool(message.isPut);
+if (message.owner != null && $Object.hasOwnProperty.call(message, "owner"))
+$root.stratalog.v1.ScheduleOwner.encode(message.owner, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -11294,6 +11400,12 @@ if (value = reader.bool())
 message.isPut = value;
 else
 delete message.isPut;
+continue;
+}
+case 12: {
+if (wireType !== 2)
+break;
+message.owner = $root.stratalog.v1.ScheduleOwner.decode(reader, reader.size(), $undefined, _depth + 1, message.owner);
 continue;
 }
 }
@@ -16554,6 +16666,7 @@ DelayedJobValue.prototype.timeZone = "";
 DelayedJobValue.prototype.keepsId = false;
 DelayedJobValue.prototype.isPut = false;
 DelayedJobValue.prototype.priority = 0;
+DelayedJobValue.prototype.owner = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 // Virtual OneOf for proto3 optional field
@@ -16595,6 +16708,8 @@ if (message.isPut != null && $Object.hasOwnProperty.call(message, "isPut") && me
 writer.uint32(/* id 9, wireType 0 =*/72).bool(message.isPut);
 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority") && message.priority !== 0)
 writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.priority);
+if (message.owner != null && $Object.hasOwnProperty.call(message, "owner"))
+$root.stratalog.v1.ScheduleOwner.encode(message.owner, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -16701,6 +16816,12 @@ if (value = reader.uint32())
 message.priority = value;
 else
 delete message.priority;
+continue;
+}
+case 11: {
+if (wireType !== 2)
+break;
+message.owner = $root.stratalog.v1.ScheduleOwner.decode(reader, reader.size(), $undefined, _depth + 1, message.owner);
 continue;
 }
 }
@@ -28681,6 +28802,82 @@ return message;
 };
 return ForwardedWorker;
 })();
+v1.ForwardedSchedules = (function() {
+const ForwardedSchedules = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ForwardedSchedules.prototype.owner = null;
+ForwardedSchedules.create = function(properties) {
+return new ForwardedSchedules(properties);
+};
+ForwardedSchedules.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.owner != null && $Object.hasOwnProperty.call(message, "owner"))
+$root.stratalog.v1.ScheduleOwner.encode(message.owner, writer.uint32(/* id 1000, wireType 2 =*/8002).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ForwardedSchedules.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ForwardedSchedules();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1000: {
+if (wireType !== 2)
+break;
+message.owner = $root.stratalog.v1.ScheduleOwner.decode(reader, reader.size(), $undefined, _depth + 1, message.owner);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ForwardedSchedules;
+})();
 v1.InitTransactionsRequest = (function() {
 const InitTransactionsRequest = function (properties) {
 if (properties)
@@ -29776,4 +29973,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 26ffb0acbbe481b4ba7058998d60ece634414baddfb51f7e1a7a7551d7cd1092
+// Seal: c8432f1298e24d0caef4b3f9038be782a7b2b72ecd27e62cde85a5b828c30d26

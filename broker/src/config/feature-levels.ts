@@ -28,6 +28,7 @@ export type Feature =
   | 'late-folders'
   | 'transactions'
   | 'merged-batches'
+  | 'schedule-owners'
 
 /** Level, and a description for people. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly what: string }>> = {
@@ -45,6 +46,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   transactions: { level: 2, what: 'transactions' },
   'merged-batches': { level: 2, what: 'merging the empty batches of compacted topics' },
   'underscored-topics': { level: 2, what: 'topics of clients whose names begin with __' },
+  'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },
 }
 
 /** This release joins no cluster above it. */

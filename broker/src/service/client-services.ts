@@ -43,6 +43,7 @@ import { DelayedJobs } from './queues/delayed-jobs.ts'
 import { DoneJobs } from './queues/done-jobs.ts'
 import { JobAnswers } from './queues/job-answers.ts'
 import { QueueHost } from './queues/queue-host.ts'
+import { ScheduleOwners } from './queues/schedule-owners.ts'
 import { Quotas } from './quotas.ts'
 import { ReplicaApi } from './replica-api.ts'
 import { RestoreApi } from './restore-api.ts'
@@ -148,6 +149,7 @@ export class ClientServices {
   readonly statistics: Statistics
   readonly history: HistoryServices
   readonly #deadLetterAccess: DeadLetterAccess
+  readonly #scheduleOwners: ScheduleOwners
   readonly #errorDelay: LeaderErrorDelay
   #hasStarted = false
 
@@ -184,7 +186,8 @@ export class ClientServices {
     this.topicNames = new TopicNames(options.image, this.access)
     const metadata = { ...options, access, addresses: this.addresses, lookup: new TopicLookup(options.image, cluster) }
     this.#deadLetterAccess = new DeadLetterAccess(shared)
-    const limits = { quotas, deadLetterAccess: this.#deadLetterAccess }
+    this.#scheduleOwners = new ScheduleOwners(shared)
+    const limits = { quotas, deadLetterAccess: this.#deadLetterAccess, scheduleOwners: this.#scheduleOwners }
     this.topics = new TopicApi({ ...metadata, ...settings, ...limits, errors })
     const groups = async () => (await this.groups.allProgress()).groups
     this.cluster = new ClusterApi({ ...metadata, version: VERSION, groups })
@@ -229,6 +232,7 @@ export class ClientServices {
     const delayed = new DelayedJobs({
       ...parts,
       warn,
+      scheduleOwners: this.#scheduleOwners,
       appender: new BatchAppend(parts),
       newProducer: () => options.controller().allocateProducerId(),
       isDeleted: (queue) => this.topics.isMissing(queue),

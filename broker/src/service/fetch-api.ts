@@ -174,7 +174,7 @@ export class FetchApi {
   async fetchRecords(context: RequestContext, request: RecordRequest): Promise<readonly PartitionRecords[]> {
     const { quotas } = this.#options
     checkRecordRequest(request)
-    const isCounted = quotas.read.isUsed
+    const isCounted = quotas.read.isUsed && request.isProbe !== true
     if (isCounted) await quotas.whenWithin(quotas.read, context)
     const answers = await this.#rightsTo('read', context).answerAllowed(
       request.queries,

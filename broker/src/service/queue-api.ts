@@ -36,6 +36,7 @@ import {
   TAKE_JOBS,
   type TakeRequest,
 } from './queues/queue-messages.ts'
+import type { ScheduleOwners } from './queues/schedule-owners.ts'
 import type { Quotas } from './quotas.ts'
 import { ReadLimit } from './read-limit.ts'
 import { recordBytes, totalRecordBytes } from './record-bytes.ts'
@@ -53,6 +54,7 @@ export interface QueueApiOptions {
   readonly coordinators: CoordinatorRequests
   readonly topicDefaults: TopicDefaults
   readonly deadLetterAccess: DeadLetterAccess
+  readonly scheduleOwners: Pick<ScheduleOwners, 'assign'>
   readonly quotas: Pick<Quotas, 'read' | 'admitWrite' | 'meterRead'>
   readonly clock: Pick<Clock, 'schedule'>
 }
@@ -267,7 +269,7 @@ export class QueueApi {
    * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link assertAcceptable} and {@link Quotas.admitWrite}.
    */
   async delay(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[]): Promise<readonly string[]> {
-    const { access, deadLetterAccess, quotas, topicDefaults } = this.#options
+    const { access, deadLetterAccess, scheduleOwners, quotas, topicDefaults } = this.#options
     access.assert(context, 'write', 'topic', queue)
     if (isInternalTopic(queue)) throw internalTopic(queue)
     if (jobs.length > COUNT_MAX)
@@ -277,7 +279,7 @@ export class QueueApi {
         throw invalidField('id', `an id has at most ${ID_LENGTH_MAX} characters`)
       if (job.priority >= PRIORITY_COUNT)
         throw invalidField('priority', `priority is ${job.priority}; it must be 0 (normal), 1 (high) or 2 (low)`)
-      return { ...job, dueMs: firstRunMs(job, job.dueMs) }
+      return scheduleOwners.assign(context, { ...job, dueMs: firstRunMs(job, job.dueMs) })
     })
     const { configs } = await this.#options.lookup.topic(queue)
     if (configs.get('queue.priorities') !== 'yes' && jobs.some(({ priority }) => priority > 0)) {

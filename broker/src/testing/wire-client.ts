@@ -149,9 +149,11 @@ export class WireClient implements Disposable {
   /** Opens a stream both ways. */
   stream<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
+    headers: Readonly<Record<string, string>> = {},
   ): WireStream<RequestIn, ResponseOut> {
     const { path, requestSerialize, responseDeserialize } = method
-    return new WireStream(this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize))
+    const metadata = Metadata.fromHttp2Headers(headers)
+    return new WireStream(this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata))
   }
 
   /** Opens a stream of answers. */

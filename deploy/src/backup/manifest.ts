@@ -73,6 +73,8 @@ export interface BackupJob {
   readonly priority: number
   readonly keepsId: boolean
   readonly isPut: boolean
+  /** Schedules only. */
+  readonly owner?: { readonly user: string; readonly clientId: string; readonly address: string }
   readonly key: string | null
   readonly value: string | null
   readonly headers: readonly { readonly key: string; readonly value: string | null }[]

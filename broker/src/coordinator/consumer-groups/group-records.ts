@@ -209,6 +209,23 @@ export interface DelayedJob {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
+  /** Schedules only, since feature level 3. */
+  readonly owner?: ScheduleOwner
+}
+
+/** The client that created a schedule; see the message of this name in common.proto. */
+export interface ScheduleOwner {
+  readonly user: string
+  readonly clientId: string
+  readonly address: string
+}
+
+/** The `owner` property of a job that is decoded from a message. */
+export function ownerField(
+  message: { readonly [Field in keyof ScheduleOwner]?: string | null } | null | undefined,
+): Pick<DelayedJob, 'owner'> {
+  if (!message) return {}
+  return { owner: { user: message.user ?? '', clientId: message.clientId ?? '', address: message.address ?? '' } }
 }
 
 /** Jobs that are being put into their queue as one batch of a producer, which can be repeated. */

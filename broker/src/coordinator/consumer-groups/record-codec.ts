@@ -21,7 +21,7 @@ import type {
   StagedJobs,
   StagedValue,
 } from './group-records.ts'
-import { QUEUE_PAGE_OFFSETS } from './group-records.ts'
+import { ownerField, QUEUE_PAGE_OFFSETS } from './group-records.ts'
 import { GroupRecordError } from './record-error.ts'
 
 const {
@@ -249,9 +249,11 @@ function memberKey({ groupId, memberId }: stratalog.v1.MemberKey.$Properties) {
 }
 
 function delayedJob(bytes: Uint8Array): DelayedJob {
-  const { everyMs, key, value, headers, cron, timeZone, priority, keepsId, isPut } = DelayedJobMessage.decode(bytes)
+  const { everyMs, key, value, headers, cron, timeZone, priority, keepsId, isPut, owner } =
+    DelayedJobMessage.decode(bytes)
   return {
     ...{ everyMs: countOf(everyMs, 'interval'), cron, timeZone, priority, keepsId, isPut },
+    ...ownerField(owner),
     ...{ key: key ? copied(key) : null, value: value ? copied(value) : null },
     headers: headers.map((header) => ({ key: header.key ?? '', value: header.value ? copied(header.value) : null })),
   }

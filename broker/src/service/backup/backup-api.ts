@@ -22,6 +22,7 @@ import {
   type StoredJob,
 } from '../queues/delayed-job-backup.ts'
 import { firstRunMs } from '../queues/job-times.ts'
+import { type ScheduleOwners, withoutOwner } from '../queues/schedule-owners.ts'
 import type { Quotas } from '../quotas.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -44,6 +45,7 @@ export interface BackupApiOptions {
   readonly lookup: TopicLookup
   readonly coordinators: CoordinatorRequests
   readonly quotas: Pick<Quotas, 'admitWrite' | 'meterRead'>
+  readonly scheduleOwners: Pick<ScheduleOwners, 'areStored'>
 }
 
 export interface ExportedGroups {
@@ -110,7 +112,9 @@ export class BackupApi {
     await lookup.topic(request.queue)
     if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
     const read = (): Promise<DelayedJobPage> => coordinators.ask(request.queue, EXPORT_DELAYED_JOBS, request)
-    return await quotas.meterRead(context, read, ({ jobs }) => sizeOf(jobs))
+    const page = await quotas.meterRead(context, read, ({ jobs }) => sizeOf(jobs))
+    // Owners are user names and client addresses, which a reader of the topic is not entitled to.
+    return access.allows(context, 'describe', 'cluster', CLUSTER) ? page : { ...page, jobs: withoutOwners(page.jobs) }
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator. */
@@ -130,7 +134,12 @@ export class BackupApi {
     if (configs.get('queue.priorities') === 'yes') {
       for (const { value } of jobs) checkRange('priority', value.priority, partitions.length - 1)
     }
-    return await coordinators.ask(queue, IMPORT_DELAYED_JOBS, { ...request, importId: `${topicId}/${importId}` })
+    const stored = this.#options.scheduleOwners.areStored ? jobs : withoutOwners(jobs)
+    return await coordinators.ask(queue, IMPORT_DELAYED_JOBS, {
+      ...request,
+      jobs: stored,
+      importId: `${topicId}/${importId}`,
+    })
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
@@ -168,6 +177,10 @@ export class BackupApi {
 
 function sizeOf(jobs: readonly StoredJob[]): number {
   return totalRecordBytes(jobs.map(({ value }) => value))
+}
+
+function withoutOwners(jobs: readonly StoredJob[]): readonly StoredJob[] {
+  return jobs.map((job) => ({ ...job, value: withoutOwner(job.value) }))
 }
 
 function checkState(state: ImportedState): void {

@@ -1,6 +1,7 @@
 /** The protobuf messages of the Backup service, which clients and peers share, and the peer requests that carry them to coordinators. */
 import { stratalog } from '@stratalog/proto'
 import type { GroupStateEntry, GroupStatePage, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'
+import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { hexOf } from '../group-topics.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -103,7 +104,11 @@ function jobOf(message: stratalog.v1.StoredDelayedJob.$Properties): StoredJob {
     value: bufferOf(message.value),
     headers: (message.headers ?? []).map(({ key, value }) => ({ key: key ?? '', value: bufferOf(value) })),
   }
-  return { jobId: id, dueMs, value: { everyMs, cron, timeZone, priority, keepsId, isPut, ...content } }
+  return {
+    jobId: id,
+    dueMs,
+    value: { everyMs, cron, timeZone, priority, keepsId, isPut, ...content, ...ownerField(message.owner) },
+  }
 }
 
 export function jobPageMessage({ jobs, afterId }: DelayedJobPage): stratalog.v1.ExportDelayedJobsResponse.$Properties {

@@ -63,6 +63,8 @@ export interface RecordRequest {
   readonly isolation?: Isolation
   /** Whether partitions that this broker leads answer with `decoded`. */
   readonly isDecoded?: boolean
+  /** The read only validates positions. Its records are not sent to the client, and do not count against its quota. */
+  readonly isProbe?: boolean
 }
 
 /** A partition's part of an answer. */

@@ -29,6 +29,7 @@ import {
 import { buildJobBatch } from './delayed-job-check.ts'
 import { JobCount } from './job-count.ts'
 import { ID_ONLY, nextRunMs } from './job-times.ts'
+import type { ScheduleOwners } from './schedule-owners.ts'
 
 export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
   /** ms since 1970. */
@@ -47,6 +48,7 @@ export interface DelayedQueueOptions {
   readonly newProducer: () => Promise<ProducerIdentity>
   /** Puts jobs that the queue does not take, such as those that are too large for it, to its dead letters. */
   readonly giveUp: (queue: string, jobs: readonly DueJob[], error: StratalogError) => Promise<void>
+  readonly scheduleOwners: Pick<ScheduleOwners, 'mayRun' | 'charge'>
   readonly clock: Clock
   readonly warn: (error: unknown, text: string) => void
 }
@@ -314,7 +316,7 @@ export class DelayedQueue {
   }
 
   async #putWaiting(former: Change, due: readonly DueJob[]): Promise<Change> {
-    const { clock, lookup, isDeleted } = this.#options
+    const { clock, lookup, isDeleted, scheduleOwners } = this.#options
     const topic = await lookup.topic(this.#queue).catch((error: unknown) => {
       if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
       throw error
@@ -324,6 +326,8 @@ export class DelayedQueue {
       this.#nextDueMs = clock.nowMs() + RETRY_MS
       return former
     }
+    const denied = due.filter(({ value }) => !scheduleOwners.mayRun(this.#queue, value))
+    if (denied.length > 0) return await this.#skip(former, denied)
     const { partitions, configs } = topic
     const partitionOf = ({ value: { key, priority } }: DueJob): number => {
       if (configs.get('queue.priorities') === 'yes') return priority
@@ -333,6 +337,24 @@ export class DelayedQueue {
     const jobs = withinBytes(due.filter((job) => partitionOf(job) === partition))
     if (jobs.length < due.length) this.#nextDueMs = clock.nowMs()
     return await this.#dispatch(former, { topicId: topic.topicId, partition }, jobs)
+  }
+
+  /** Advances schedules to their next run without writing a job. */
+  async #skip(former: Change, jobs: readonly DueJob[]): Promise<Change> {
+    await this.#save(former)
+    await this.#save(this.#afterRun(jobs))
+    this.#nextDueMs = this.#options.clock.nowMs()
+    return NO_CHANGE
+  }
+
+  /** Removes jobs that have run. A schedule whose owner is over its quota omits the runs until the owner is within it again. */
+  #afterRun(jobs: readonly DueJob[]): Change {
+    const { clock, scheduleOwners } = this.#options
+    const nowMs = clock.nowMs()
+    const added = jobs.map((job) => nextOf(job, nowMs + scheduleOwners.charge(job.value))).filter((job) => job !== null)
+    const waitingIds = new Set(added.filter(({ value }) => !value.isPut).map(({ jobId }) => jobId))
+    for (const { jobId } of jobs) if (!waitingIds.has(jobId)) this.#count.put(jobId)
+    return { removed: jobs, added }
   }
 
   async #dispatch(
@@ -367,11 +389,7 @@ export class DelayedQueue {
     }
     this.#togetherMax = Math.min(TOGETHER_MAX, this.#togetherMax * 2)
     if (error !== null && error.code !== 'UNKNOWN_TOPIC_ID') await giveUp(this.#queue, jobs, error)
-    const nowMs = clock.nowMs()
-    const added = jobs.map((job) => nextOf(job, nowMs)).filter((job) => job !== null)
-    const change = { removed: jobs, added, dispatch: null }
-    const waitingIds = new Set(added.filter(({ value }) => !value.isPut).map(({ jobId }) => jobId))
-    for (const { jobId } of jobs) if (!waitingIds.has(jobId)) this.#count.put(jobId)
+    const change = { ...this.#afterRun(jobs), dispatch: null }
     if (error !== null) {
       // At once, so that hardly any dead letter is there twice after a failure.
       await this.#save(change)

@@ -21,6 +21,10 @@ export const ID_ONLY: DelayedJob = {
 const EVERY_MS_MIN = 1000
 const UTC = 'UTC'
 
+export function isSchedule({ everyMs, cron }: RunTimes): boolean {
+  return everyMs !== 0 || cron !== ''
+}
+
 /** The first time, from `fromMs` on. Errors: INVALID_REQUEST. */
 export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number): number {
   if (everyMs !== 0 && everyMs < EVERY_MS_MIN) {

@@ -1,10 +1,12 @@
 /** Jobs as protobuf messages, which clients and other brokers get alike, and the requests about queues that brokers forward. */
 import * as v from '@badrap/valita'
 import { fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
+import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import type { Delivery, DeliveryId, JobResult, Outcome } from '../../coordinator/queues/queue-types.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { NewDelayedJob } from './delayed-queue.ts'
+import { isSchedule } from './job-times.ts'
 import type { QueueStats } from './queue.ts'
 
 export type { Delivery, JobResult } from '../../coordinator/queues/queue-types.ts'
@@ -234,10 +236,15 @@ export const DELAY_JOBS: PeerRequestType<QueueName & { readonly jobs: readonly N
   timeoutMs: TIMEOUT_MS,
   request: {
     // Times come from the broker that the client has asked.
-    encode: ({ queue, jobs }) => bytesOf(v1.DelayJobsRequest.encode({ queue, jobs: jobs.map(delayedJobMessage) })),
+    encode: ({ queue, jobs }) => {
+      const writer = v1.DelayJobsRequest.encode({ queue, jobs: jobs.map(delayedJobMessage) })
+      return bytesOf(v1.ForwardedSchedules.encode({ owner: jobs.find(isSchedule)?.owner ?? null }, writer))
+    },
     decode: (bytes) => {
       const { queue, jobs } = v1.DelayJobsRequest.decode(bytes)
-      return { queue, groupId: queue, jobs: jobs.map((job) => delayedJobOf(job, 0)) }
+      const owner = ownerField(v1.ForwardedSchedules.decode(bytes).owner)
+      const decoded = jobs.map((job) => delayedJobOf(job, 0))
+      return { queue, groupId: queue, jobs: decoded.map((job) => (isSchedule(job) ? { ...job, ...owner } : job)) }
     },
   },
   answer: jsonBody(v.array(v.string())),

@@ -191,7 +191,7 @@ export class RecordTail {
     })
     try {
       const context = { connection, principal, clientId, deadlineMs, signal: held.signal }
-      const request = { queries, limits, maxWaitMs, isReplay: !isEndless }
+      const request = { queries, limits, maxWaitMs, isReplay: !isEndless, isProbe: limits === ONE_RECORD }
       return { answers: await this.#options.fetch(context, request), release }
     } catch (error) {
       release()

@@ -124,7 +124,7 @@ function importPage(
 function savedJob(message: JobMessage): BackupJob {
   const text = (bytes: Uint8Array | null | undefined): string | null =>
     bytes ? Buffer.from(bytes).toString('base64') : null
-  const { id, dueMs, everyMs, cron, timeZone, priority, keepsId, isPut, key, value, headers } =
+  const { id, dueMs, everyMs, cron, timeZone, priority, keepsId, isPut, owner, key, value, headers } =
     stratalog.v1.StoredDelayedJob.create(message)
   return {
     id,
@@ -135,6 +135,7 @@ function savedJob(message: JobMessage): BackupJob {
     priority,
     keepsId,
     isPut,
+    ...(owner && { owner: { user: owner.user ?? '', clientId: owner.clientId ?? '', address: owner.address ?? '' } }),
     key: text(key),
     value: text(value),
     headers: headers.map((header) => ({ key: header.key ?? '', value: text(header.value) })),

@@ -78,6 +78,7 @@ export class LaterJobs {
       giveUp: async (_queue, _jobs, error) => {
         throw error
       },
+      scheduleOwners: { mayRun: () => true, charge: () => 0 },
       clock: this.clock,
       warn: () => undefined,
     }
