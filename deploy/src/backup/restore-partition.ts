@@ -23,6 +23,7 @@ import type { BackupFolder } from './backup-folder.ts'
 import type { BackupFile } from './manifest.ts'
 import { type BatchPiece, checkRecordFile, readBatches } from './record-file-reader.ts'
 import { splitOf } from './split-of.ts'
+import { withinQuota } from './within-quota.ts'
 
 const PIECE_BYTES = 1024 * 1024
 /** For how long requests may fail in a row. */
@@ -118,7 +119,10 @@ export class PartitionRestore {
     const { topic, partition } = this.#target
     const broker = await client.metadata.leader(topic, partition, { signal })
     const request = { ...this.#target, startOffset: this.position, endOffset, recordBatches }
-    const answer = await client.call(ProduceService.restoreBatches, request, { broker, signal })
+    const answer = await withinQuota(
+      () => client.call(ProduceService.restoreBatches, request, { broker, signal }),
+      signal,
+    )
     return answer.endOffset
   }
 

@@ -13,6 +13,7 @@ import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
 import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
+import { withinQuota } from '../within-quota.ts'
 
 type JobMessage = stratalog.v1.StoredDelayedJob.$Properties
 
@@ -54,8 +55,9 @@ async function exportJobs(
   name: string,
   topicId: string,
 ): Promise<DelayedJobsFile | null> {
+  const { signal } = options
   const pageAfter = (afterId: string): Promise<stratalog.v1.ExportDelayedJobsResponse> =>
-    client.call(BackupService.exportDelayedJobs, { queue: name, afterId }, { signal: options.signal })
+    withinQuota(() => client.call(BackupService.exportDelayedJobs, { queue: name, afterId }, { signal }), signal)
   const first = await pageAfter('')
   if (first.jobs.length === 0) return null
   const counts = { delayedJobCount: 0, scheduleCount: 0 }
@@ -114,11 +116,9 @@ function importPage(
 ): Promise<stratalog.v1.ImportDelayedJobsResponse> {
   // Whatever waits under the name of a topic that this run has created belongs to a deleted queue.
   const replacesWaiting = !presentEnds.has(queue)
-  return client.call(
-    BackupService.importDelayedJobs,
-    { queue, importId, firstIndex, replacesWaiting, jobs },
-    { signal: options.signal },
-  )
+  const request = { queue, importId, firstIndex, replacesWaiting, jobs }
+  const { signal } = options
+  return withinQuota(() => client.call(BackupService.importDelayedJobs, request, { signal }), signal)
 }
 
 function savedJob(message: JobMessage): BackupJob {

@@ -1,0 +1,20 @@
+/** A byte-rate quota slows a backup or a restore down, and must not make it fail. */
+import { delay, isStratalogError } from '@stratalog/client'
+
+/** The quota may be raised in the meantime. */
+const WAIT_MS_MAX = 10_000
+
+/** Repeats a call for as long as the broker rejects it with THROTTLING_QUOTA_EXCEEDED, which means that it had no effect. */
+export async function withinQuota<Result>(
+  call: () => Promise<Result>,
+  signal: AbortSignal | undefined,
+): Promise<Result> {
+  for (;;) {
+    try {
+      return await call()
+    } catch (error) {
+      if (!isStratalogError(error, 'THROTTLING_QUOTA_EXCEEDED')) throw error
+      await delay(Math.min(WAIT_MS_MAX, Number(error.metadata['throttleMs']) || WAIT_MS_MAX), signal)
+    }
+  }
+}
