@@ -10,6 +10,7 @@ import type { LostReplica, PartitionLimits } from './partition/partition-types.t
 import type { ListenerAddresses } from './peer/listener-addresses.ts'
 import type { PeerAddress, PeerIdentity, PeerNetwork } from './peer/peer-port.ts'
 import type { CertificateExpiry } from './runtime/certificate-files.ts'
+import type { CertificateIdentity } from './runtime/certificate-identity.ts'
 import type { Clock } from './runtime/clock.ts'
 import type { EventLog } from './runtime/event-log.ts'
 import type { Live } from './runtime/live.ts'
@@ -102,6 +103,8 @@ export interface BrokerCoreOptions {
   readonly problems?: () => readonly string[]
   /** In use for TLS. */
   readonly certificates?: () => readonly CertificateExpiry[]
+  /** The certificate that this broker presents to its peers; null without TLS between brokers. */
+  readonly peerCertificate?: () => CertificateIdentity | null
   readonly limits: BrokerCoreLimits
   /** How the cluster is balanced while this broker is the active controller. */
   readonly balance?: BalanceLimits

@@ -25,6 +25,7 @@ import { type HostPort, parseBrokerAddresses, parseHostPort, parseHostPorts } fr
 import type { BrokerConfig } from './config/load-config.ts'
 import { openPortNotice } from './config/open-ports.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
+import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-certificates.ts'
 import type { Settings } from './config/settings.ts'
 import { resetAppliedPositions } from './coordinator/group-record-store.ts'
 import { clientSettings, coreSettings } from './core-settings.ts'
@@ -38,6 +39,7 @@ import type { PeerIdentity, PeerNetwork } from './peer/peer-port.ts'
 import { TcpPeers, type TcpPeersOptions } from './peer/tcp/tcp-peers.ts'
 import { openPeerTls } from './peer-tls.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
+import { type CertificateIdentity, identityOf } from './runtime/certificate-identity.ts'
 import { type Clock, SYSTEM_CLOCK } from './runtime/clock.ts'
 import { failStop } from './runtime/fail-stop.ts'
 import { createLogger, type Logger } from './runtime/logger.ts'
@@ -163,7 +165,11 @@ export class Broker {
     const teardown = new Teardown(logger)
     const certificates: CertificateFiles[] = []
     dynamicSettings.onChange(followLogLevel(logger, settings['log.level']))
-    const given = { ...dependencies, logger, certificates, dynamicSettings, removal: new AbortController() }
+    const revoked = new RevokedCertificates(
+      started.settings[REVOKED_CERTIFICATES],
+      () => settings[REVOKED_CERTIFICATES],
+    )
+    const given = { ...dependencies, logger, certificates, dynamicSettings, revoked, removal: new AbortController() }
     try {
       return await startParts(config, given, teardown, (addresses, clusterId, server, core) => {
         return new Broker(config, addresses, clusterId, logger, server, core, given, teardown)
@@ -260,6 +266,7 @@ type Dependencies = BrokerDependencies & {
   readonly logger: Logger
   /** Of all that speaks TLS. */
   readonly certificates: CertificateFiles[]
+  readonly revoked: RevokedCertificates
   /** Aborted with BROKER_DECOMMISSIONED when the cluster has removed this broker. */
   readonly removal: AbortController
 }
@@ -292,7 +299,8 @@ async function startParts(
   teardown.add('certificates', () => {
     for (const files of certificates) files.close()
   })
-  const port = createClientPort(config, clients, logger, tls)
+  const port = createClientPort(config, clients, logger, tls && { ...tls, revoked: dependencies.revoked })
+  dependencies.dynamicSettings.onChange(() => port.closeRevoked())
   teardown.add('listening socket', () => port.stop(0))
   const listenerAddresses = new ListenerAddresses()
   const addresses =
@@ -375,7 +383,7 @@ async function startCore(
     const { listeners } = addresses
     return { clusterId, foundingId, brokerId, directoryId, runs, registeredAt, listeners, ...RELEASE }
   }
-  const network = await startNetwork(config, dependencies, { identity, logger, clock, random })
+  const { network, peerCertificate } = await startNetwork(config, dependencies, { identity, logger, clock, random })
   teardown.add('peers', () => network.close())
   const peerAddress = settings['peer.advertised'] === '' ? network.address : parseHostPort(settings['peer.advertised'])
   const configured = parseBrokerAddresses(settings.controllers)
@@ -413,7 +421,11 @@ async function startCore(
     onRemoved: (error) => removal.abort(error),
     process: parts.process,
     // Clients and brokers may be shown the same certificate.
-    problems: () => [...new Set(certificates.flatMap((files) => files.problems()))],
+    problems: () => [
+      ...new Set(certificates.flatMap((files) => files.problems())),
+      ...revocationProblems(peerCertificate(), dependencies),
+    ],
+    peerCertificate,
     certificates: () => certificates.map(({ expiry }) => expiry),
     compactionEngine,
     ...coreSettings(dynamicSettings),
@@ -442,18 +454,32 @@ function openFileSystem(
   return new NodeFileSystem({ device, queue }, drop)
 }
 
+interface StartedNetwork {
+  readonly network: PeerNetwork
+  /** The certificate that this broker presents to its peers now; null without TLS between brokers. */
+  readonly peerCertificate: () => CertificateIdentity | null
+}
+
 /** @param certificates gets the files of TLS between brokers. */
 async function startNetwork(
   config: BrokerConfig,
-  { certificates, embedding, aroundNetwork = (network) => network }: Dependencies,
+  { certificates, embedding, revoked, aroundNetwork = (network) => network }: Dependencies,
   options: Required<Pick<TcpPeersOptions, 'identity' | 'logger' | 'clock' | 'random'>>,
-): Promise<PeerNetwork> {
-  if (embedding !== undefined) return noPeers()
+): Promise<StartedNetwork> {
+  const none = (): null => null
+  if (embedding !== undefined) return { network: noPeers(), peerCertificate: none }
   const address = parseHostPort(config.settings['peer.listen'])
-  const tls = await openPeerTls(config, { ...options, clusterId: () => options.identity().clusterId })
-  if (tls === null) return aroundNetwork(await TcpPeers.start({ ...address, ...options }))
+  const tls = await openPeerTls(config, { ...options, revoked, clusterId: () => options.identity().clusterId })
+  if (tls === null)
+    return { network: aroundNetwork(await TcpPeers.start({ ...address, ...options })), peerCertificate: none }
   certificates.push(tls.files)
-  return aroundNetwork(await TcpPeers.start({ ...address, ...options, sockets: tls.sockets }))
+  const network = aroundNetwork(await TcpPeers.start({ ...address, ...options, sockets: tls.sockets }))
+  return { network, peerCertificate: () => identityOf(tls.files.current.own) }
+}
+
+function revocationProblems(own: CertificateIdentity | null, { revoked }: Dependencies): string[] {
+  if (own === null || !revoked.has(own)) return []
+  return ['its peer certificate is revoked: the other brokers refuse it until it has a certificate with a new key']
 }
 
 const OTHER_CLUSTER_HINT =

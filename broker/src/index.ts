@@ -11,6 +11,14 @@ export {
   loadConfig,
   renderEffectiveConfig,
 } from './config/load-config.ts'
+export {
+  formatRevocation,
+  parseRevocation,
+  REVOKED_CERTIFICATES,
+  type Revocation,
+  RevocationList,
+  revocationId,
+} from './config/revoked-certificates.ts'
 export type { Settings } from './config/settings.ts'
 export { checkInitialTopics, type InitialTopic } from './initial-topics.ts'
 export {
@@ -27,6 +35,11 @@ export {
   verifySegment,
 } from './log/segment-verify.ts'
 export { withoutSecrets } from './metadata/hidden-secrets.ts'
+export {
+  type CertificateIdentity,
+  identityOf as certificateIdentityOf,
+  normalizeSerial,
+} from './runtime/certificate-identity.ts'
 export { FAIL_STOP_EXIT_STATUS, installFailStop } from './runtime/fail-stop.ts'
 export type { Logger } from './runtime/logger.ts'
 export { STARTUP_ERRORS, StartupError, type StartupErrorCode } from './runtime/startup-error.ts'

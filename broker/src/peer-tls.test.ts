@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { loadConfig } from './config/load-config.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
+import { RevokedCertificates } from './config/revoked-certificates.ts'
 import { openPeerTls, type PeerTls } from './peer-tls.ts'
 import { SYSTEM_CLOCK } from './runtime/clock.ts'
 import { createLogger } from './runtime/logger.ts'
@@ -29,7 +30,12 @@ async function open(
   clusterId: string | null = 'c',
 ): Promise<PeerTls | null> {
   const config = loadConfig({ flags: { 'peer.tls': 'required', ...flags } })
-  const tls = await openPeerTls(config, { clusterId: () => clusterId, clock: SYSTEM_CLOCK, logger })
+  const tls = await openPeerTls(config, {
+    revoked: new RevokedCertificates('', () => ''),
+    clusterId: () => clusterId,
+    clock: SYSTEM_CLOCK,
+    logger,
+  })
   t.after(() => tls?.files.close())
   return tls
 }

@@ -2,6 +2,7 @@
 import type { X509Certificate } from 'node:crypto'
 import type { BrokerConfig } from './config/load-config.ts'
 import { peerName } from './config/peer-name.ts'
+import type { RevokedCertificates } from './config/revoked-certificates.ts'
 import type { Settings } from './config/settings.ts'
 import { peerCertificate } from './peer/peer-certificate.ts'
 import type { SocketFactory } from './peer/tcp/socket-factory.ts'
@@ -19,13 +20,14 @@ export interface PeerTls {
 export interface PeerTlsOptions {
   /** Null while this broker belongs to no cluster. */
   readonly clusterId: () => string | null
+  readonly revoked: RevokedCertificates
   readonly clock: Clock
   readonly logger: EventLog
 }
 
 /** @returns null when it is off. Errors: StartupError CERTIFICATE_UNUSABLE, CONFIG_INVALID. */
 export async function openPeerTls({ settings }: BrokerConfig, options: PeerTlsOptions): Promise<PeerTls | null> {
-  const { clusterId, clock, logger } = options
+  const { clusterId, revoked, clock, logger } = options
   const { 'peer.tls': mode, 'peer.tls.shared': isShared, join } = settings
   if (mode === 'off') return null
   if (clusterId() === null && join === '') {
@@ -38,7 +40,7 @@ export async function openPeerTls({ settings }: BrokerConfig, options: PeerTlsOp
     clock,
     logger,
   })
-  return { files, sockets: new TlsSockets({ mode, isShared, credentials: files, clusterId }) }
+  return { files, sockets: new TlsSockets({ mode, isShared, credentials: files, clusterId, revoked }) }
 }
 
 function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {

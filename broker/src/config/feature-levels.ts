@@ -29,6 +29,7 @@ export type Feature =
   | 'transactions'
   | 'merged-batches'
   | 'schedule-owners'
+  | 'revoked-certificates'
 
 /** Level, and a description for people. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly what: string }>> = {
@@ -47,6 +48,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'merged-batches': { level: 2, what: 'merging the empty batches of compacted topics' },
   'underscored-topics': { level: 2, what: 'topics of clients whose names begin with __' },
   'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },
+  'revoked-certificates': { level: 3, what: 'revoking a certificate' },
 }
 
 /** This release joins no cluster above it. */

@@ -57,7 +57,7 @@ export function integer({ default: fallback, min, max, orZero = false }: Integer
 /** @param options `allowed` describes the pattern in words. */
 export function text(options: {
   readonly default: string
-  readonly pattern?: RegExp
+  readonly pattern?: Pick<RegExp, 'test'>
   readonly allowed?: string
 }): SettingDraft<string> {
   return draft({

@@ -1,6 +1,7 @@
 /** Settings of TLS on the client port. */
 import { messageOf } from '@stratalog/proto'
 import { parseNameRules } from './name-rules.ts'
+import { isRevocationText, REVOKED_CHARS_MAX } from './revoked-certificates.ts'
 import { choice, type Setting, text } from './setting.ts'
 
 export interface TlsSettings {
@@ -9,6 +10,7 @@ export interface TlsSettings {
   readonly 'tls.key.file': string
   readonly 'tls.ca.file': string
   readonly 'tls.client.certificates': 'none' | 'requested' | 'required'
+  readonly 'tls.revoked.certificates': string
   readonly 'ssl.principal.mapping.rules': string
 }
 
@@ -25,6 +27,13 @@ export const TLS_SETTINGS: { readonly [Name in keyof TlsSettings]: Setting<TlsSe
   ),
   'tls.client.certificates': choice('none', ['none', 'requested', 'required']).describe(
     'Whether clients show certificates of their own, which then say who they are. requested: those who have one. A certificate of another authority than those of tls.ca.file is always refused.',
+  ),
+  'tls.revoked.certificates': text({
+    default: '',
+    pattern: { test: isRevocationText },
+    allowed: `entries key:SHA256, serial:HEX or name:CN:SECONDS, separated by commas; at most ${REVOKED_CHARS_MAX} characters`,
+  }).changeable(
+    'Client and broker certificates that are refused on the client and peer ports, also on open connections. Manage it with stratalog security revoke. It can only be changed for all brokers together; entries in the configuration of a broker apply in addition.',
   ),
   'ssl.principal.mapping.rules': text({ default: 'DEFAULT' }).describe(
     'How the name in a certificate becomes the name of a user, as in Kafka: rules such as RULE:^CN=([^,]+),.*$/$1/L, separated by commas. The first that fits the whole name counts; if none does, the client is refused. DEFAULT takes the name as it is, such as CN=alice,O=example.',

@@ -241,7 +241,7 @@ function* partitionsOf(image: MetadataImage): Generator<readonly [topic: TopicIm
 }
 
 /** An error if a partition, or the metadata log, would be left without a majority. */
-function checkQuorums(
+export function checkQuorums(
   image: MetadataImage,
   brokerId: number,
   isLeft: (replica: ReplicaId) => boolean,

@@ -7,6 +7,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURES, type Feature, featureGate, releaseFor } from '../config/feature-levels.ts'
+import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
 import { TOPIC_CONFIG_KEYS, type TopicConfigKey } from '../config/topic-config.ts'
 import { isBalanceRecord } from '../metadata/balance-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
@@ -121,7 +122,7 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
     case 'feature-level-raised':
       return ['level-records']
     case 'broker-settings-changed':
-      return ['broker-settings']
+      return Object.hasOwn(record.set, REVOKED_CERTIFICATES) ? ['revoked-certificates'] : ['broker-settings']
     case 'topic-created':
       if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
       return [...settingFeatures(Object.keys(record.configs)), ...(seemsInternal(record.name) ? [UNDERSCORED] : [])]

@@ -1,6 +1,7 @@
 /** Decides on changes of settings while brokers run. Pure. */
 import { StratalogError } from '@stratalog/proto'
-import { checkedChange } from '../config/stored-settings.ts'
+import { applyRevocationText, REVOKED_CERTIFICATES, REVOKED_CHARS_MAX } from '../config/revoked-certificates.ts'
+import { checkedChange, type SettingsChange } from '../config/stored-settings.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { accepted, type CommandOf, type Decision, findBroker } from './commands.ts'
 
@@ -11,11 +12,35 @@ export function decideChangeBrokerSettings(
 ): Decision {
   const found = broker === 'all' ? null : findBroker(image, broker)
   if (found instanceof StratalogError) return found
-  const change = checkedChange(wanted)
-  if (change instanceof StratalogError) return change
+  const checked = checkedChange(wanted)
+  if (checked instanceof StratalogError) return checked
   const present = image.brokerSettings.get(broker)
+  const change = withRevocationsApplied(checked, broker, present?.get(REVOKED_CERTIFICATES) ?? '')
+  if (change instanceof StratalogError) return change
   const set = Object.fromEntries(Object.entries(change.set).filter(([name, value]) => present?.get(name) !== value))
   const unset = change.unset.filter((name) => present?.has(name))
   if (Object.keys(set).length === 0 && unset.length === 0) return accepted([])
   return accepted([{ type: 'broker-settings-changed', broker, set, unset }])
+}
+
+/** Replaces additions to and removals from the revoked certificates by the resulting list. */
+function withRevocationsApplied(
+  change: SettingsChange,
+  broker: number | 'all',
+  present: string,
+): SettingsChange | StratalogError {
+  const { [REVOKED_CERTIFICATES]: text, ...others } = change.set
+  if (text === undefined) return change
+  const invalid = (problem: string): StratalogError =>
+    new StratalogError('INVALID_CONFIG', `${REVOKED_CERTIFICATES} ${problem}`, {
+      metadata: { key: REVOKED_CERTIFICATES },
+    })
+  if (broker !== 'all') return invalid('can only be set for all brokers together')
+  const list = applyRevocationText(present, text)
+  if (list.length > REVOKED_CHARS_MAX) {
+    const problem = `would have ${list.length} characters; the limit is ${REVOKED_CHARS_MAX}`
+    return invalid(`${problem}. Remove the entries of expired certificates`)
+  }
+  if (list === '') return { set: others, unset: [...change.unset, REVOKED_CERTIFICATES] }
+  return { set: { ...others, [REVOKED_CERTIFICATES]: list }, unset: change.unset }
 }

@@ -24,6 +24,8 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
   const { own } = expected
   const peer = hello.identity
   // First: nothing else in the hello counts before it is known whose it is.
+  const revoked = revocationRejection(expected.certificate)
+  if (revoked !== null) return revoked
   const impostor = impostureOf(peer, own, expected.certificate)
   if (impostor !== null) return unavailable(impostor)
   if (agreedVersion(PROTOCOL_VERSIONS, hello.versions) === null) {
@@ -58,6 +60,11 @@ export function clusterRejection(peer: PeerIdentity, own: PeerIdentity): Rejecti
     return { reason, code: 'INCONSISTENT_CLUSTER_ID' }
   }
   return foundingRejection(peer, own)
+}
+
+/** Rejects a peer whose certificate is revoked. Checked for open connections too. @param certificate null without TLS. */
+export function revocationRejection(certificate: PeerCertificate | null): Rejection | null {
+  return certificate?.isRevoked() ? unavailable('its certificate is revoked') : null
 }
 
 function foundingRejection(peer: PeerIdentity, own: PeerIdentity): Rejection | null {

@@ -13,6 +13,7 @@ import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { ByteBudget } from '../runtime/byte-budget.ts'
 import type { CertificateExpiry } from '../runtime/certificate-files.ts'
+import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { FetchMemory } from '../runtime/fetch-memory.ts'
@@ -47,6 +48,7 @@ import { ScheduleOwners } from './queues/schedule-owners.ts'
 import { Quotas } from './quotas.ts'
 import { ReplicaApi } from './replica-api.ts'
 import { RestoreApi } from './restore-api.ts'
+import { RevocationGuard } from './security/revocation-guard.ts'
 import { SecurityApi } from './security-api.ts'
 import { GroupSettings } from './share-groups/group-settings.ts'
 import { ShareApi } from './share-groups/share-api.ts'
@@ -109,6 +111,8 @@ export interface ClientServicesOptions {
   readonly clock: Clock
   /** In use for TLS. */
   readonly certificates?: () => readonly CertificateExpiry[]
+  /** The certificate that this broker presents to its peers; null without TLS between brokers. */
+  readonly peerCertificate?: () => CertificateIdentity | null
   /** Grows whenever the broker has written something. */
   readonly writeCount: () => number
   readonly onInvariantBroken: (error: InvariantError) => void
@@ -200,7 +204,7 @@ export class ClientServices {
     this.groups = new GroupApi(options, { ...metadata, partitionCount: options.offsetsPartitionCount })
     const coordinators = new CoordinatorRequests(this.groups.locator, options.requests)
     const groupSettings = new GroupSettings({ ...options, coordinators, locator: this.groups.locator })
-    this.configs = new ConfigApi({ ...withTopics, groupSettings })
+    this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
     this.fetch = new FetchApi({ ...shared, nameError: (error) => nameError(error, 'a read') })
     const answers = new JobAnswers({ ...options, access, quotas, produce: this.produce })
     const queueHost = this.#openQueues(options, metadata.lookup, answers, coordinators)

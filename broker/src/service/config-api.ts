@@ -4,6 +4,7 @@ import { fixedSetting } from '../config/broker-settings.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
 import { checkGroupSetting, describeGroupSettings } from '../config/group-settings.ts'
 import { isKafkaSettingName, ownSettingName } from '../config/kafka-setting-names.ts'
+import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
 import type { SettingsChange } from '../config/stored-settings.ts'
 import { describeTopicSettings } from '../config/topic-settings.ts'
 import { findBroker, quorumOf } from '../controller/commands.ts'
@@ -14,6 +15,7 @@ import { current, type Live } from '../runtime/live.ts'
 import type { AccessControl } from '../security/access-control.ts'
 import { BROKER_SETTINGS } from './peer-requests.ts'
 import type { RequestContext } from './request-context.ts'
+import type { RevocationGuard } from './security/revocation-guard.ts'
 import type { GroupSettings } from './share-groups/group-settings.ts'
 import type { TopicApi, TopicDescription } from './topic-api.ts'
 import type { TopicLookup } from './topic-lookup.ts'
@@ -38,6 +40,7 @@ export interface ConfigApiOptions {
   readonly controller: () => Pick<ControllerClient, 'changeBrokerSettings'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
   readonly groupSettings: Pick<GroupSettings, 'of' | 'change' | 'list'>
+  readonly revocations: Pick<RevocationGuard, 'check'>
 }
 
 /** Settings of the brokers that Kafka has for each group, and their names there. */
@@ -165,7 +168,8 @@ export class ConfigApi {
 
   /**
    * Changes settings of brokers while they run, all or none. Errors: CLUSTER_AUTHORIZATION_FAILED, BROKER_ID_NOT_REGISTERED;
-   * INVALID_CONFIG, also for a setting that brokers read only when they start; INVALID_REQUEST below the feature level.
+   * INVALID_CONFIG, also for a setting that brokers read only when they start; INVALID_REQUEST below the feature level;
+   * those of {@link RevocationGuard.check}.
    * @param brokerId null = all brokers.
    */
   async changeBroker(
@@ -175,6 +179,8 @@ export class ConfigApi {
     validateOnly: boolean,
   ): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter-configs')
+    const revoked = change.set[REVOKED_CERTIFICATES]
+    if (revoked !== undefined && brokerId === null) await this.#options.revocations.check(context, revoked)
     await this.#options.controller().changeBrokerSettings(brokerId ?? 'all', change, validateOnly)
   }
 
@@ -198,7 +204,7 @@ export class ConfigApi {
     await this.changeBroker(context, brokerId, { set, unset }, validateOnly)
   }
 
-  /** Sets these values, and returns all others to what the brokers were started with. */
+  /** Sets these values, and returns all others to what the brokers were started with. Revocations stay unless they are named. */
   async replaceOfBroker(
     context: RequestContext,
     brokerId: number | null,
@@ -212,7 +218,7 @@ export class ConfigApi {
         .brokerSettings.get(brokerId ?? 'all')
         ?.keys() ?? []),
     ]
-    const others = present.filter((key) => !given.has(key))
+    const others = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
     const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
     await this.changeBrokerByOperations(context, brokerId, [...values, ...changes], validateOnly)
   }

@@ -14,6 +14,7 @@ import type { GroupStateName } from '../coordinator/consumer-groups/group-types.
 import type { Isolation } from '../partition/partition-types.ts'
 import type { Acks, Durability } from '../partition/produce-outcome.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
+import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
 import type { GroupDetails, GroupList } from './group-descriptions.ts'
 import type { OffsetResult } from './group-topics.ts'
 import { invalidField } from './invalid-field.ts'
@@ -69,6 +70,20 @@ const settings: v.Type<DescribedSetting[]> = v.array(
     origins: v.array(v.object({ name: v.string(), value: v.string(), source: settingSource })),
   }),
 )
+
+/** The certificate that a broker presents to its peers; null without TLS between brokers. From feature level 3. */
+export const PEER_CERTIFICATE: PeerRequestType<null, { readonly certificate: CertificateIdentity | null }> = {
+  kind: 'peer-certificate',
+  timeoutMs: 2000,
+  request: EMPTY_BODY,
+  answer: jsonBody(
+    v.object({
+      certificate: v
+        .object({ serial: v.string(), keyHash: v.string(), commonName: v.string(), notBeforeS: v.number() })
+        .nullable(),
+    }),
+  ),
+}
 
 /** A broker's own settings, which it alone knows. Release 0.1.0 does not answer. */
 export const BROKER_SETTINGS: PeerRequestType<null, readonly DescribedSetting[]> = {

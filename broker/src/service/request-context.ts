@@ -1,6 +1,7 @@
 /** Who asks, from where, and for how long. */
 import type { HostPort } from '../config/host-port.ts'
 import type { ByteBudget } from '../runtime/byte-budget.ts'
+import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
 import type { FetchAccount } from '../runtime/fetch-memory.ts'
 import type { CallAuthorization } from '../security/call-authorization.ts'
 import type { Principal } from '../security/principal.ts'
@@ -63,6 +64,8 @@ export interface ClientConnection {
   readonly certificatePrincipal: Principal | null
   /** When that certificate expires, in ms since 1970. */
   readonly certificateExpiresAtMs: number | null
+  /** What a revocation of that certificate would match. */
+  readonly certificate?: CertificateIdentity | null
   /** Null once somebody has logged in, and where nobody must: the client is then given memory as it needs. */
   readonly newcomer: Newcomer | null
   /** For batches received over it and not yet answered. It counts against the broker's budget, too. */

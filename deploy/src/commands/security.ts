@@ -1,5 +1,6 @@
 /** `stratalog security`: makes the certificates and settings of a secured cluster, and checks them. */
 import { Command } from 'commander'
+import { addRevocationCommands } from './security-revoke.ts'
 import { actionsOf, integerArgument, listArgument, withClusterOptions, withOutputOption } from './shared-options.ts'
 
 const DAYS_MAX = 3_650
@@ -32,5 +33,6 @@ export function securityCommand(): Command {
   withClusterOptions(
     security.command('check').description('connect to every broker as a client; exit status 6 if one is not secured'),
   ).action(run('checkSecurity'))
+  addRevocationCommands(security)
   return security
 }

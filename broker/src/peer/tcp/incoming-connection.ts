@@ -4,7 +4,13 @@ import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
 import { type ChannelKind, encodeFrame, type Hello, type PeerFrame } from '../frame-codec.ts'
-import { clusterRejection, isFoundingRejection, type Rejection, rejectionOf } from '../handshake.ts'
+import {
+  clusterRejection,
+  isFoundingRejection,
+  type Rejection,
+  rejectionOf,
+  revocationRejection,
+} from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerIdentity } from '../peer-port.ts'
 import { errorToSend } from '../request-errors.ts'
@@ -117,7 +123,7 @@ export class IncomingConnection {
   /** The checks of the handshake whose result can change while the connection is open. */
   #currentRejection(peer: PeerIdentity): Rejection | null {
     const { identity, listener } = this.#context
-    return clusterRejection(peer, identity()) ?? listener.refusal(peer)
+    return revocationRejection(this.#certificate) ?? clusterRejection(peer, identity()) ?? listener.refusal(peer)
   }
 
   #onAnnouncement(kind: string, body: Buffer, brokerId: number): void {

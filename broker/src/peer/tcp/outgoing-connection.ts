@@ -1,7 +1,7 @@
 /** A connection that this broker opens: dial, shake hands, then frames. It is not reused after it closes. */
 import { LineRate, type UnderWay } from '@stratalog/proto'
 import type { ChannelKind, EncodedFrame, Hello, PeerFrame } from '../frame-codec.ts'
-import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled } from '../handshake.ts'
+import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled, revocationRejection } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress, PeerIdentity } from '../peer-port.ts'
 import { FrameConnection } from './frame-connection.ts'
@@ -50,7 +50,7 @@ export class OutgoingConnection {
     this.#silence = new SilenceLimit(peerTimeoutMs)
     const socket = context.sockets.connect(target.address, target.brokerId, (certificate) => {
       this.#certificate = certificate
-      this.#connection.sendFrame(helloFrame(context, target.channel))
+      if (!this.#closeIfRevoked()) this.#connection.sendFrame(helloFrame(context, target.channel))
     })
     this.#connection = new FrameConnection(socket, context.limits, context.stats, {
       onFrame: (frame) => this.#onFrame(frame),
@@ -95,6 +95,7 @@ export class OutgoingConnection {
   }
 
   send(frames: readonly EncodedFrame[], onWritten?: () => void): void {
+    this.#closeIfRevoked()
     for (const { sizeBytes } of frames) this.#bytesSincePing += sizeBytes
     this.#connection.send(frames, onWritten)
   }
@@ -108,6 +109,7 @@ export class OutgoingConnection {
    * every other interval has no ping.
    */
   tick(ticksMax: number): void {
+    if (this.#closeIfRevoked()) return
     const { receivedBytes } = this.#connection
     const isAwaited = this.#pings.length > 0
     if (receivedBytes !== this.#receivedBytes) this.#silentTicks = 0
@@ -139,7 +141,15 @@ export class OutgoingConnection {
     this.#silence.answered(nowMs - ping.sentMs, nowMs)
   }
 
+  /** Nothing is sent to or accepted from a peer whose certificate is revoked, not even a refusal. */
+  #closeIfRevoked(): boolean {
+    const rejection = revocationRejection(this.#certificate ?? null)
+    if (rejection !== null) this.#refuse(rejection)
+    return rejection !== null
+  }
+
   #onFrame(frame: PeerFrame): void {
+    if (this.#closeIfRevoked()) return
     if (frame.kind === 'hello') {
       this.#onHello(frame.hello)
     } else if (frame.kind === 'refusal') {

@@ -16,6 +16,7 @@ import {
   type TLSSocket,
 } from 'node:tls'
 import { peerName } from '../../config/peer-name.ts'
+import type { RevokedCertificates } from '../../config/revoked-certificates.ts'
 import { encodeFrame } from '../frame-codec.ts'
 import { isOfSomeBroker, peerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress } from '../peer-port.ts'
@@ -35,6 +36,8 @@ export interface TlsSocketsOptions {
   /** Whether one certificate may serve all brokers of the cluster. */
   readonly isShared: boolean
   readonly credentials: PeerCredentials
+  /** Default: none. */
+  readonly revoked?: Pick<RevokedCertificates, 'has'>
   /** Null while this broker belongs to no cluster. */
   readonly clusterId: () => string | null
 }
@@ -82,14 +85,14 @@ export class TlsSockets implements SocketFactory {
   }
 
   connect(...[address, brokerId, onReady]: Parameters<SocketFactory['connect']>): Socket {
-    const { mode, isShared } = this.#options
+    const { mode, isShared, revoked } = this.#options
     if (mode === 'accept') return PLAIN_SOCKETS.connect(address, brokerId, onReady)
     const socket = connect({ ...this.#target(address, brokerId), secureContext: this.#context })
     socket.setNoDelay(true)
     socket.once('secureConnect', () => {
       const certificate = socket.getPeerX509Certificate()
       if (certificate === undefined) socket.destroy(new Error('the other side has no certificate'))
-      else onReady(peerCertificate(certificate, isShared))
+      else onReady(peerCertificate(certificate, isShared, revoked))
     })
     return socket
   }
@@ -117,7 +120,7 @@ export class TlsSockets implements SocketFactory {
     if (certificate === undefined) refuse(socket, 'it has no certificate', listener)
     else if (!socket.authorized) {
       refuse(socket, `its certificate is not accepted: ${socket.authorizationError}`, listener)
-    } else listener.onReady(socket, peerCertificate(certificate, this.#options.isShared))
+    } else listener.onReady(socket, peerCertificate(certificate, this.#options.isShared, this.#options.revoked))
   }
 
   #contextOptions(): SecureContextOptions {

@@ -150,6 +150,16 @@ export class ClientPort {
     for (const connection of [...this.#unidentified]) this.#begin(connection)
   }
 
+  /** Closes the connections whose client certificate is revoked, and with them all their streams and requests. */
+  closeRevoked(): void {
+    for (const connection of this.#connections.values()) {
+      const { certificate, clientAddress: peer } = connection
+      if (certificate === null || !this.#tls?.revoked?.has(certificate)) continue
+      this.#warnings.warn({ peer, serial: certificate.serial }, 'closed a connection whose certificate is revoked')
+      connection.destroy()
+    }
+  }
+
   /** The connection with these ends; one that was just closed gets budgets of its own. */
   find(ends: ConnectionEnds): ClientConnection {
     return this.#connections.get(connectionKey(ends)) ?? new PortConnection(null, defaultListener(null), this.#limits)

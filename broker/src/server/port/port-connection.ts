@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
 import { ByteBudget } from '../../runtime/byte-budget.ts'
+import type { CertificateIdentity } from '../../runtime/certificate-identity.ts'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import type { Live } from '../../runtime/live.ts'
 import { sentBytesOf } from '../../runtime/socket-progress.ts'
@@ -41,6 +42,7 @@ export class PortConnection implements ClientConnection {
   hasNoLogin = false
   certificatePrincipal: Principal | null = null
   certificateExpiresAtMs: number | null = null
+  certificate: CertificateIdentity | null = null
   /** What its client speaks; null until it has said enough. */
   protocol: Protocol | null = null
   /** Whether silence ends it: its client answers pings, or has not said anything yet. */
@@ -89,7 +91,8 @@ export class PortConnection implements ClientConnection {
   }
 
   /** The TLS handshake is done. */
-  secured({ socket, principal, expiresAtMs }: SecureClient): void {
+  secured({ socket, principal, expiresAtMs, certificate }: SecureClient): void {
+    this.certificate = certificate
     this.#socket = socket
     this.isEncrypted = true
     this.certificatePrincipal = principal

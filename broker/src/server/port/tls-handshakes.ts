@@ -6,7 +6,9 @@
  */
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls'
+import type { RevokedCertificates } from '../../config/revoked-certificates.ts'
 import type { CertificateFiles } from '../../runtime/certificate-files.ts'
+import { type CertificateIdentity, identityOf } from '../../runtime/certificate-identity.ts'
 import type { Principal } from '../../service/request-context.ts'
 import type { Protocol } from './first-bytes.ts'
 
@@ -15,6 +17,8 @@ export interface ClientTls {
   readonly isRequired: boolean
   readonly clientCertificates: 'none' | 'requested' | 'required'
   readonly files: CertificateFiles
+  /** Default: none. */
+  readonly revoked?: Pick<RevokedCertificates, 'has'>
   /** @param certificate DER. @returns null if no user has such a name. */
   readonly principalOf: (certificate: Buffer) => Principal | null
 }
@@ -27,6 +31,7 @@ export interface SecureClient {
   readonly principal: Principal | null
   /** Of the client's certificate, ms since 1970. */
   readonly expiresAtMs: number | null
+  readonly certificate: CertificateIdentity | null
 }
 
 export interface HandshakeListener {
@@ -96,6 +101,12 @@ export class TlsHandshakes {
       refuse('it has no certificate, and tls.client.certificates = required')
       return
     }
+    // A resumed session has the certificate of its first handshake, so it is checked here too.
+    const identity = certificate === undefined ? null : identityOf(certificate)
+    if (identity !== null && this.#tls.revoked?.has(identity)) {
+      refuse(`its certificate is revoked (serial number ${identity.serial})`)
+      return
+    }
     const principal = certificate === undefined ? null : this.#tls.principalOf(certificate.raw)
     if (certificate !== undefined && principal === null) {
       refuse('no rule of ssl.principal.mapping.rules fits the name in its certificate')
@@ -106,6 +117,7 @@ export class TlsHandshakes {
       protocol: PROTOCOLS[socket.alpnProtocol || ''] ?? null,
       principal,
       expiresAtMs: certificate?.validToDate.getTime() ?? null,
+      certificate: identity,
     })
   }
 }

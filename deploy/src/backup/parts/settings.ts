@@ -1,4 +1,4 @@
-/** Saves and restores dynamic broker settings. A restore keeps the values that the cluster already has. */
+/** Saves and restores dynamic broker settings. A restore keeps the values that the cluster already has, and merges revoked certificates. */
 import { type Client, isStratalogError } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported } from '../backup-run.ts'
@@ -6,6 +6,8 @@ import { listed } from '../backup-summary.ts'
 import type { BackupSettings } from '../manifest.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
+const REVOKED_CERTIFICATES = 'tls.revoked.certificates'
+const REVOCATIONS_PER_CALL = 100
 const TOPIC_DEFAULTS = 'topic.defaults.'
 
 export async function saveSettings({ client, options }: BackupRun, pass: BackupPass): Promise<void> {
@@ -41,6 +43,10 @@ export async function restoreSettings(run: RestoreRun): Promise<void> {
       const own = present.find((scope) => scope.brokerId === brokerId)?.settings ?? {}
       for (const [key, value] of Object.entries(settings)) {
         if (own[key] === value) continue
+        if (key === REVOKED_CERTIFICATES) {
+          await restoreItem(run, 'the revoked certificates', () => addRevocations(client, value, signal))
+          continue
+        }
         const name = `${key}=${value}${brokerId === null ? '' : ` of broker ${brokerId}`}`
         const obstacle = Object.hasOwn(own, key) ? `the cluster has ${own[key]}` : obstacleOf(brokerId, key)
         const change = () => client.admin.alterBrokerConfig(brokerId, { set: { [key]: value } }, { signal })
@@ -52,6 +58,15 @@ export async function restoreSettings(run: RestoreRun): Promise<void> {
     const message = `dynamic settings were not restored: ${listed(skipped)}`
     options.onWarning({ code: 'SETTINGS_SKIPPED', message, hint: 'set those you need with `stratalog broker config`' })
   })
+}
+
+/** One entry at a time would rewrite the list for each, and all at once could exceed the length of a value. */
+async function addRevocations(client: Client, list: string, signal: AbortSignal): Promise<void> {
+  const additions = list.split(',').map((entry) => `+${entry}`)
+  while (additions.length > 0) {
+    const set = { [REVOKED_CERTIFICATES]: additions.splice(0, REVOCATIONS_PER_CALL).join(',') }
+    await client.admin.alterBrokerConfig(null, { set }, { signal })
+  }
 }
 
 /** @returns a function that gives the reason not to restore a setting, or null. */

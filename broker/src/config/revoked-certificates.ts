@@ -1,0 +1,136 @@
+/**
+ * The value of the setting `tls.revoked.certificates`: entries separated by commas.
+ *
+ * ```
+ *  key:SHA256[:NOTE]   every certificate with this public key, also a renewed one
+ *  serial:HEX[:NOTE]   the certificate with this serial number
+ *  name:CN:SECONDS     every certificate with this common name whose validity began at or before this time
+ * ```
+ * CN and NOTE are percent-encoded. A note is only displayed.
+ */
+import { type CertificateIdentity, normalizeSerial } from '../runtime/certificate-identity.ts'
+
+export const REVOKED_CERTIFICATES = 'tls.revoked.certificates'
+
+/** Older versions of Kafka's DescribeConfigs cannot carry a longer value. */
+export const REVOKED_CHARS_MAX = 32_000
+
+export type Revocation =
+  | { readonly kind: 'key'; readonly keyHash: string; readonly note: string }
+  | { readonly kind: 'serial'; readonly serial: string; readonly note: string }
+  | { readonly kind: 'name'; readonly commonName: string; readonly notBeforeS: number }
+
+/** Null for a malformed entry. */
+export function parseRevocation(entry: string): Revocation | null {
+  const [, kind, value = '', rest = ''] = /^(key|serial|name):([\w.~%!*'()-]+)(?::([\w.~%!*'()-]+))?$/.exec(entry) ?? []
+  const [name, note] = [percentDecoded(value), percentDecoded(rest)]
+  if (name === null || note === null) return null
+  if (kind === 'key' && /^[\da-f]{64}$/i.test(value)) return { kind, keyHash: value.toLowerCase(), note }
+  if (kind === 'serial' && /^[\da-f]{1,64}$/i.test(value)) return { kind, serial: normalizeSerial(value), note }
+  if (kind === 'name' && /^\d{1,11}$/.test(rest)) return { kind, commonName: name, notBeforeS: Number(rest) }
+  return null
+}
+
+export function formatRevocation(revocation: Revocation): string {
+  const id = revocationId(revocation)
+  return revocation.kind === 'name' || revocation.note === '' ? id : `${id}:${encodeURIComponent(revocation.note)}`
+}
+
+/** The entry without its note. Entries with the same id revoke the same certificates. */
+export function revocationId(revocation: Revocation): string {
+  switch (revocation.kind) {
+    case 'key':
+      return `key:${revocation.keyHash}`
+    case 'serial':
+      return `serial:${revocation.serial}`
+    case 'name':
+      return `name:${encodeURIComponent(revocation.commonName)}:${revocation.notBeforeS}`
+  }
+}
+
+/** Whether `text` is a list of entries, or a change in which every entry has the prefix `+` or `-`. */
+export function isRevocationText(text: string): boolean {
+  if (text.length > REVOKED_CHARS_MAX) return false
+  const prefix = isRevocationChange(text) ? /^[+-]/ : /^/
+  return entriesOf(text).every((entry) => prefix.test(entry) && parseRevocation(entry.replace(prefix, '')) !== null)
+}
+
+export function isRevocationChange(text: string): boolean {
+  return text.startsWith('+') || text.startsWith('-')
+}
+
+/**
+ * The list that results from setting `text`, without duplicates. The controller applies a change to the committed list, so that
+ * concurrent changes do not overwrite each other. @param text see {@link isRevocationText}.
+ */
+export function applyRevocationText(present: string, text: string): string {
+  const steps = isRevocationChange(text) ? [...entriesOf(present), ...entriesOf(text)] : entriesOf(text)
+  const byId = new Map<string, Revocation>()
+  for (const step of steps) {
+    const revocation = parseRevocation(step.replace(/^[+-]/, ''))
+    if (revocation === null) continue
+    const id = revocationId(revocation)
+    if (step.startsWith('-')) byId.delete(id)
+    else if (!byId.has(id)) byId.set(id, revocation)
+  }
+  return Array.from(byId.values(), formatRevocation).join(',')
+}
+
+/** A parsed list. Immutable. */
+export class RevocationList {
+  readonly entries: readonly Revocation[]
+  readonly #ids: ReadonlySet<string>
+  /** By common name, the latest start of validity that is revoked. */
+  readonly #names = new Map<string, number>()
+
+  constructor(text: string) {
+    this.entries = entriesOf(applyRevocationText('', text)).flatMap((entry) => parseRevocation(entry) ?? [])
+    this.#ids = new Set(this.entries.map(revocationId))
+    for (const entry of this.entries) {
+      if (entry.kind !== 'name') continue
+      this.#names.set(entry.commonName, Math.max(entry.notBeforeS, this.#names.get(entry.commonName) ?? 0))
+    }
+  }
+
+  revokes({ serial, keyHash, commonName, notBeforeS }: CertificateIdentity): boolean {
+    if (this.#ids.size === 0) return false
+    if (this.#ids.has(`key:${keyHash}`) || this.#ids.has(`serial:${serial}`)) return true
+    return notBeforeS <= (this.#names.get(commonName) ?? Number.NEGATIVE_INFINITY)
+  }
+}
+
+/** The revocations in force on a broker: those of its own configuration together with those that were set for the cluster. */
+export class RevokedCertificates {
+  readonly #configured: RevocationList
+  readonly #currentText: () => string
+  #text = ''
+  #current = new RevocationList('')
+
+  /** @param configured the value that the broker was started with. @param currentText returns the value in force. */
+  constructor(configured: string, currentText: () => string) {
+    this.#configured = new RevocationList(configured)
+    this.#currentText = currentText
+  }
+
+  /** Cheap enough to be called for every frame. */
+  has(certificate: CertificateIdentity): boolean {
+    const text = this.#currentText()
+    if (text !== this.#text) {
+      this.#text = text
+      this.#current = new RevocationList(text)
+    }
+    return this.#current.revokes(certificate) || this.#configured.revokes(certificate)
+  }
+}
+
+function entriesOf(text: string): string[] {
+  return text === '' ? [] : text.split(',')
+}
+
+function percentDecoded(text: string): string | null {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,34 @@
+/** The properties by which a certificate can be revoked. */
+import { createHash, type X509Certificate } from 'node:crypto'
+
+/** Has no fingerprint of the whole certificate: its holder can change that by re-encoding an ECDSA signature. */
+export interface CertificateIdentity {
+  /** See {@link normalizeSerial}. */
+  readonly serial: string
+  /** SHA-256 of the DER-encoded SubjectPublicKeyInfo, in lower-case hexadecimal. */
+  readonly keyHash: string
+  /** The last common name of the subject; empty if there is none. */
+  readonly commonName: string
+  /** Start of the validity period, in seconds since 1970. */
+  readonly notBeforeS: number
+}
+
+export function identityOf(certificate: X509Certificate): CertificateIdentity {
+  const key = certificate.publicKey.export({ type: 'spki', format: 'der' })
+  // Node returns undefined for an empty subject.
+  const names = (certificate.subject ?? '').split('\n').filter((part) => part.startsWith('CN='))
+  return {
+    serial: normalizeSerial(certificate.serialNumber),
+    keyHash: createHash('sha256').update(key).digest('hex'),
+    commonName: names.at(-1)?.slice('CN='.length) ?? '',
+    notBeforeS: Math.floor(Date.parse(certificate.validFrom) / 1000),
+  }
+}
+
+/** Lower-case hexadecimal without a sign, `0x`, colons or leading zeros. */
+export function normalizeSerial(text: string): string {
+  return text
+    .toLowerCase()
+    .replaceAll(':', '')
+    .replace(/^-?(0x)?0*(?=.)/, '')
+}

@@ -1,0 +1,115 @@
+/**
+ * Refuses a change of the revoked certificates that would lock out its caller or cost a quorum.
+ *
+ * A revocation that splits the controllers could not be undone, because undoing it needs their quorum.
+ */
+import { StratalogError } from '@stratalog/proto'
+import { unlessRefused } from '../../cluster/leader-requests.ts'
+import { FEATURES, featureGate } from '../../config/feature-levels.ts'
+import {
+  applyRevocationText,
+  isRevocationText,
+  REVOKED_CERTIFICATES,
+  RevocationList,
+} from '../../config/revoked-certificates.ts'
+import { checkQuorums } from '../../controller/broker-decisions.ts'
+import { quorumOf } from '../../controller/commands.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { ReplicaId } from '../../replication/raft-ids.ts'
+import type { CertificateIdentity } from '../../runtime/certificate-identity.ts'
+import { PEER_CERTIFICATE } from '../peer-requests.ts'
+import type { RequestContext } from '../request-context.ts'
+
+export interface RevocationGuardOptions {
+  readonly brokerId: number
+  readonly image: () => MetadataImage
+  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly peerCertificate?: () => CertificateIdentity | null
+}
+
+const REPLACE_FIRST =
+  'Install a new certificate on the broker first (`stratalog security issue`), then revoke the old one.'
+
+export class RevocationGuard {
+  readonly #options: RevocationGuardOptions
+
+  constructor(options: RevocationGuardOptions) {
+    this.#options = options
+    options.requests.serve(PEER_CERTIFICATE, () => ({ certificate: options.peerCertificate?.() ?? null }))
+  }
+
+  /**
+   * @param text the new value of the setting. A malformed one is left to the controller, which names the problem.
+   * Errors: INVALID_CONFIG, QUORUM_WOULD_BE_LOST; INVALID_REQUEST below the feature level; NOT_CONTROLLER.
+   */
+  async check({ connection }: Pick<RequestContext, 'connection'>, text: string): Promise<void> {
+    const image = this.#options.image()
+    if (!isRevocationText(text)) return
+    assertLevel(image)
+    const present = image.brokerSettings.get('all')?.get(REVOKED_CERTIFICATES) ?? ''
+    const before = new RevocationList(present)
+    const after = new RevocationList(applyRevocationText(present, text))
+    const isNewlyRevoked = (certificate: CertificateIdentity | null = null): boolean =>
+      certificate !== null && after.revokes(certificate) && !before.revokes(certificate)
+    if (isNewlyRevoked(connection.certificate)) throw ownCertificateError()
+    if (image.brokers.size < 2) return
+    const certificates = await this.#certificatesOfLiveBrokers(image)
+    const revokedIds = [...certificates.keys()].filter((brokerId) => isNewlyRevoked(certificates.get(brokerId)))
+    const remains = ({ brokerId }: ReplicaId): boolean => certificates.has(brokerId) && !revokedIds.includes(brokerId)
+    if (revokedIds.length > 0) assertQuorums(image, revokedIds, remains)
+    if (revokedIds.includes(this.#options.brokerId)) throw ownBrokerError(this.#options.brokerId)
+  }
+
+  /** By broker id, of the brokers that respond; null for one without a certificate. */
+  async #certificatesOfLiveBrokers({ brokers }: MetadataImage): Promise<Map<number, CertificateIdentity | null>> {
+    const responses = await Promise.all(
+      Array.from(brokers.keys(), async (brokerId) => {
+        const response = await unlessRefused(this.#options.requests.ask(brokerId, PEER_CERTIFICATE, null))
+        return response === null ? [] : [[brokerId, response.certificate] as const]
+      }),
+    )
+    return new Map(responses.flat())
+  }
+}
+
+/** The controller checks this too, but one of release 0.2.0 would only report an unknown setting. */
+function assertLevel({ featureLevel }: MetadataImage): void {
+  if (featureGate(() => featureLevel).allows('revoked-certificates')) return
+  const { what, level } = FEATURES['revoked-certificates']
+  const text = `${what} needs feature level ${level}, and the cluster is at ${featureLevel}`
+  throw new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)
+}
+
+/** The controllers must keep their majority. So must the partitions, except those of a broker that was drained for this. */
+function assertQuorums(
+  image: MetadataImage,
+  revokedIds: readonly number[],
+  remains: (replica: ReplicaId) => boolean,
+): void {
+  const { controllers, brokers } = image
+  if (controllers.filter(remains).length < quorumOf(controllers.length)) {
+    const text = `the certificate is in use by broker ${revokedIds.join(', ')}; the controllers would lose their quorum`
+    throw new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: REPLACE_FIRST })
+  }
+  for (const brokerId of revokedIds.filter((id) => !brokers.get(id)?.isDrained)) {
+    const error = checkQuorums(image, brokerId, remains, `the certificate of broker ${brokerId} is revoked`)
+    if (error === null) continue
+    const hint = `${REPLACE_FIRST} To take these partitions offline instead, first run \`stratalog broker drain ${brokerId} --force\`.`
+    throw new StratalogError(error.code, error.message, { hint })
+  }
+}
+
+function ownCertificateError(): StratalogError {
+  return new StratalogError('INVALID_CONFIG', 'this would revoke the client certificate of your own connection', {
+    hint: 'Connect with another certificate or with a password, and repeat the command.',
+    metadata: { key: REVOKED_CERTIFICATES },
+  })
+}
+
+/** This broker would be disconnected before it could confirm the change. Clients repeat a call at another broker after NOT_CONTROLLER. */
+function ownBrokerError(brokerId: number): StratalogError {
+  return new StratalogError('NOT_CONTROLLER', `broker ${brokerId} cannot revoke its own certificate`, {
+    hint: 'Send the request to another broker.',
+  })
+}

@@ -1,0 +1,32 @@
+/** The subcommands of `stratalog security` that revoke certificates. */
+import type { Command } from 'commander'
+import { actionsOf, integerListArgument, listArgument, withClusterOptions } from './shared-options.ts'
+
+const BROKER_ID_MAX = 65_535
+const run = actionsOf(() => import('../security/revoke-actions.ts'))
+
+export function addRevocationCommands(security: Command): void {
+  withSelection(
+    security
+      .command('revoke')
+      .description('refuse client or broker certificates on all brokers, also on open connections'),
+  )
+    .option('--dir <directory>', 'the directory of `security init`, for --broker and --client', 'security')
+    .option('--dry-run', 'only check that the revocation would be accepted')
+    .option('--yes', 'do not ask for confirmation')
+    .action(run('revokeCertificates'))
+  withSelection(security.command('unrevoke').description('undo a revocation'))
+    .argument('[id...]', 'as shown by `security revocations`')
+    .action(run('unrevokeCertificates'))
+  withClusterOptions(security.command('revocations').description('list the revoked certificates')).action(
+    run('listRevocations'),
+  )
+}
+
+function withSelection(command: Command): Command {
+  return withClusterOptions(command)
+    .option('--cert <file>', 'this certificate and all with the same key; repeat for more', listArgument)
+    .option('--serial <hex>', 'the certificate with this serial number; repeat for more', listArgument)
+    .option('--broker <id>', 'all certificates issued to this broker so far', integerListArgument(0, BROKER_ID_MAX))
+    .option('--client <name>', 'all certificates issued to this client so far; repeat for more', listArgument)
+}

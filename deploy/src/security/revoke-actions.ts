@@ -1,0 +1,190 @@
+/** `stratalog security revoke`, `unrevoke` and `revocations`. */
+import { X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  type CertificateIdentity,
+  certificateIdentityOf,
+  formatRevocation,
+  normalizeSerial,
+  parseRevocation,
+  REVOKED_CERTIFICATES,
+  type Revocation,
+  RevocationList,
+  revocationId,
+} from '@stratalog/broker'
+import type { AdminClient } from '@stratalog/client'
+import { type ClusterOptions, withClient } from '../cluster/connect.ts'
+import { CommandError, fileError, usageError } from '../command-error.ts'
+import { confirm } from '../confirm.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
+import { printDone, printListing } from '../output/printer.ts'
+import { type Column, left } from '../output/table.ts'
+
+interface SelectionOptions extends ClusterOptions {
+  readonly cert?: readonly string[]
+  readonly serial?: readonly string[]
+  readonly broker?: readonly number[]
+  readonly client?: readonly string[]
+}
+
+interface RevokeOptions extends SelectionOptions {
+  readonly dir: string
+  readonly dryRun?: true
+  readonly yes?: true
+}
+
+interface RevocationRow {
+  /** The argument of `security unrevoke`. */
+  readonly id: string
+  readonly revokes: string
+}
+
+const COLUMNS: readonly Column<RevocationRow>[] = [
+  left('ID', ({ id }) => id),
+  left('REVOKES', ({ revokes }) => revokes),
+]
+const SELECTION_HINT = 'give --cert FILE, --serial HEX, --broker ID or --client NAME'
+
+export async function revokeCertificates(options: RevokeOptions): Promise<void> {
+  const { dryRun: validateOnly, yes, output } = options
+  const revocations = [...(await singleRevocations(options)), ...(await ownerRevocations(options))]
+  if (revocations.length === 0) throw usageError('no certificate given', SELECTION_HINT)
+  const rows = revocations.map(rowOf)
+  const summary = rows.map(({ revokes }) => revokes).join('; ')
+  if (!validateOnly) {
+    const warning = `This disconnects and refuses ${summary}.`
+    await confirm({ warning, name: 'revoke', refusal: 'nothing was revoked' }, yes === true)
+  }
+  await withClient(options, async ({ admin, metadata }) => {
+    // Learns the addresses of all brokers: none can revoke its own certificate.
+    await metadata.refresh([])
+    await admin.alterBrokerConfig(null, { set: changeOf('+', revocations), validateOnly })
+  })
+  const sentence = `${validateOnly ? 'can be revoked' : 'revoked'}: ${summary}`
+  printDone(sentence, { revoked: !validateOnly, revocations: rows }, output)
+}
+
+export async function unrevokeCertificates(ids: readonly string[], options: SelectionOptions): Promise<void> {
+  const wantedIds = [...ids.map(parseId), ...(await singleRevocations(options))].map(revocationId)
+  const names = ownersOf(options).map(({ commonName }) => commonName)
+  if (wantedIds.length + names.length === 0) {
+    throw usageError('no revocation given', `${SELECTION_HINT}, or an id from \`stratalog security revocations\``)
+  }
+  const removed = await withClient(options, async ({ admin }) => {
+    const present = await readRevocations(admin)
+    const found = [
+      ...wantedIds.flatMap((id) => matching(present, id, (entry) => revocationId(entry) === id)),
+      ...names.flatMap((name) => matching(present, name, (entry) => ownerOf(entry) === name)),
+    ]
+    await admin.alterBrokerConfig(null, { set: changeOf('-', found) })
+    return found.map(rowOf)
+  })
+  printDone(
+    `removed the revocation of ${removed.map(({ revokes }) => revokes).join('; ')}`,
+    { removed },
+    options.output,
+  )
+}
+
+export async function listRevocations(options: ClusterOptions): Promise<void> {
+  const rows = (await withClient(options, ({ admin }) => readRevocations(admin))).map(rowOf)
+  if (rows.length === 0 && options.output === 'table') process.stdout.write('no certificate is revoked\n')
+  else printListing(rows, COLUMNS, options.output)
+}
+
+/** Those of `--cert` and `--serial`. A file is revoked by its key, so that a renewal with the same key does not escape. */
+async function singleRevocations({ cert = [], serial = [] }: SelectionOptions): Promise<Revocation[]> {
+  const certificates = await Promise.all(cert.map((path) => readIdentity(path)))
+  return [...certificates.map(keyRevocation), ...serial.map(serialRevocation)]
+}
+
+/** Those of `--broker` and `--client`: the certificate in the security directory, and all that it has replaced. */
+async function ownerRevocations(options: RevokeOptions): Promise<Revocation[]> {
+  const hint = 'give the directory of `stratalog security init` with --dir, or use --cert FILE or --serial HEX'
+  const revocations: Revocation[] = []
+  for (const { commonName, file } of ownersOf(options)) {
+    const latest = await readIdentity(join(options.dir, commonName, file), hint)
+    revocations.push({ kind: 'name', commonName: latest.commonName, notBeforeS: latest.notBeforeS })
+  }
+  return revocations
+}
+
+/** The common name of a broker or client is also the name of its subdirectory. */
+function ownersOf({ broker = [], client = [] }: SelectionOptions): { commonName: string; file: string }[] {
+  return [
+    ...broker.map((brokerId) => ({ commonName: `broker-${brokerId}`, file: 'broker.pem' })),
+    ...client.map((commonName) => ({ commonName, file: 'client.pem' })),
+  ]
+}
+
+function keyRevocation({ keyHash, commonName }: CertificateIdentity): Revocation {
+  return { kind: 'key', keyHash, note: commonName }
+}
+
+function serialRevocation(text: string): Revocation {
+  const revocation = text.startsWith('-') ? null : parseRevocation(`serial:${normalizeSerial(text)}`)
+  if (revocation !== null) return revocation
+  throw usageError(`invalid value ${JSON.stringify(text)} for --serial`, 'give 1 to 64 hexadecimal digits')
+}
+
+function parseId(id: string): Revocation {
+  const revocation = parseRevocation(id)
+  if (revocation !== null) return revocation
+  throw usageError(`invalid revocation id ${JSON.stringify(id)}`, 'see `stratalog security revocations`')
+}
+
+/** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID`. @param hint for a file that cannot be read. */
+async function readIdentity(path: string, hint?: string): Promise<CertificateIdentity> {
+  const bytes = await readFile(path).catch((cause: unknown) => {
+    const error = fileError(path, cause)
+    throw new CommandError(error.code, error.message, hint ?? error.hint, error.exitStatus)
+  })
+  let certificate: X509Certificate
+  try {
+    certificate = new X509Certificate(bytes)
+  } catch {
+    throw new CommandError('INPUT_INVALID', `${path} is not a certificate`, 'give a PEM or DER certificate, not a key')
+  }
+  if (!certificate.ca) return certificateIdentityOf(certificate)
+  const text = `${path} is a CA certificate; only client and broker certificates can be revoked`
+  throw new CommandError('INPUT_INVALID', text, 'to distrust a CA, remove it from tls.ca.file and peer.tls.ca.file')
+}
+
+async function readRevocations(admin: AdminClient): Promise<readonly Revocation[]> {
+  const settings = await admin.describeBrokerConfig(null)
+  return new RevocationList(settings.find(({ key }) => key === REVOKED_CERTIFICATES)?.value ?? '').entries
+}
+
+function changeOf(sign: '+' | '-', revocations: readonly Revocation[]): Record<string, string> {
+  return { [REVOKED_CERTIFICATES]: revocations.map((each) => sign + formatRevocation(each)).join(',') }
+}
+
+/** Errors: `NOT_FOUND` if no entry matches. */
+function matching(entries: readonly Revocation[], what: string, isMatch: (entry: Revocation) => boolean): Revocation[] {
+  const found = entries.filter(isMatch)
+  if (found.length > 0) return found
+  const hint = 'see `stratalog security revocations`'
+  throw new CommandError('NOT_FOUND', `there is no revocation of ${what}`, hint, EXIT_STATUS.notFound)
+}
+
+function ownerOf(revocation: Revocation): string {
+  return revocation.kind === 'name' ? revocation.commonName : revocation.note
+}
+
+function rowOf(revocation: Revocation): RevocationRow {
+  return { id: revocationId(revocation), revokes: descriptionOf(revocation) }
+}
+
+function descriptionOf(revocation: Revocation): string {
+  switch (revocation.kind) {
+    case 'key':
+      return `certificates with key ${revocation.keyHash.slice(0, 12)}${revocation.note && ` (${revocation.note})`}`
+    case 'serial':
+      return `the certificate with serial number ${revocation.serial}${revocation.note && ` (${revocation.note})`}`
+    case 'name': {
+      const time = new Date(revocation.notBeforeS * 1000).toISOString()
+      return `certificates of ${revocation.commonName} valid from ${time} or earlier`
+    }
+  }
+}
