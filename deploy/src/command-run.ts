@@ -1,6 +1,8 @@
 /** One run of the command: parses the arguments, runs the action, and turns its failure into text and an exit status. */
+
 import { CommanderError } from 'commander'
 import { usageError } from './command-error.ts'
+import { writeDiagnostic } from './output/standard-streams.ts'
 import { createProgram } from './program.ts'
 
 export class CommandRun {
@@ -33,7 +35,7 @@ export class CommandRun {
   async #print(thrown: unknown): Promise<number> {
     const { describeFailure, renderFailure } = await import('./output/failure.ts')
     const failure = describeFailure(thrown)
-    process.stderr.write(renderFailure(failure, this.#wantsJson() ? 'json' : 'table'))
+    writeDiagnostic(renderFailure(failure, this.#wantsJson() ? 'json' : 'table'))
     return failure.exitStatus
   }
 

@@ -1,5 +1,7 @@
 /** Asks before an action that cannot be undone: a person types its name on a terminal; without a terminal `--yes` is needed. */
+
 import { createInterface } from 'node:readline/promises'
+import { escapeControls } from '@stratalog/proto/terminal-text'
 import { usageError } from './command-error.ts'
 
 export interface Danger {
@@ -17,7 +19,7 @@ export async function confirm(danger: Danger, yes: boolean): Promise<void> {
   const { warning, name, refusal } = danger
   if (!process.stdin.isTTY) throw usageError(refusal, 'add --yes to do it without being asked')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  const answer = await terminal.question(`${warning} Type ${name} to go on: `)
+  const answer = await terminal.question(escapeControls(`${warning} Type ${name} to go on: `))
   terminal.close()
   if (answer.trim() !== name) throw usageError(refusal, `what was typed is not ${name}`)
 }

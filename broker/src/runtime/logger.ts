@@ -2,6 +2,7 @@
  * The broker's log: JSON lines by pino, written synchronously so that the last line before a crash is there. Nothing is
  * logged per batch or request at `info`. See {@link LogDestination} for logs that cannot be written.
  */
+import { escapeControls } from '@stratalog/proto/terminal-text'
 import pino from 'pino'
 import { LogDestination } from './log-destination.ts'
 
@@ -28,6 +29,8 @@ export function createLogger(options: LoggerOptions): Logger {
       timestamp: () => `,"time":"${utcTime(Date.now())}"`,
       formatters: { level: (label) => ({ level: label }) },
       serializers: { error: describeError, err: describeError },
+      // JSON leaves C1 and bidirectional controls in clients' names unescaped.
+      hooks: { streamWrite: escapeControls },
     },
     new LogDestination(destination, lossNotice),
   )

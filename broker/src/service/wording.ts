@@ -45,8 +45,3 @@ export function sizeText(bytes: number): string {
   const unit = Math.min(units.length - 1, bytes < 1 ? 0 : Math.floor(Math.log2(bytes) / 10))
   return `${Number((bytes / 1024 ** unit).toPrecision(3))} ${units[unit]}`
 }
-
-/** For a command that a person pastes into a shell. */
-export function shellWord(text: string): string {
-  return /^[\w.:@%+/][\w.:@%+/-]*$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
-}

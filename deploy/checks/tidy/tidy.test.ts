@@ -22,7 +22,7 @@ import {
   readImports,
 } from './import-rules.ts'
 import { readLayers, readPackages } from './layers.ts'
-import { ROOT, readTree } from './source-tree.ts'
+import { isTestFile, ROOT, readTree } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
 
 const layers = readLayers()
@@ -136,4 +136,10 @@ test('the rules themselves see what they should', () => {
   ])
   assert.ok(names.some(({ name }) => name === 'Date.now'))
   assert.ok(!names.some(({ name }) => name === 'process'))
+})
+
+test('the CLI writes text only through its output layer, which escapes control characters', () => {
+  const commands = sources.filter(({ path }) => /^deploy\/src\/(?!output\/)/.test(path) && !isTestFile(path))
+  const direct = commands.filter(({ text }) => /\b(stdout|stderr)\.write\b|\bconsole\.(log|error|warn)\b/.test(text))
+  none(direct.map(({ path }) => `${path} must use output/standard-streams.ts`))
 })

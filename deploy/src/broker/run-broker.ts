@@ -1,4 +1,5 @@
 /** `stratalog broker`: runs a broker until a signal. Standard output gets one line when it serves, standard error its log. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,6 +10,7 @@ import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { goOnWithoutOutput } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { dropPages } from './drop-pages.ts'
 import { tuneHeapForBroker } from './heap-tuning.ts'
@@ -52,7 +54,7 @@ export async function runBroker(options: BrokerOptions): Promise<void> {
 async function serve(options: BrokerOptions): Promise<void> {
   const config = readConfig(options)
   if (options.printConfig === true) {
-    process.stdout.write(`${renderEffectiveConfig(config)}\n${DYNAMIC_SETTINGS_NOTE}\n`)
+    writeOutput(`${renderEffectiveConfig(config)}\n${DYNAMIC_SETTINGS_NOTE}\n`)
     return
   }
   goOnWithoutOutput()
@@ -70,7 +72,7 @@ async function serve(options: BrokerOptions): Promise<void> {
   const { host, port } = broker.address
   const brokerId = config.settings['broker.id']
   const dataDir = config.settings['data.dir']
-  process.stdout.write(
+  writeOutput(
     options.output === 'table'
       ? `broker ${brokerId} serves at ${host}:${port}, data in ${dataDir}\n`
       : `${JSON.stringify({ event: 'ready', brokerId, address: `${host}:${port}`, dataDir, pid: process.pid })}\n`,

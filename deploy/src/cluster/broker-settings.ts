@@ -1,7 +1,9 @@
 /** `stratalog broker config`: shows the settings of brokers, and changes them while they run. */
+
 import type { BrokerConfigEntry } from '@stratalog/client'
 import { usageError } from '../command-error.ts'
 import { printDone, printListing } from '../output/printer.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left } from '../output/table.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
 
@@ -37,7 +39,7 @@ export async function configureBroker(brokerId: number | undefined, options: Con
     const entries = await withClient(options, ({ admin }) => admin.describeBrokerConfig(id))
     const shown = entries.filter(({ source }) => !changed || source !== 'default')
     if (id === null && shown.length === 0 && output === 'table') {
-      process.stdout.write('nothing was set for all brokers while they ran\n')
+      writeOutput('nothing was set for all brokers while they ran\n')
     } else printListing(shown, COLUMNS, output)
     return
   }

@@ -1,4 +1,5 @@
 /** The subcommands of `stratalog cluster`. */
+
 import {
   type ClusterDescription,
   type FeatureLevelChange,
@@ -10,6 +11,7 @@ import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument, printDone } from '../output/printer.ts'
 import { counted } from '../output/quantity.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { renderPairs, renderTable } from '../output/table.ts'
 import { REPLICA_COLUMNS } from '../partition/replica-table.ts'
 import { BROKER_COLUMNS, stateOf } from './broker-table.ts'
@@ -41,7 +43,7 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
   }
   if (isUnhealthy) {
     if (options.output !== 'table') printDone('', summary, options.output)
-    else if (causes.length > 0) process.stdout.write(`${renderProblems(causes, Date.now())}\n`)
+    else if (causes.length > 0) writeOutput(`${renderProblems(causes, Date.now())}\n`)
     throw unhealthy(cluster, unreachable)
   }
   const away = brokers.filter(({ state }) => state !== 'running')

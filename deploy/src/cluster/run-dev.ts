@@ -1,6 +1,8 @@
 /** `stratalog dev`: a local cluster until a signal. */
+
 import { goOnWithoutOutput } from '../output/closed-output.ts'
 import type { OutputFormat } from '../output/failure.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { type BrokerEvent, DevCluster } from './dev-cluster.ts'
 
@@ -27,7 +29,7 @@ export async function runDev(options: DevOptions): Promise<void> {
 export async function waitForEnd(cluster: DevCluster, shutdown: ShutdownSignal, output: OutputFormat): Promise<void> {
   const supervised = cluster.supervise((event) => {
     // The signal that stops this process may have stopped the brokers as well.
-    if (!shutdown.signal.aborted) process.stdout.write(`${output === 'table' ? sentenceOf(event) : jsonOf(event)}\n`)
+    if (!shutdown.signal.aborted) writeOutput(`${output === 'table' ? sentenceOf(event) : jsonOf(event)}\n`)
   })
   await Promise.race([shutdown.received, supervised])
 }
@@ -51,13 +53,13 @@ function announce(cluster: DevCluster, options: DevOptions): void {
       dataDir,
       logPath,
     }))
-    process.stdout.write(`${JSON.stringify({ event: 'ready', bootstrap: cluster.bootstrap, brokers })}\n`)
+    writeOutput(`${JSON.stringify({ event: 'ready', bootstrap: cluster.bootstrap, brokers })}\n`)
     return
   }
   for (const { brokerId, address, dataDir, logPath } of cluster.brokers) {
-    process.stdout.write(`broker ${brokerId} serves at ${address} (data ${dataDir}, log ${logPath})\n`)
+    writeOutput(`broker ${brokerId} serves at ${address} (data ${dataDir}, log ${logPath})\n`)
   }
-  process.stdout.write(`use it with: stratalog topic list --bootstrap ${cluster.bootstrap}
+  writeOutput(`use it with: stratalog topic list --bootstrap ${cluster.bootstrap}
 in a browser: http://${cluster.brokers[0]?.address}/
 stop it with Ctrl-C
 `)

@@ -1,5 +1,7 @@
 /** `stratalog completion`: scripts for shells, and what they ask for at each Tab. */
+
 import type { Command } from 'commander'
+import { writeOutput } from '../output/standard-streams.ts'
 import { ProfileStore } from '../profile/profile-store.ts'
 import { completeWords, type GivenOptions, type Named } from './complete-words.ts'
 import { SHELL_SCRIPTS, type Shell } from './shell-scripts.ts'
@@ -8,7 +10,7 @@ import { SHELL_SCRIPTS, type Shell } from './shell-scripts.ts'
 const NAMES_TIMEOUT_MS = 1500
 
 export function printScript(shell: Shell): void {
-  process.stdout.write(SHELL_SCRIPTS[shell])
+  writeOutput(SHELL_SCRIPTS[shell])
 }
 
 /** Prints one candidate a line. Without an answer from the cluster there are none of its names. */
@@ -16,7 +18,7 @@ export async function printCandidates(words: readonly string[], _: object, comma
   let program = command
   while (program.parent !== null) program = program.parent
   const found = await completeWords(program, words, (kind, options) => namesOf(kind, options).catch(() => []))
-  process.stdout.write(found.map((each) => `${each}\n`).join(''))
+  writeOutput(found.map((each) => `${each}\n`).join(''))
 }
 
 async function namesOf(kind: Named, options: GivenOptions): Promise<readonly string[]> {

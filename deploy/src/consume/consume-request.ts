@@ -1,5 +1,7 @@
 /** Checks the options of `stratalog consume` before it connects: some are for reading a topic, others for a member of a group. */
+
 import type { GroupStart, Isolation } from '@stratalog/consumer'
+import { shellWord } from '@stratalog/proto/terminal-text'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
@@ -65,7 +67,7 @@ function groupStart(text: string, group: string): GroupStart {
   const position = parseRecordPosition('--from', text)
   if (position.kind === 'timestamp') return { timestamp: position.timestampMs }
   if (position.kind !== 'offset') return position.kind
-  const move = `move the group itself: stratalog group seek ${group} --to ${position.offset}`
+  const move = `move the group itself: stratalog group seek ${shellWord(group)} --to ${position.offset}`
   throw usageError('--from with an offset and --group contradict each other: the group has offsets of its own', move)
 }
 

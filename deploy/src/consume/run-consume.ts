@@ -3,6 +3,7 @@
  *
  * Memory: what the consumer prefetches and one output chunk; the reader of the output limits the speed.
  */
+
 import type { Client } from '@stratalog/client'
 import { createConsumer, type StartPosition } from '@stratalog/consumer'
 import { withClient } from '../cluster/connect.ts'
@@ -11,6 +12,7 @@ import { momentMeant, parseRecordPosition, type RecordPosition } from '../input/
 import { ChunkWriter } from '../output/chunk-writer.ts'
 import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
 import { type RecordFormat, recordFormat } from '../output/record-format.ts'
+import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
@@ -66,7 +68,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
   } finally {
     shutdown.release()
   }
-  if (options.quiet !== true) process.stderr.write(summary(topic, progress, performance.now() - startedAtMs, options))
+  if (options.quiet !== true) writeDiagnostic(summary(topic, progress, performance.now() - startedAtMs, options))
 }
 
 async function findRanges(client: Client, request: ReadRequest, chosen?: readonly number[]): Promise<ReadRange[]> {
@@ -109,7 +111,9 @@ async function copyRecords(
     { signal },
   )
   const stalled = new AbortController()
-  const say = (line: string): boolean => options.quiet === true || process.stderr.write(line)
+  const say = (line: string): void => {
+    if (options.quiet !== true) writeDiagnostic(line)
+  }
   printConnectionEvents(subscription, say, (error) => {
     // With --follow it waits until a broker answers; without, the command fails.
     if (options.follow === true) say(`${error.message}\n`)

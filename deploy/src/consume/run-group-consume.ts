@@ -4,9 +4,11 @@
  * A batch is committed only after its last byte has left the process: a crash or a closed output may repeat records, but loses
  * none. Memory: what the consumer prefetches, and one output chunk.
  */
+
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { type ConsumerBatch, createConsumer, type GroupSubscription } from '@stratalog/consumer'
 import type { TopicPartition } from '@stratalog/proto'
+import { shellWord } from '@stratalog/proto/terminal-text'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
 import { formatPlaces } from '../group/partition-selection.ts'
@@ -15,6 +17,7 @@ import { ChunkWriter } from '../output/chunk-writer.ts'
 import { onOutputClosed } from '../output/closed-output.ts'
 import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
 import { type RecordFormat, recordFormat } from '../output/record-format.ts'
+import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
@@ -67,7 +70,7 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
     if (closed.signal.aborted) {
       // The reader may not have read all that the pipe took, so only committed offsets are certain.
       const text = `the reader of the output has gone; ${committedText(request.group, progress)}; --count N takes just as many\n`
-      if (options.quiet !== true && options.output === 'table') process.stderr.write(text)
+      if (options.quiet !== true && options.output === 'table') writeDiagnostic(text)
       return
     }
     if (!shutdown.signal.aborted) throw withAdvice(error, request.group)
@@ -79,7 +82,7 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
     restoreOutput()
     shutdown.release()
   }
-  if (options.quiet !== true) process.stderr.write(summary(request, progress, performance.now() - startedAtMs, options))
+  if (options.quiet !== true) writeDiagnostic(summary(request, progress, performance.now() - startedAtMs, options))
 }
 
 interface MemberContext {
@@ -95,7 +98,9 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
   const { group, topics, topicPattern, instanceId, from } = request
   // The group would wait for ever for a topic whose name was mistyped.
   if (topics.length > 0) await client.admin.describeTopics(topics, { signal: ends.interrupted })
-  const say = (line: string): unknown => options.quiet === true || process.stderr.write(line)
+  const say = (line: string): void => {
+    if (options.quiet !== true) writeDiagnostic(line)
+  }
   const end = new GroupEnd(client.admin, () => ends.reached.abort(), say)
   await using consumer = createConsumer(client, { isolation: isolationOf(options) })
   const subscription = await consumer.subscribe(
@@ -202,7 +207,7 @@ function withAdvice(error: unknown, group: string): unknown {
   // The error of this command's own hook is the cause.
   if (code === 'HANDLER_FAILED' && isStratalogError(cause)) return cause
   if (code !== 'OFFSET_OUT_OF_RANGE' || topic === null) return error
-  const hint = `move the group to what exists: stratalog group seek ${group} --to earliest --topic ${topic}:${partition}`
+  const hint = `move the group to what exists: stratalog group seek ${shellWord(group)} --to earliest --topic ${topic}:${partition}`
   return new StratalogError(code, message, { cause: error, topic, hint, ...(partition === null ? {} : { partition }) })
 }
 

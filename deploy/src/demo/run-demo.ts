@@ -1,4 +1,5 @@
 /** `stratalog demo`, which `npm start` runs: a cluster with real records, how fast they were written and read, and commands to try. */
+
 import { createClient } from '@stratalog/client'
 import { DevCluster } from '../cluster/dev-cluster.ts'
 import { waitForEnd } from '../cluster/run-dev.ts'
@@ -6,6 +7,7 @@ import { CommandError } from '../command-error.ts'
 import { formatPartitions } from '../group/partition-selection.ts'
 import { goOnWithoutOutput } from '../output/closed-output.ts'
 import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { FLIGHTS_GROUP, FlightReaders, type ReaderShare, type ReadResult } from './flight-readers.ts'
@@ -101,5 +103,5 @@ stop with Ctrl-C; the data stays`)
 }
 
 function say(line: string): void {
-  process.stdout.write(`${line}\n`)
+  writeOutput(`${line}\n`)
 }

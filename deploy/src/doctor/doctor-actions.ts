@@ -1,9 +1,11 @@
 /** `stratalog doctor`: checks the cluster, its hosts and how this host reaches them, and says what mends what is wrong. */
+
 import { type AdminClient, isStratalogError } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printAll } from '../output/printer.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { writeBundle } from './bundle.ts'
 import { checkCluster } from './check-cluster.ts'
 import { checkHosts, type HostsSeen } from './check-hosts.ts'
@@ -24,7 +26,7 @@ export async function runDoctor(options: ClusterOptions & { readonly bundle?: st
     return found
   })
   printAll(findings, () => renderFindings(findings), output)
-  if (bundle !== undefined && output === 'table') process.stdout.write(`\nwrote ${bundle}\n`)
+  if (bundle !== undefined && output === 'table') writeOutput(`\nwrote ${bundle}\n`)
   const problems = findings.filter(({ state }) => state === 'problem')
   const [worst] = problems
   if (worst === undefined) return

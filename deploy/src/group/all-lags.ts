@@ -3,7 +3,9 @@
  *
  * Groups are described many at a time, so that thousands take seconds. Errors of single groups are reported after the table.
  */
+
 import { type AdminClient, type GroupListing, isStratalogError, StratalogError } from '@stratalog/client'
+import { shellWord } from '@stratalog/proto/terminal-text'
 import { withClient } from '../cluster/connect.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -97,7 +99,7 @@ function checkAll(lags: readonly GroupLag[], options: GroupLagOptions): void {
     throw new CommandError(
       'LAGGING',
       `${late.length} of ${lags.length} groups are too far behind: ${listed(late.map(({ text }) => text))}`,
-      `see what holds the first up: stratalog group describe ${worst.groupId}`,
+      `see what holds the first up: stratalog group describe ${shellWord(worst.groupId)}`,
       EXIT_STATUS.unhealthy,
       { groups: late.map(({ groupId }) => groupId).join(',') },
     )

@@ -1,4 +1,5 @@
 /** The subcommands of `stratalog group` but for `seek`. */
+
 import {
   type AdminClient,
   type CommittedOffset,
@@ -7,6 +8,7 @@ import {
   type GroupState,
   StratalogError,
 } from '@stratalog/client'
+import { shellWord } from '@stratalog/proto/terminal-text'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
@@ -112,7 +114,7 @@ function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): vo
     throw new CommandError(
       'LAGGING',
       `group ${groupId} is behind by ${excess.join(', and by ')}`,
-      `see what holds it up: stratalog group describe ${groupId}`,
+      `see what holds it up: stratalog group describe ${shellWord(groupId)}`,
       EXIT_STATUS.unhealthy,
       { lagRecords: String(lagRecords), ...(lagMs === null ? {} : { lagMs: String(lagMs) }) },
     )
@@ -139,6 +141,6 @@ async function committedOffsets(
 function nothingSelected(groupId: string, texts: readonly string[]): Error {
   return usageError(
     `group ${groupId} has nothing of ${texts.join(', ')}`,
-    `see what it has: stratalog group describe ${groupId}`,
+    `see what it has: stratalog group describe ${shellWord(groupId)}`,
   )
 }

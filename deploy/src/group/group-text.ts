@@ -1,10 +1,12 @@
 /** The text of `group describe`, and a group's members and partitions as rows of tables. */
+
 import {
   formatAddress,
   type GroupDescription,
   type GroupMemberDescription,
   type GroupPartitionDescription,
 } from '@stratalog/client'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { counted, formatCount, formatDuration } from '../output/quantity.ts'
 import { type Column, left, renderPairs, renderTable, right } from '../output/table.ts'
 import { type LagTotal, totalLag } from './group-lag.ts'
@@ -60,7 +62,8 @@ export function renderGroup(
     ['lag', lagText(totalLag(partitions))],
     ...extra,
   ])
-  const reasonList = reasons.length === 0 ? '' : `\nwhat holds it up:\n${reasons.map((each) => `  ${each}\n`).join('')}`
+  const reasonList =
+    reasons.length === 0 ? '' : `\nwhat holds it up:\n${reasons.map((each) => `  ${escapeLine(each)}\n`).join('')}`
   const memberTable = members.length === 0 ? '' : `\n${renderTable(MEMBER_COLUMNS, members)}`
   const partitionTable = partitions.length === 0 ? '' : `\n${renderTable(partitionColumns(members, nowMs), partitions)}`
   return `${head}${reasonList}${memberTable}${partitionTable}`

@@ -1,4 +1,5 @@
 /** `group seek`: shows the new committed offsets, asks, and sets all of them or none. */
+
 import { type AdminClient, type OffsetReset, type OffsetResetResult, StratalogError } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
@@ -6,6 +7,7 @@ import { confirm } from '../confirm.ts'
 import { choosePartitions } from '../consume/read-plan.ts'
 import { printDone } from '../output/printer.ts'
 import { counted, formatCount } from '../output/quantity.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { noSuchGroup } from './find-group.ts'
 import { byTopic, parseTopicSelections } from './partition-selection.ts'
@@ -36,7 +38,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     const plan = await admin.resetOffsets(groupId, { to, partitions, dryRun: true })
     if (plan.length === 0) throw await nothingToMove(admin, groupId)
     const moves = plan.filter(({ fromOffset, toOffset }) => fromOffset !== toOffset)
-    if (output === 'table') process.stdout.write(renderResets(plan))
+    if (output === 'table') writeOutput(renderResets(plan))
     refuseFailed(plan, 'nothing was moved')
     if (dryRun || moves.length === 0) {
       const sentence =
@@ -51,7 +53,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     const done = await admin.resetOffsets(groupId, { to, partitions: byTopic(moves) })
     refuseFailed(done, 'the others were moved')
     // The end of a partition may have grown since the offsets were shown.
-    if (output === 'table' && differ(done, moves)) process.stdout.write(renderResets(done))
+    if (output === 'table' && differ(done, moves)) writeOutput(renderResets(done))
     const data = { moved: true, groupId, resets: done.map(resetAsJson) }
     printDone(`moved ${counted(done.length, 'offset')} of group ${groupId}${seekMoment(to)}`, data, output)
   })

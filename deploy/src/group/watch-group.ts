@@ -1,8 +1,10 @@
 /** `group describe --watch`: shows the group again and again, also after errors that are retriable. */
+
 import { type Client, delay, type GroupDescription, isStratalogError, type StratalogError } from '@stratalog/client'
 import type { OutputFormat } from '../output/failure.ts'
 import { LiveScreen } from '../output/live-screen.ts'
 import { formatCount } from '../output/quantity.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { namingNearest } from './find-group.ts'
 import { renderGroup } from './group-text.ts'
 
@@ -26,7 +28,7 @@ export async function watchGroup(
       const group = await namingNearest(admin, groupId, () => admin.describeGroup(groupId, { signal }))
       const snapshot = { group, atMs: performance.now() }
       if (output === 'table') screen.draw(pageOf(snapshot, last, null))
-      else process.stdout.write(`${JSON.stringify(group)}\n`)
+      else writeOutput(`${JSON.stringify(group)}\n`)
       last = snapshot
     } catch (error) {
       if (signal.aborted) return

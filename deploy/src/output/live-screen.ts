@@ -1,4 +1,6 @@
 /** Shows a page again and again: on a terminal in place, cut to its size, elsewhere one after another with an empty line between. */
+import { escapeControls } from '@stratalog/proto/terminal-text'
+
 const CLEAR_SCREEN = '\u001b[2J'
 const HOME = '\u001b[H'
 const CLEAR_TO_LINE_END = '\u001b[K'
@@ -22,8 +24,9 @@ export class LiveScreen implements Disposable {
     this.#screen = screen
   }
 
-  /** @param page lines that each end with a newline. */
-  draw(page: string): void {
+  /** @param text lines that each end with a newline. */
+  draw(text: string): void {
+    const page = escapeControls(text)
     const screen = this.#screen
     if (screen.isTTY === true) {
       const begin = this.#isFirst ? `${HIDE_CURSOR}${CLEAR_SCREEN}` : ''

@@ -20,10 +20,10 @@ const RECORD: PrintableRecord = {
   headers: [{ key: 'h', value: Buffer.from('x') }],
 }
 
-function written(format: string, record: PrintableRecord): Buffer {
+function written(format: string, record: PrintableRecord, isTerminal = false): Buffer {
   const stream = new PassThrough()
   const out = new ChunkWriter(stream)
-  recordFormat(format)(record, out)
+  recordFormat(format, isTerminal)(record, out)
   out.flush()
   return stream.read() as Buffer
 }
@@ -136,4 +136,17 @@ test('a message that quotes a file of input is cut, and says so', () => {
     assert.ok(text.length < 17_000)
     assert.match(text, /characters left out.* is too long/)
   }
+})
+
+test('records are escaped on a terminal only, and a template keeps its own escape sequences', () => {
+  const record = { ...RECORD, value: Buffer.from('a\u001b[2K\u009b\nb') }
+  assert.equal(String(written('raw', record)), 'a\u001b[2K\u009b\nb\n')
+  assert.equal(String(written('raw', record, true)), 'a\\u001b[2K\\u009b\nb\n')
+  assert.equal(String(written('\\x1b[1m%v', record, true)), '\u001b[1ma\\u001b[2K\\u009b\nb')
+  assert.match(String(written('json', record, true)), /"value":"a\\u001b\[2K\\u009b\\nb"/)
+})
+
+test('a table cell cannot forge a row or move the cursor', () => {
+  const table = renderTable([left<string>('NAME', (name) => name), left('N', () => 1)], ['a\nb\u001b[1A'])
+  assert.equal(table, 'NAME               N\na\\u000ab\\u001b[1A  1\n')
 })

@@ -1,5 +1,7 @@
 /** Results on standard output: text for people, `json` as one document, `jsonl` as one object a line. */
+
 import type { OutputFormat } from './failure.ts'
+import { writeOutput } from './standard-streams.ts'
 import { type Column, renderTable } from './table.ts'
 
 /** Prints a table; without rows only its titles. @param data the row for scripts. */
@@ -14,17 +16,17 @@ export function printListing<Row>(
 
 /** Prints several things: a text for people, a list for scripts. */
 export function printAll(data: readonly unknown[], render: () => string, format: OutputFormat): void {
-  if (format === 'jsonl') process.stdout.write(data.map((each) => `${JSON.stringify(each)}\n`).join(''))
+  if (format === 'jsonl') writeOutput(data.map((each) => `${JSON.stringify(each)}\n`).join(''))
   else printDocument(data, render, format)
 }
 
 /** Prints one thing: a text for people, one object for scripts. */
 export function printDocument(data: unknown, render: () => string, format: OutputFormat): void {
   const text = format === 'table' ? render() : `${JSON.stringify(data, null, format === 'json' ? 2 : undefined)}\n`
-  process.stdout.write(text)
+  writeOutput(text)
 }
 
 /** Prints a sentence that says what was done; scripts get `data` on one line. */
 export function printDone(sentence: string, data: unknown, format: OutputFormat): void {
-  process.stdout.write(`${format === 'table' ? sentence : JSON.stringify(data)}\n`)
+  writeOutput(`${format === 'table' ? sentence : JSON.stringify(data)}\n`)
 }

@@ -1,4 +1,5 @@
 /** Progress of a command on standard error. */
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { OutputFormat } from './failure.ts'
 import { formatBytes, formatCount, formatRate } from './quantity.ts'
 
@@ -21,13 +22,13 @@ export class ProgressLine {
   show(line: string, data: unknown = null): void {
     if (this.#stream.isTTY && this.#format === 'table') {
       this.#isDrawn = true
-      this.#stream.write(`\r${line}\u001b[K`)
+      this.#stream.write(`\r${escapeLine(line)}\u001b[K`)
       return
     }
     const intervalMs = this.#format === 'table' ? LOG_INTERVAL_MS : JSON_INTERVAL_MS
     if (performance.now() - this.#printedAtMs < intervalMs) return
     this.#printedAtMs = performance.now()
-    this.#stream.write(`${this.#format === 'table' ? line : JSON.stringify({ progress: data })}\n`)
+    this.#stream.write(`${escapeLine(this.#format === 'table' ? line : JSON.stringify({ progress: data }))}\n`)
   }
 
   /** Clears the line on a terminal. */

@@ -1,8 +1,10 @@
 /**
  * Formats of `stratalog consume`: `raw` (the value and a newline), `json` (one object a line, as `produce --format jsonl` reads
- * it) and templates with kcat's letters. Keys and values keep their bytes; in JSON base64 stands for binary ones.
+ * it) and templates with kcat's letters. Keys and values keep their bytes, except on a terminal; in JSON base64 stands for binary ones.
  */
+
 import { bytesAsJson } from '@stratalog/proto'
+import { escapeControls } from '@stratalog/proto/terminal-text'
 import { usageError } from '../command-error.ts'
 import type { ChunkWriter } from './chunk-writer.ts'
 
@@ -22,11 +24,15 @@ export type RecordFormat = (record: PrintableRecord, out: ChunkWriter) => boolea
 
 const NEWLINE = 0x0a
 
-/** @param text `raw`, `json` or a template. Errors: `USAGE` for a template without letters or with an unknown one. */
-export function recordFormat(text: string): RecordFormat {
-  if (text === 'raw') return writeRaw
-  if (text === 'json') return writeJson
-  return templateFormat(text)
+/**
+ * Errors: `USAGE` for a template without letters or with an unknown one.
+ * @param text `raw`, `json` or a template.
+ * @param isTerminal whether to escape control characters in records. Those of a template are kept.
+ */
+export function recordFormat(text: string, isTerminal: boolean = process.stdout.isTTY): RecordFormat {
+  if (text === 'json') return isTerminal ? writeEscapedJson : writeJson
+  if (text === 'raw') return isTerminal ? templateFormat('%v\n', true) : writeRaw
+  return templateFormat(text, isTerminal)
 }
 
 /** A null value is an empty line. */
@@ -37,6 +43,10 @@ function writeRaw(record: PrintableRecord, out: ChunkWriter): boolean {
 
 function writeJson(record: PrintableRecord, out: ChunkWriter): boolean {
   return out.appendText(`${JSON.stringify(recordAsJson(record))}\n`)
+}
+
+function writeEscapedJson(record: PrintableRecord, out: ChunkWriter): boolean {
+  return out.appendText(`${escapeControls(JSON.stringify(recordAsJson(record)))}\n`)
 }
 
 /** `keyBase64` and `valueBase64` hold binary data. */
@@ -84,8 +94,12 @@ const LETTERS: Record<string, (record: PrintableRecord) => string | Buffer> = {
 
 const ESCAPES: Record<string, string> = { n: '\n', t: '\t', r: '\r', '0': '\0', '\\': '\\' }
 
-function templateFormat(template: string): RecordFormat {
-  const pieces = parseTemplate(template)
+function templateFormat(template: string, isTerminal: boolean): RecordFormat {
+  const pieces = parseTemplate(template).map((piece) =>
+    isTerminal && typeof piece === 'function'
+      ? (record: PrintableRecord) => escapeControls(piece(record).toString())
+      : piece,
+  )
   return (record, out) => {
     let full = false
     for (const piece of pieces) {

@@ -1,4 +1,5 @@
 /** Tables for people: columns as wide as their widest cell, two spaces between and no lines, so that a chat or `awk` can take them. */
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import stringWidth from 'string-width'
 
 /** A column of a table with a row for each `Row`. */
@@ -33,7 +34,8 @@ export function renderPairs(pairs: readonly (readonly [string, string])[]): stri
   )
 }
 
-function render(alignments: readonly ('left' | 'right')[], rows: readonly (readonly string[])[]): string {
+function render(alignments: readonly ('left' | 'right')[], values: readonly (readonly string[])[]): string {
+  const rows = values.map((row) => row.map(escapeLine))
   const widths = alignments.map((_, column) => rows.reduce((most, row) => Math.max(most, stringWidth(row[column]!)), 0))
   return rows
     .map((row) => {

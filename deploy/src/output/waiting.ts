@@ -3,9 +3,11 @@
  *
  * The cluster completes the change with or without this command, so a broker that does not answer for a moment is no failure.
  */
+
 import { delay, isStratalogError, type StratalogError } from '@stratalog/client'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
+import { writeDiagnostic } from './standard-streams.ts'
 
 /** Why a change is not complete yet. */
 export interface Obstacle {
@@ -36,7 +38,7 @@ const TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, patienceMs: 15_000 }
 /** Errors: `BLOCKED` if only a person can remove an obstacle; those of `poll` and `explain`, retriable ones only if they last. */
 export async function waitUntilDone<Result extends object>(
   change: PendingChange<Result>,
-  say: (line: string) => void = (line) => process.stderr.write(`${line}\n`),
+  say: (line: string) => void = (line) => writeDiagnostic(`${line}\n`),
   times: WaitTimes = TIMES,
 ): Promise<Result> {
   let explainAtMs = performance.now() + times.explainMs

@@ -1,5 +1,7 @@
 /** Remarks on standard error; the command goes on. */
+
 import type { OutputFormat } from './failure.ts'
+import { writeDiagnostic } from './standard-streams.ts'
 
 export interface Warning {
   readonly code: string
@@ -11,11 +13,9 @@ export interface Warning {
 /** `warning: CODE: message` and `hint: ...`, or a line of JSON. */
 export function printWarning({ code, message, hint }: Warning, format: OutputFormat): void {
   // A progress line may stand there.
-  const start = process.stderr.isTTY ? '\r\u001b[K' : ''
+  if (process.stderr.isTTY && format === 'table') process.stderr.write('\r\u001b[K')
   const text = `warning: ${code}: ${message}\nhint: ${hint}\n`
-  process.stderr.write(
-    format === 'table' ? `${start}${text}` : `${JSON.stringify({ warning: { code, message, hint } })}\n`,
-  )
+  writeDiagnostic(format === 'table' ? text : `${JSON.stringify({ warning: { code, message, hint } })}\n`)
 }
 
 /** Prints how times were understood: one without a zone is local. @param times such as `--from is 2026-01-31T00:00:00+09:00`; `null` for a position that is not a time. */
@@ -24,5 +24,5 @@ export function printTimes(
   { quiet, output }: { readonly quiet?: true; readonly output: OutputFormat },
 ): void {
   const given = times.filter((time) => time !== null)
-  if (given.length > 0 && quiet !== true && output === 'table') process.stderr.write(`${given.join(', ')}\n`)
+  if (given.length > 0 && quiet !== true && output === 'table') writeDiagnostic(`${given.join(', ')}\n`)
 }

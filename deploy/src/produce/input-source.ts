@@ -1,8 +1,10 @@
 /** Inputs of `stratalog produce`: files and standard input, read one after the other. */
+
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { fileError, usageError } from '../command-error.ts'
+import { writeDiagnostic } from '../output/standard-streams.ts'
 
 const CHUNK_BYTES = 256 * 1024
 /** Standard input in a list of files. */
@@ -25,7 +27,7 @@ export async function findInputs(paths: readonly string[]): Promise<InputSource[
 
 /** Throws when `signal` is aborted. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
 export async function* readInput({ name }: InputSource, signal: AbortSignal): AsyncGenerator<Buffer, void, undefined> {
-  if (name === null && process.stdin.isTTY) process.stderr.write('type one record a line; end with Ctrl-D\n')
+  if (name === null && process.stdin.isTTY) writeDiagnostic('type one record a line; end with Ctrl-D\n')
   const stream: Readable = name === null ? process.stdin : createReadStream(name, { highWaterMark: CHUNK_BYTES })
   try {
     yield* addAbortSignal(signal, stream) as AsyncIterable<Buffer>

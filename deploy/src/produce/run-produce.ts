@@ -3,6 +3,7 @@
  *
  * The first error ends it. The message says up to which line all records are acknowledged and how to continue after it.
  */
+
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError, usageError } from '../command-error.ts'
@@ -10,6 +11,7 @@ import { type InputHeader, type InputShape, isJsonInput } from '../input/input-r
 import { checkEncoding } from '../input/text-encoding.ts'
 import { ProgressLine, produceLine } from '../output/progress.ts'
 import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
+import { writeDiagnostic } from '../output/standard-streams.ts'
 import { noSuchPartition } from '../partition/no-such-partition.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { findInputs, type InputSource, STANDARD_INPUT } from './input-source.ts'
@@ -36,8 +38,7 @@ export async function runProduce(topic: string, options: ProduceOptions): Promis
         throw withPlace(signal.aborted ? interruptedError('stopped', '') : error, sender, inputs, options)
       } finally {
         stopProgress()
-        if (options.quiet !== true)
-          process.stderr.write(summary(topic, sender, performance.now() - startedAtMs, options))
+        if (options.quiet !== true) writeDiagnostic(summary(topic, sender, performance.now() - startedAtMs, options))
       }
     })
   } finally {

@@ -1,4 +1,5 @@
 /** The subcommands of `stratalog queue`. */
+
 import { createInterface } from 'node:readline'
 import { BYTES_SERDE } from '@stratalog/client'
 import { createQueue, type Job, type PeekedJob, type PutOptions, type Queue } from '@stratalog/consumer'
@@ -6,6 +7,7 @@ import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { printDocument, printDone, printListing } from '../output/printer.ts'
 import { counted, formatDuration } from '../output/quantity.ts'
+import { writeDiagnostic, writeRecordData } from '../output/standard-streams.ts'
 import { left, renderPairs, right } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { runForJob } from './job-program.ts'
@@ -52,7 +54,7 @@ export async function takeJobs(
     for (const job of jobs) {
       const text = options.output === 'table' ? job.value.toString() : JSON.stringify(jobAsData(job))
       // Whoever reads the output has the job now.
-      await new Promise((written) => process.stdout.write(`${text}\n`, written))
+      await writeRecordData(`${text}\n`)
       await job.done()
     }
   })
@@ -66,7 +68,7 @@ export async function runProgram(
   const shutdown = new ShutdownSignal()
   try {
     await withQueue(name, options, async (queue) => {
-      process.stderr.write(`waiting for the jobs of ${name}; stop with Ctrl-C\n`)
+      writeDiagnostic(`waiting for the jobs of ${name}; stop with Ctrl-C\n`)
       await queue.run({
         concurrency: options.concurrency,
         exclusive: options.exclusive === true,

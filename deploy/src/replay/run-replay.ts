@@ -3,6 +3,7 @@
  *
  * Memory: what the engine's threads prefetch, and a few MiB for standard output, whose reader limits the speed.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import {
@@ -25,6 +26,7 @@ import { momentText } from '../input/moment.ts'
 import { printAll, printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatCount } from '../output/quantity.ts'
+import { writeDiagnostic, writeOutput, writeRecordData } from '../output/standard-streams.ts'
 import { printTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { readPlan, savePlan } from './plan-file.ts'
@@ -179,17 +181,11 @@ async function sinkOf(
 ): Promise<{ sink: ReplaySink; checkpointDir?: string }> {
   const { target, form } = request
   if (target.kind === 'files') return { sink: { kind: 'files', dir: target.dir, ...form } }
-  if (target.kind === 'stdout') return { sink: { kind: 'text', ...form, write: writeOut } }
+  if (target.kind === 'stdout') return { sink: { kind: 'text', ...form, write: writeRecordData } }
   if (client === null) throw new Error('a topic is written with a client')
   const { copyInto } = await import('./copy-into.ts')
   const sink = await copyInto(client, target, manifest, options.output, signal)
   return target.checkpointDir === null ? { sink } : { sink, checkpointDir: target.checkpointDir }
-}
-
-function writeOut(bytes: Buffer): Promise<void> {
-  return new Promise((resolveWrite, reject) => {
-    process.stdout.write(bytes, (error) => (error ? reject(error) : resolveWrite()))
-  })
 }
 
 function printPlan(manifest: ReplayManifest, { output }: ReplayCommandOptions): void {
@@ -199,9 +195,9 @@ function printPlan(manifest: ReplayManifest, { output }: ReplayCommandOptions): 
 
 function printSummary(summary: ReplaySummary, { target }: ReplayRequest, { output }: ReplayCommandOptions): void {
   // Standard output may be used for the records.
-  const stream = target.kind === 'stdout' ? process.stderr : process.stdout
-  if (output === 'table') stream.write(renderSummary(summary))
-  else stream.write(`${JSON.stringify(summary, null, output === 'json' ? 2 : undefined)}\n`)
+  const write = target.kind === 'stdout' ? writeDiagnostic : writeOutput
+  if (output === 'table') write(renderSummary(summary))
+  else write(`${JSON.stringify(summary, null, output === 'json' ? 2 : undefined)}\n`)
 }
 
 /** The replay has ended, but some records are not in the output. */

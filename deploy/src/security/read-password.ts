@@ -1,8 +1,10 @@
 /** Reads a password: twice on a terminal, which does not show it, else once from standard input. */
+
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { CommandError, interruptedError, usageError } from '../command-error.ts'
+import { writeDiagnostic } from '../output/standard-streams.ts'
 
 /** Errors: USAGE, INPUT_INVALID, INTERRUPTED. */
 export async function readPassword(user: string): Promise<string> {
@@ -16,9 +18,9 @@ async function askTwice(user: string): Promise<string> {
   const terminal = createInterface({ input: process.stdin, output: hidden, terminal: true, historySize: 0 })
   const lines = terminal[Symbol.asyncIterator]()
   const ask = async (question: string): Promise<string> => {
-    process.stderr.write(question)
+    writeDiagnostic(question)
     const { value, done } = await lines.next()
-    process.stderr.write('\n')
+    writeDiagnostic('\n')
     if (done) throw interruptedError('no password was typed', 'nothing was changed')
     return value
   }

@@ -1,4 +1,5 @@
 /** The subcommands of `stratalog segment`, which open files for reading only. */
+
 import {
   dumpSegment,
   type SegmentDumpEntry,
@@ -6,6 +7,7 @@ import {
   verifySegment,
   withoutSecrets,
 } from '@stratalog/broker'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError, fileError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
@@ -25,7 +27,7 @@ export async function dumpSegments(
     for await (const entry of dumpSegment(path, { records: options.records === true })) {
       const lines = options.output === 'table' ? entryAsText(entry) : entryAsJson(entry)
       for (const line of lines) {
-        if (out.appendText(`${line}\n`)) await out.drain()
+        if (out.appendText(`${escapeLine(line)}\n`)) await out.drain()
       }
     }
   })

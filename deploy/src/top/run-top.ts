@@ -1,7 +1,9 @@
 /** `stratalog top`: shows the cluster again and again, on a terminal in place, elsewhere one JSON object a line. */
+
 import { type AdminClient, delay, isStratalogError } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { LiveScreen } from '../output/live-screen.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { type Look, snapshotOf } from './snapshot.ts'
 import { renderTop } from './top-page.ts'
@@ -35,7 +37,7 @@ async function showAgainAndAgain(admin: AdminClient, options: TopOptions, signal
       const look = await lookAt(admin, signal)
       const snapshot = snapshotOf(look, before, rows)
       if (isForPeople) screen.draw(renderTop(snapshot, new Date(), null))
-      else process.stdout.write(`${JSON.stringify({ atMs: Date.now(), ...snapshot })}\n`)
+      else writeOutput(`${JSON.stringify({ atMs: Date.now(), ...snapshot })}\n`)
       before = look
     } catch (error) {
       if (signal.aborted) return

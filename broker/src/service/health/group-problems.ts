@@ -1,6 +1,7 @@
 /** Problems of consumer groups: a record that is never done, partitions that nobody reads on, groups without members. */
+import { shellWord } from '@stratalog/proto/terminal-text'
 import type { GroupProgress } from '../group-progress.ts'
-import { counted, grouped, joined, roughly, shellWord } from '../wording.ts'
+import { counted, grouped, joined, roughly } from '../wording.ts'
 import type { Problem } from './problem.ts'
 
 /** Consumers report a record after 5 s; many take longer on purpose. */
