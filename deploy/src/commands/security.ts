@@ -20,16 +20,19 @@ export function securityCommand(): Command {
     .option('--days <count>', 'how long the certificates are valid', integerArgument(1, DAYS_MAX), 365)
     .action(run('initSecurity'))
   withOutputOption(
-    security
-      .command('issue')
-      .description('make certificates for further brokers and clients, or new ones for all brokers'),
+    security.command('issue').description('issue certificates for new or moved brokers and for clients, or renew all'),
   )
-    .option('--renew', 'new certificates for all brokers, with the names that they have')
+    .option('--renew', 'renew the certificates of all brokers and clients, including the administrator')
     .option('--broker <id=host:port[,name...]>', BROKER_HELP, listArgument)
     .option('--client <name>', 'a client that logs in by certificate; repeat for more', listArgument)
     .option('--dir <folder>', 'where `security init` wrote its files', 'security')
     .option('--days <count>', 'how long the certificates are valid', integerArgument(1, DAYS_MAX), 365)
     .action(run('issueCertificates'))
+  security
+    .command('kubernetes-secret')
+    .description("print the brokers' certificates and keys as a Kubernetes Secret, for `kubectl apply -f -`")
+    .option('--dir <directory>', 'where `security init` wrote its files', 'security')
+    .action(run('printKubernetesSecret'))
   withClusterOptions(
     security.command('check').description('connect to every broker as a client; exit status 6 if one is not secured'),
   ).action(run('checkSecurity'))

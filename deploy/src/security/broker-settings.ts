@@ -1,38 +1,18 @@
 /** The settings file of a secured broker. */
 import { isIPv6 } from 'node:net'
 import { type BrokerHost, peerPort } from './broker-host.ts'
+import type { ClusterRecord } from './security-folder.ts'
 
 /** How many brokers hold the metadata, the most first: an even number would need one more to be up. */
 const CONTROLLER_COUNTS = [5, 3, 1]
 
-export interface SettingsContext {
-  readonly clusterId: string
-  /** All brokers that found the cluster, in the order of their numbers. */
-  readonly founders: readonly BrokerHost[]
-  /** Whether the broker joins the cluster that the founders have made. */
-  readonly joins: boolean
-}
-
-/** TOML. The files that it names are beside it. */
-export function renderBrokerSettings(broker: BrokerHost, { clusterId, founders, joins }: SettingsContext): string {
-  const { brokerId, host, port } = broker
-  const controllerCount = CONTROLLER_COUNTS.find((count) => count <= founders.length) ?? 1
-  const controllers = founders.slice(0, controllerCount)
-  const isController = !joins && controllers.some((each) => each.brokerId === brokerId)
+/** TOML. The files that it names are in the same directory. */
+export function renderBrokerSettings(broker: BrokerHost, cluster: ClusterRecord): string {
+  const { brokerId } = broker
   return [
     `# Broker ${brokerId}. Start it with: stratalog broker --config broker.toml --data FOLDER`,
     '# Relative paths begin at this file.',
-    ...settings({
-      'broker.id': brokerId,
-      'cluster.id': clusterId,
-      listen: listenAddress(host, port),
-      advertised: address(host, port),
-      'peer.listen': listenAddress(host, peerPort(port)),
-      'peer.advertised': address(host, peerPort(port)),
-      ...(isController
-        ? { controllers: controllers.map((each) => `${each.brokerId}@${peerAddress(each)}`).join(',') }
-        : { join: controllers.map(peerAddress).join(',') }),
-    }),
+    ...settings({ 'broker.id': brokerId, 'cluster.id': cluster.clusterId, ...addressSettings(broker, cluster) }),
     '',
     '# Who gets in, and what they may do.',
     ...settings({
@@ -49,6 +29,22 @@ export function renderBrokerSettings(broker: BrokerHost, { clusterId, founders, 
     }),
     '',
   ].join('\n')
+}
+
+/** The settings that depend on the address of this broker or of a controller. */
+export function addressSettings(broker: BrokerHost, { founders }: ClusterRecord): Record<string, string> {
+  const { brokerId, host, port } = broker
+  const controllerCount = CONTROLLER_COUNTS.find((count) => count <= founders.length) ?? 1
+  const controllers = founders.slice(0, controllerCount)
+  return {
+    listen: listenAddress(host, port),
+    advertised: address(host, port),
+    'peer.listen': listenAddress(host, peerPort(port)),
+    'peer.advertised': address(host, peerPort(port)),
+    ...(controllers.some((each) => each.brokerId === brokerId)
+      ? { controllers: controllers.map((each) => `${each.brokerId}@${peerAddress(each)}`).join(',') }
+      : { join: controllers.map(peerAddress).join(',') }),
+  }
 }
 
 /** Where other brokers reach it. */

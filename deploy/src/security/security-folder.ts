@@ -7,7 +7,7 @@
  * admin/     client.env  client.properties  client.pem  client.key  ca.pem
  * ```
  */
-import { access, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { access, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { KeyedCertificate } from '@stratalog/broker'
 import { decodeText } from '@stratalog/proto'
@@ -43,11 +43,11 @@ export class SecurityFolder {
 
   /** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
   async authority(): Promise<KeyedCertificate> {
-    return { certificate: await this.#read('ca.pem'), key: await this.#read('ca.key') }
+    return { certificate: await this.read('ca.pem'), key: await this.read('ca.key') }
   }
 
   async cluster(): Promise<ClusterRecord> {
-    const text = await this.#read('cluster.json')
+    const text = await this.read('cluster.json')
     try {
       return JSON.parse(text) as ClusterRecord
     } catch {
@@ -81,7 +81,25 @@ export class SecurityFolder {
     )
   }
 
-  async #read(name: string): Promise<string> {
+  /** The names of the clients that have a certificate, sorted. */
+  async clients(): Promise<string[]> {
+    const names: string[] = []
+    for (const name of await readdir(this.path)) if (await this.has(`${name}/client.pem`)) names.push(name)
+    return names.sort()
+  }
+
+  /** Keeps the keys out of a repository that the directory is in. Does nothing in a directory that has other files. */
+  async hideFromGit(): Promise<void> {
+    const isEmpty = (await readdir(this.path).catch(() => [])).length === 0
+    if (isEmpty) await this.write('.', { '.gitignore': '*\n' })
+  }
+
+  async readIfPresent(name: string): Promise<string | null> {
+    return (await this.has(name)) ? await this.read(name) : null
+  }
+
+  /** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
+  async read(name: string): Promise<string> {
     const path = join(this.path, name)
     try {
       return decodeText(await readFile(path))
@@ -90,6 +108,10 @@ export class SecurityFolder {
       throw new CommandError(code, message, AUTHORITY_HINT, exitStatus)
     }
   }
+}
+
+export function allBrokers({ founders, joined }: ClusterRecord): BrokerHost[] {
+  return [...founders, ...joined]
 }
 
 export function renderCluster(record: ClusterRecord): string {

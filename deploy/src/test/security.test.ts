@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parseEnv } from 'node:util'
 import { loadConfig } from '@stratalog/broker'
@@ -46,6 +46,8 @@ test('init writes all that brokers and the administrator need, and nothing twice
   assert.match(read('admin/client.properties'), /^ssl\.truststore\.certificates=-----BEGIN CERTIFICATE-----\\n/m)
   assert.ok(!made.text.includes(read('broker-1/admin.password')))
 
+  assert.equal(read('.gitignore'), '*\n')
+
   const again = await security('init', '--dir', dir, '--broker', '1=a.example')
   assert.equal(again.status, 4, again.text)
   assert.match(again.text, /OUTPUT_EXISTS.*\nhint: .*security issue/)
@@ -77,6 +79,56 @@ test('issue adds brokers and clients, and renews certificates', async () => {
   assert.equal(read('broker-1/broker.toml'), settingsBefore)
 })
 
+test('renewal covers the administrator and all clients, and keeps the password and a bundle of CAs', async () => {
+  using folder = new TemporaryFolder()
+  const dir = folder.join('made')
+  const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
+  await security('init', '--dir', dir, '--broker', '1=a.example', '--days', '1')
+  await security('issue', '--dir', dir, '--client', 'shop', '--days', '1')
+  const bundle = read('ca.pem').repeat(2)
+  writeFileSync(`${dir}/broker-1/ca.pem`, bundle)
+  const profile = read('admin/client.env')
+
+  const { status, text } = await security('issue', '--dir', dir, '--renew', '--days', '30')
+  assert.equal(status, 0, text)
+  for (const path of ['broker-1/broker.pem', 'admin/client.pem', 'shop/client.pem']) {
+    assert.ok(new X509Certificate(read(path)).validToDate.getTime() > Date.now() + 29 * 86_400_000, path)
+  }
+  assert.equal(read('admin/client.env'), profile)
+  assert.equal(`${parseEnv(read('shop/client.env'))['STRATALOG_TLS_CERT']}\n`, read('shop/client.pem'))
+  assert.equal(read('broker-1/ca.pem'), bundle)
+})
+
+test('a new address reaches every settings file and profile, and edits by hand are kept or reported', async () => {
+  using folder = new TemporaryFolder()
+  const dir = folder.join('made')
+  const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
+  const edit = (path: string, from: string, to: string) => writeFileSync(`${dir}/${path}`, read(path).replace(from, to))
+  await security('init', '--dir', dir, ...['1=a', '2=b', '3=c'].flatMap((each) => ['--broker', each]))
+  await security('issue', '--dir', dir, '--broker', '4=d')
+  edit('broker-2/broker.toml', 'broker.id', 'broker.rack = "east"\nbroker.id')
+  edit('broker-3/broker.toml', '1@a:9500', '1@10.0.0.1:9500')
+
+  const { status, text } = await security('issue', '--dir', dir, '--broker', '2=new:9092')
+  assert.equal(status, 0, text)
+  const moved = settingsOf(`${dir}/broker-2/broker.toml`)
+  assert.deepEqual(
+    ['advertised', 'peer.advertised', 'listen', 'peer.listen', 'broker.rack'].map((name) => moved.get(name)),
+    ['new:9092', 'new:9192', '0.0.0.0:9092', '0.0.0.0:9192', 'east'],
+  )
+  assert.equal(settingsOf(`${dir}/broker-1/broker.toml`).get('controllers'), '1@a:9500,2@new:9192,3@c:9500')
+  assert.equal(settingsOf(`${dir}/broker-4/broker.toml`).get('join'), 'a:9500,new:9192,c:9500')
+  assert.match(read('broker-3/broker.toml'), /1@10\.0\.0\.1:9500,2@b:9500/)
+  assert.match(text, /SETTINGS_NOT_UPDATED: .*broker-3\/broker\.toml.*\nhint: .*2@new:9192/)
+  for (const file of ['client.env', 'client.properties'])
+    assert.match(read(`admin/${file}`), /a:9400,new:9092,c:9400,d:9400/)
+
+  // As release 0.2.0 left it: the certificate is new, the advertised address is not.
+  edit('broker-2/broker.toml', '"new:9092"', '"b:9400"')
+  await security('issue', '--dir', dir, '--broker', '2=new:9092')
+  assert.equal(settingsOf(`${dir}/broker-2/broker.toml`).get('advertised'), 'new:9092')
+})
+
 test('what no certificate can be made for is refused before anything is written', async () => {
   using folder = new TemporaryFolder()
   const dir = folder.join('made')
@@ -88,8 +140,8 @@ test('what no certificate can be made for is refused before anything is written'
     [['init', '--broker', '1=a_b,x y'], /"x y" is no name of a host/],
     [['init', '--broker', '1=a', '--cluster-id', 'x/y'], /is no name of a cluster/],
     [['issue'], /nothing to issue/],
-    [['issue', '--client', '../x'], /no name that a folder can have/],
-    [['issue', '--client', 'broker-1'], /no name that a folder can have/],
+    [['issue', '--client', '../x'], /invalid value .* for --client/],
+    [['issue', '--client', 'broker-1'], /invalid value .* for --client/],
   ]
   for (const [args, complaint] of wrong) {
     const { status, text } = await security(...args, ...(args.length > 1 ? ['--dir', dir] : []))

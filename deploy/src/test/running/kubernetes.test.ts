@@ -172,30 +172,43 @@ test('three pods form a cluster, and a fourth joins it', async (t) => {
   }
 })
 
-test('the secured pods form a cluster that wants a login', async (t) => {
+/** The files that the kubelet mounts into a pod from the Secret of a security directory. */
+async function mountedFiles(dir: string, index: number): Promise<Record<string, Buffer>> {
+  const { stdout, stderr, status } = await runCommand(['security', 'kubernetes-secret', '--dir', dir])
+  assert.equal(status, 0, stderr)
+  const { metadata, data } = JSON.parse(stdout.toString())
+  const { containers, volumes } = secured.spec.template.spec
+  const files = containers[0].volumeMounts.map(({ name, mountPath, subPathExpr }) => {
+    assert.equal(volumes.find((volume) => volume.name === name)?.secret?.secretName, metadata.name)
+    const key = subPathExpr?.replace('$(STRATALOG_BROKER__ID)', String(index)) ?? ''
+    assert.ok(key.startsWith(`broker-${index}.`) && key in data, `${mountPath} is a file of this broker`)
+    return [mountPath, Buffer.from(data[key], 'base64')]
+  })
+  return Object.fromEntries(files)
+}
+
+test('secured pods mount only their own key, require authentication, and accept a fourth pod', async (t) => {
   const obstacle = sandboxObstacle()
   if (obstacle !== null) return t.skip(obstacle)
   const variables = mergedVariables(container.env, secured.spec.template.spec.containers[0].env)
   const work = mkdtempSync(join(tmpdir(), 'stratalog-security-'))
   const host = (index: number): string => `stratalog-${index}.stratalog-brokers.default.svc`
-  const named = [0, 1, 2].flatMap((index) => ['--broker', `${index}=${host(index)}:9400,stratalog`])
-  const addresses = addressesOf(3)
+  const named = (index: number): string[] => ['--broker', `${index}=${host(index)}:9400,stratalog`]
+  const addresses = addressesOf(4)
   const pods: Pod[] = []
   try {
-    const made = await runCommand(['security', 'init', '--dir', work, '--cluster-id', 'stratalog', ...named])
+    const init = ['security', 'init', '--dir', work, '--cluster-id', 'stratalog']
+    const made = await runCommand([...init, ...[0, 1, 2].flatMap(named)])
     assert.equal(made.status, 0, made.stderr)
-    for (const index of [0, 1, 2]) {
-      const files = ['broker.pem', 'broker.key', 'ca.pem', 'admin.password'].map((name) => {
-        const path = `broker-${index}/${name}`
-        return [`/etc/stratalog-security/${path}`, readFileSync(join(work, path))] as const
-      })
-      pods.push(startPod(index, addresses, variables, Object.fromEntries(files)))
-    }
+    for (const index of [0, 1, 2]) pods.push(startPod(index, addresses, variables, await mountedFiles(work, index)))
+    await untilReady(pods, true)
+    await runCommand(['security', 'issue', '--dir', work, ...named(3)])
+    pods.push(startPod(3, addresses, variables, await mountedFiles(work, 3)))
     await untilReady(pods, true)
     const list = ['stratalog', 'broker', 'list', '--bootstrap', `${host(1)}:9400`]
     const { sandbox } = pods[0]!
     assert.notEqual(sandbox.run(list).status, 0)
-    const directory = `/etc/stratalog-security/broker-0`
+    const directory = '/etc/stratalog-security'
     const login = [
       '--login',
       'admin',
@@ -206,7 +219,7 @@ test('the secured pods form a cluster that wants a login', async (t) => {
     ]
     const { status, text } = sandbox.run([...list, ...login])
     assert.equal(status, 0, text)
-    assert.equal(text.match(/running/g)?.length, 3, text)
+    assert.equal(text.match(/running/g)?.length, 4, text)
     assert.equal(sandbox.run(recipe.healthCheck).status, 0)
   } finally {
     for (const { sandbox } of pods) sandbox[Symbol.dispose]()

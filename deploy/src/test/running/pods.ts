@@ -19,7 +19,7 @@ export interface BrokerContainer {
   readonly livenessProbe: Probe
   readonly readinessProbe: Probe
   readonly securityContext: Readonly<Record<string, unknown>>
-  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string; readonly subPathExpr?: string }[]
 }
 
 export interface StatefulSet {
@@ -34,6 +34,7 @@ export interface StatefulSet {
         readonly enableServiceLinks: boolean
         readonly terminationGracePeriodSeconds: number
         readonly securityContext: Readonly<Record<string, unknown>>
+        readonly volumes: readonly { readonly name: string; readonly secret?: { readonly secretName: string } }[]
         readonly containers: readonly [BrokerContainer]
       }
     }

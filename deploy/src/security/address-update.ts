@@ -1,0 +1,35 @@
+/** Brings the addresses in an existing `broker.toml` in line with the certificates, and keeps everything else that an operator wrote. */
+import type { BrokerHost } from './broker-host.ts'
+
+export interface AddressChange {
+  /** The broker's address settings as generated before and after the change. */
+  readonly before: Readonly<Record<string, string>>
+  readonly after: Readonly<Record<string, string>>
+  /** The host names in the broker's certificate. */
+  readonly names: BrokerHost['names']
+}
+
+export interface UpdatedSettings {
+  readonly text: string
+  /** Settings that the change affects but that were edited by hand, as `name = "value"` with the generated value. */
+  readonly skipped: readonly string[]
+}
+
+export function updateAddresses(original: string, { before, after, names }: AddressChange): UpdatedSettings {
+  let text = original
+  const skipped: string[] = []
+  for (const [name, wanted] of Object.entries(after)) {
+    const line = new RegExp(`^([ \\t]*${name.replaceAll('.', '\\.')}[ \\t]*=[ \\t]*)"([^"\\n]*)"`, 'm')
+    const current = line.exec(text)?.[2]
+    if (current === wanted) continue
+    // No client or peer could verify the certificate at an advertised host that it does not name.
+    const isUnverifiable = current !== undefined && name.endsWith('advertised') && !names.includes(hostOf(current))
+    if (current === before[name] || isUnverifiable) text = text.replace(line, (_, start) => `${start}"${wanted}"`)
+    else if (before[name] !== wanted) skipped.push(`${name} = "${wanted}"`)
+  }
+  return { text, skipped }
+}
+
+function hostOf(address: string): string {
+  return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
+}

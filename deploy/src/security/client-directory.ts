@@ -1,0 +1,83 @@
+/** A client's directory in the security directory: its certificate, and the profiles that connect with it. */
+import { issueClientCertificate, type KeyedCertificate } from '@stratalog/broker'
+import { formatAddress } from '@stratalog/client'
+import { usageError } from '../command-error.ts'
+import { renderJavaProperties, renderProfile } from './client-files.ts'
+import { allBrokers, type ClusterRecord, type SecurityFolder } from './security-folder.ts'
+
+export interface NewClient {
+  readonly name: string
+  readonly days: number
+  /** Null for a client that authenticates with its certificate. */
+  readonly password: string | null
+}
+
+const PROFILES = ['client.env', 'client.properties'] as const
+
+export async function writeClient(
+  folder: SecurityFolder,
+  authority: KeyedCertificate,
+  cluster: ClusterRecord,
+  { name, days, password }: NewClient,
+): Promise<void> {
+  const certificate = issueClientCertificate(authority, { name, days })
+  const proof = password === null ? certificate : { user: name, password }
+  const file = { bootstrap: bootstrapOf(cluster), ca: authority.certificate, proof }
+  await folder.write(name, {
+    'client.key': certificate.key,
+    'client.pem': certificate.certificate,
+    'ca.pem': authority.certificate,
+    'client.env': renderProfile(file),
+    'client.properties': renderJavaProperties(file),
+  })
+}
+
+/** Issues a new certificate. Profiles that authenticate with a password, as the administrator's do, stay as they are. */
+export async function renewClient(
+  folder: SecurityFolder,
+  authority: KeyedCertificate,
+  cluster: ClusterRecord,
+  { name, days }: Omit<NewClient, 'password'>,
+): Promise<void> {
+  const profile = await folder.readIfPresent(`${name}/client.env`)
+  if (profile?.includes('STRATALOG_TLS_CERT=')) {
+    return await writeClient(folder, authority, cluster, { name, days, password: null })
+  }
+  const { key, certificate } = issueClientCertificate(authority, { name, days })
+  await folder.write(name, { 'client.key': key, 'client.pem': certificate })
+}
+
+/** Updates the bootstrap addresses in a client's profiles, unless they were edited. @returns the paths that changed. */
+export async function updateBootstrap(
+  folder: SecurityFolder,
+  name: string,
+  before: ClusterRecord,
+  after: ClusterRecord,
+): Promise<string[]> {
+  const changed: string[] = []
+  for (const file of PROFILES) {
+    const text = await folder.readIfPresent(`${name}/${file}`)
+    const updated = text?.replace(/^(STRATALOG_BOOTSTRAP="|bootstrap\.servers=)([^"\r\n]*)/m, (line, start, value) =>
+      value === bootstrapOf(before) ? `${start}${bootstrapOf(after)}` : line,
+    )
+    if (updated === undefined || updated === text) continue
+    await folder.write(name, { [file]: updated })
+    changed.push(`${name}/${file}`)
+  }
+  return changed
+}
+
+/** The name becomes that of a directory next to the brokers'. Errors: `USAGE`. */
+export function checkClientName(name: string): void {
+  if (/^\w[\w.@ -]{0,63}$/.test(name) && !/^(broker-\d+|ca\.(pem|key)|cluster\.json)$/.test(name)) return
+  throw usageError(
+    `invalid value ${JSON.stringify(name)} for --client: it cannot be the name of a client's directory`,
+    'use up to 64 letters, digits, dots, dashes, @ and _',
+  )
+}
+
+function bootstrapOf(cluster: ClusterRecord): string {
+  return allBrokers(cluster)
+    .map((broker) => formatAddress(broker))
+    .join(',')
+}

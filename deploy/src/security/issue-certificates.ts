@@ -1,0 +1,98 @@
+/** `stratalog security issue`: certificates for new, moved and existing brokers and clients. */
+import { issueBrokerCertificate } from '@stratalog/broker'
+import { usageError } from '../command-error.ts'
+import type { OutputFormat } from '../output/failure.ts'
+import { printWarning } from '../output/warning.ts'
+import { updateAddresses } from './address-update.ts'
+import { type BrokerHost, parseBrokerHosts } from './broker-host.ts'
+import { addressSettings, renderBrokerSettings } from './broker-settings.ts'
+import { checkClientName, renewClient, updateBootstrap, writeClient } from './client-directory.ts'
+import { allBrokers, type ClusterRecord, renderCluster, SecurityFolder } from './security-folder.ts'
+import { reportWritten } from './written-files.ts'
+
+interface IssueOptions {
+  readonly dir: string
+  readonly days: number
+  readonly output: OutputFormat
+  readonly broker?: readonly string[]
+  readonly client?: readonly string[]
+  readonly renew?: true
+}
+
+export async function issueCertificates(options: IssueOptions): Promise<void> {
+  const { broker = [], client: newClients = [], renew, dir, days, output } = options
+  if (broker.length + newClients.length === 0 && !renew) {
+    throw usageError('nothing to issue', 'name brokers with --broker and clients with --client, or use --renew')
+  }
+  for (const name of newClients) checkClientName(name)
+  const folder = new SecurityFolder(dir)
+  const [authority, before] = [await folder.authority(), await folder.cluster()]
+  const named = parseBrokerHosts(broker)
+  const cluster = withBrokers(before, named)
+  const { clusterId } = cluster
+  // All before the first write, so that an invalid host name changes nothing.
+  const issued = (renew ? allBrokers(cluster) : named).map((each) => ({
+    each,
+    ...issueBrokerCertificate(authority, { ...each, clusterId, hosts: each.names, days }),
+  }))
+  for (const { each, key, certificate } of issued) {
+    const owner = `broker-${each.brokerId}`
+    await folder.write(owner, { 'broker.key': key, 'broker.pem': certificate })
+    // During a CA rotation the existing file holds both CAs.
+    if (!(await folder.has(`${owner}/ca.pem`))) await folder.write(owner, { 'ca.pem': authority.certificate })
+    if (await folder.has(`${owner}/broker.toml`)) continue
+    await folder.write(owner, { 'broker.toml': renderBrokerSettings(each, cluster) })
+  }
+  const existing = (await folder.clients()).filter((name) => !newClients.includes(name))
+  const settings = broker.length === 0 && !renew ? [] : await updateBrokerSettings(folder, before, cluster, output)
+  const profiles = await Promise.all(existing.map((name) => updateBootstrap(folder, name, before, cluster)))
+  await folder.write('.', { 'cluster.json': renderCluster(cluster) })
+  const renewed = renew ? existing : []
+  for (const name of renewed) await renewClient(folder, authority, cluster, { name, days })
+  for (const name of newClients) await writeClient(folder, authority, cluster, { name, days, password: null })
+
+  const brokers = issued.map(({ each }) => `broker-${each.brokerId}`)
+  const updated = [...settings, ...profiles.flat()]
+  reportWritten({ dir, clusterId, brokers, clients: [...renewed, ...newClients], updated }, output, [
+    'A running broker loads a new certificate within ten seconds after it is copied to its directory.',
+    ...(settings.length === 0 ? [] : ['A changed broker.toml takes effect when that broker restarts.']),
+  ])
+}
+
+/** Updates every broker's file, because a controller's address is in the others' too. @returns the paths that changed. */
+async function updateBrokerSettings(
+  folder: SecurityFolder,
+  before: ClusterRecord,
+  after: ClusterRecord,
+  output: OutputFormat,
+): Promise<string[]> {
+  const changed: string[] = []
+  for (const previous of allBrokers(before)) {
+    const broker = allBrokers(after).find(({ brokerId }) => brokerId === previous.brokerId)!
+    const owner = `broker-${broker.brokerId}`
+    const path = `${owner}/broker.toml`
+    const original = await folder.readIfPresent(path)
+    if (original === null) continue
+    const { text, skipped } = updateAddresses(original, {
+      before: addressSettings(previous, before),
+      after: addressSettings(broker, after),
+      names: broker.names,
+    })
+    if (skipped.length > 0) {
+      const message = `${folder.path}/${path} has addresses that were edited by hand, and they were not updated`
+      printWarning({ code: 'SETTINGS_NOT_UPDATED', message, hint: `check them against ${skipped.join(', ')}` }, output)
+    }
+    if (text === original) continue
+    await folder.write(owner, { 'broker.toml': text })
+    changed.push(path)
+  }
+  return changed
+}
+
+/** A broker that is named again gets the new address. */
+function withBrokers(cluster: ClusterRecord, named: readonly BrokerHost[]): ClusterRecord {
+  const { clusterId, founders, joined } = cluster
+  const newest = (known: BrokerHost): BrokerHost => named.find(({ brokerId }) => brokerId === known.brokerId) ?? known
+  const added = named.filter(({ brokerId }) => allBrokers(cluster).every((known) => known.brokerId !== brokerId))
+  return { clusterId, founders: founders.map(newest), joined: [...joined.map(newest), ...added] }
+}

@@ -1,0 +1,21 @@
+/** The report of `security init` and `security issue`. */
+import type { OutputFormat } from '../output/failure.ts'
+import { printDocument } from '../output/printer.ts'
+
+export interface WrittenFiles {
+  readonly dir: string
+  readonly clusterId: string
+  /** Directories in `dir` that have a new certificate, as are `clients`. */
+  readonly brokers: readonly string[]
+  readonly clients: readonly string[]
+  /** Existing files in `dir` whose addresses were updated. */
+  readonly updated: readonly string[]
+}
+
+export function reportWritten(written: WrittenFiles, output: OutputFormat, advice: readonly string[]): void {
+  const { dir, brokers, clients, updated } = written
+  const section = (title: string, paths: readonly string[]): string[] =>
+    paths.length === 0 ? [] : [`${title}:`, ...paths.map((path) => `  ${dir}/${path}`)]
+  const lines = [...section('written', [...brokers, ...clients]), ...section('addresses updated', updated), ...advice]
+  printDocument(written, () => `${lines.join('\n')}\n`, output)
+}
