@@ -2,7 +2,7 @@
 import type { InvariantError } from '@stratalog/proto'
 import type { BrokerCore } from './broker-core.ts'
 import { type HostPort, parseHostPort, parseListeners } from './config/host-port.ts'
-import { parseOrigins } from './config/http-settings.ts'
+import { parseOrigins, parseTrustedProxies } from './config/http-settings.ts'
 import type { BrokerConfig } from './config/load-config.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
 import type { Clock } from './runtime/clock.ts'
@@ -100,7 +100,7 @@ export interface ClientServerOptions {
 
 /** Connections are served from `admit()` of the server on. */
 export function createBrokerServer(options: ClientServerOptions): BrokerServer {
-  const { config, port, core, clusterId, consoleDirectory, clock, logger, onInvariantBroken } = options
+  const { config, port, core, clusterId, clock, logger, onInvariantBroken } = options
   const { settings } = config
   const services = core.clients
   const limits = {
@@ -119,7 +119,7 @@ export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   const identity = { clusterId, brokerId: settings['broker.id'] }
   const handlers = meteredHandlers(kafkaHandlers({ services, identity }), calls, clock)
   const kafka = new KafkaProtocol({ ...shared, handlers, limits: kafkaLimits(config) })
-  const http = new HttpProtocol({ ...shared, ...httpOptions(config, consoleDirectory), services, metrics })
+  const http = new HttpProtocol({ ...shared, ...httpOptions(options), services, metrics })
   const endWaits = (): void => {
     services.fetch.endWaits()
     core.groups.endWaits()
@@ -174,10 +174,9 @@ function kafkaLimits({ settings }: BrokerConfig): KafkaProtocolOptions['limits']
   }
 }
 
-function httpOptions(
-  { settings }: BrokerConfig,
-  consoleDirectory: string | null,
-): Pick<HttpProtocolOptions, 'browsers' | 'settings'> {
+function httpOptions(options: ClientServerOptions): Pick<HttpProtocolOptions, 'browsers' | 'settings'> {
+  const { config, consoleDirectory, certificates } = options
+  const { settings } = config
   const origins = parseOrigins(settings['http.origins'])
   const advertised = [
     parseHostPort(settings.advertised),
@@ -185,9 +184,15 @@ function httpOptions(
   ]
   const hosts = [...advertised.map(({ host }) => host), ...origins.map((origin) => new URL(origin).hostname)]
   return {
-    browsers: { hosts: new Set(hosts.map((host) => host.toLowerCase())), origins: new Set(origins) },
+    browsers: {
+      hosts: new Set(hosts.map((host) => host.toLowerCase())),
+      origins: new Set(origins),
+      isCertified: (name) =>
+        certificates.some(({ current }) => current.own.checkHost(name, { subject: 'never' }) !== undefined),
+    },
     settings: {
       consoleDirectory,
+      trustedProxies: parseTrustedProxies(settings['http.trusted.proxies']),
       get console() {
         return settings['console.mode']
       },

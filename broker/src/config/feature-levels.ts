@@ -30,6 +30,7 @@ export type Feature =
   | 'merged-batches'
   | 'schedule-owners'
   | 'revoked-certificates'
+  | 'console-logouts'
 
 /** Level, and a description for people. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly what: string }>> = {
@@ -49,6 +50,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'underscored-topics': { level: 2, what: 'topics of clients whose names begin with __' },
   'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },
   'revoked-certificates': { level: 3, what: 'revoking a certificate' },
+  'console-logouts': { level: 3, what: 'ending a console session at all brokers on logout' },
 }
 
 /** This release joins no cluster above it. */

@@ -1,4 +1,5 @@
 /** Settings of what is served over HTTP: the console, the API and the metrics. */
+import { isIP } from 'node:net'
 import { boolean, choice, integer, type Setting, text } from './setting.ts'
 
 export interface HttpSettings {
@@ -6,6 +7,7 @@ export interface HttpSettings {
   readonly 'console.mode': 'auto' | 'read-only' | 'off'
   readonly 'console.records': boolean
   readonly 'http.origins': string
+  readonly 'http.trusted.proxies': string
   readonly 'metrics.open': boolean
   readonly 'metrics.topics.max': number
   readonly 'metrics.groups.max': number
@@ -26,7 +28,14 @@ export const HTTP_SETTINGS: { readonly [Name in keyof HttpSettings]: Setting<Htt
     pattern: new RegExp(`^$|^${ORIGIN}(,${ORIGIN})*$`),
     allowed: 'origins such as https://console.example, separated by commas, or empty',
   }).describe(
-    'Further addresses at which browsers may reach this broker, such as that of a proxy. Requests for other names are refused, as are changes by the pages of other addresses: any web page may send requests to the network of who looks at it.',
+    'Further origins for browsers: that of a proxy in front of the broker, and those of web pages that may use the HTTP API (CORS). Requests for unknown host names are rejected, as are changes by pages of other origins.',
+  ),
+  'http.trusted.proxies': text({
+    default: '',
+    pattern: { test: (list) => parseTrustedProxies(list).every(isAddressRange) },
+    allowed: 'IP addresses or CIDR ranges such as 10.0.0.0/24, separated by commas, or empty',
+  }).describe(
+    'Proxies and load balancers that terminate TLS and connect to this broker without it. Passwords are accepted in their HTTP requests that have `x-forwarded-proto: https`.',
   ),
   'metrics.open': boolean(false).changeable(
     'Whether everybody may read /metrics. Otherwise it takes the right to describe the cluster, as the names of topics and groups are in there.',
@@ -39,7 +48,17 @@ export const HTTP_SETTINGS: { readonly [Name in keyof HttpSettings]: Setting<Htt
   ),
 }
 
-/** Parses a checked list of origins. */
+/** Parses a checked list of origins into the form that browsers send: lower case, without a default port. */
 export function parseOrigins(origins: string): readonly string[] {
-  return origins === '' ? [] : origins.toLowerCase().split(',')
+  return origins === '' ? [] : origins.split(',').map((origin) => new URL(origin).origin)
+}
+
+export function parseTrustedProxies(list: string): readonly string[] {
+  return list === '' ? [] : list.split(',')
+}
+
+function isAddressRange(range: string): boolean {
+  const [, address = '', prefixLength = '1'] = /^([\d.]+|[\da-f:]+)(?:\/([1-9]\d*))?$/i.exec(range) ?? []
+  const version = isIP(address)
+  return version !== 0 && Number(prefixLength) <= (version === 4 ? 32 : 128)
 }

@@ -27,6 +27,7 @@ import { BalanceApi } from './balance-api.ts'
 import { BrokerAddresses } from './broker-addresses.ts'
 import { ClusterApi } from './cluster-api.ts'
 import { ConfigApi } from './config-api.ts'
+import { ConsoleSessions } from './console-sessions.ts'
 import { FetchApi } from './fetch-api.ts'
 import { GroupApi } from './group-api.ts'
 import { HostApi } from './health/host-api.ts'
@@ -122,6 +123,7 @@ export interface ClientServicesOptions {
 export class ClientServices {
   /** Who calls. */
   readonly login: LoginApi
+  readonly consoleSessions: ConsoleSessions
   /** What clients may do. */
   readonly access: AccessControl
   /** How much. */
@@ -166,6 +168,7 @@ export class ClientServices {
     }
     const audit = new AuditLog(clock, logger)
     this.login = new LoginApi({ ...options, rules: settings.login, audit })
+    this.consoleSessions = new ConsoleSessions({ ...options, login: this.login })
     this.access = new AccessControl({ rights: settings.rights, image: options.image, audit })
     this.quotas = new Quotas(options)
     this.errors = new LeaderErrors(options)

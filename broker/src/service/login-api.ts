@@ -132,6 +132,12 @@ export class LoginApi {
     return this.#newSession({ principal, mechanism, endsAtMs, credential })
   }
 
+  /** Continues the session of an earlier login, which was audited then. @param isLoggedOut ends the session when it returns true. */
+  resume({ user, mechanism, expiresAtMs, credential }: Login, isLoggedOut: () => boolean): Session {
+    const principal: Principal = { kind: 'User', name: user }
+    return this.#newSession({ principal, mechanism, endsAtMs: expiresAtMs, credential, isLoggedOut })
+  }
+
   /** Writes down that somebody was not let in. @param details for the broker's log; the client is not told them. */
   refused(caller: LoginCaller, details: Readonly<Record<string, string>>): void {
     this.#options.audit.write({
@@ -162,9 +168,10 @@ export class LoginApi {
   }
 }
 
-/** Whether nobody can overhear the connection: it is encrypted, or does not leave the host. */
+/** Whether nobody can overhear the connection: it is encrypted, up to a trusted proxy at least, or does not leave the host. */
 export function isPrivate(connection: ClientConnection): boolean {
-  return connection.isEncrypted || /^(::1|(::ffff:)?127\.[\d.]+)$/.test(hostOf(connection.clientAddress))
+  if (connection.isEncrypted || connection.isTlsProxied === true) return true
+  return /^(::1|(::ffff:)?127\.[\d.]+)$/.test(hostOf(connection.clientAddress))
 }
 
 function placeOf({ connection, clientId }: LoginCaller): { readonly address: string; readonly clientId: string } {

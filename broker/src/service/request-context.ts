@@ -58,6 +58,8 @@ export interface ClientConnection {
   /** The address at which the client reached this broker. */
   readonly brokerAddress: HostPort
   readonly isEncrypted: boolean
+  /** Whether the current HTTP request came through a trusted proxy that received it over TLS. */
+  isTlsProxied?: boolean
   /** Whether its client is served without a login, though it could log in; the health of the cluster names such clients. */
   hasNoLogin?: boolean
   /** Whom the client's TLS certificate names; null when it has none. */

@@ -13,13 +13,16 @@ export interface SessionFacts {
   readonly endsAtMs: number | null
   /** The password that let the user in; the session ends when it is changed. */
   readonly credential: Credential | null
+  /** Only console sessions have a logout. */
+  readonly isLoggedOut?: () => boolean
 }
 
 export class Session {
   readonly principal: Principal
   readonly mechanism: Mechanism | 'certificate' | null
   readonly endsAtMs: number | null
-  readonly #credential: Credential | null
+  readonly credential: Credential | null
+  readonly #isLoggedOut: (() => boolean) | null
   readonly #passwords: UserPasswords
   readonly #clock: Pick<Clock, 'nowMs'>
   /** The passwords among which that of the user was found last. */
@@ -29,7 +32,8 @@ export class Session {
     this.principal = facts.principal
     this.mechanism = facts.mechanism
     this.endsAtMs = facts.endsAtMs
-    this.#credential = facts.credential
+    this.credential = facts.credential
+    this.#isLoggedOut = facts.isLoggedOut ?? null
     this.#passwords = passwords
     this.#clock = clock
   }
@@ -44,12 +48,13 @@ export class Session {
     return (this.endsAtMs !== null && this.#clock.nowMs() >= this.endsAtMs) || this.isRevoked
   }
 
-  /** Whether its password was changed or its user removed. Unlike an expiry, a client cannot anticipate that. */
+  /** Whether its password was changed, its user removed, or it was logged out. Unlike an expiry, a client cannot anticipate that. */
   get isRevoked(): boolean {
-    if (this.#credential === null) return false
+    if (this.#isLoggedOut?.()) return true
+    if (this.credential === null) return false
     const { version } = this.#passwords
     if (version === this.#checkedVersion) return false
-    if (!this.#passwords.isCurrent(this.#credential)) return true
+    if (!this.#passwords.isCurrent(this.credential)) return true
     this.#checkedVersion = version
     return false
   }

@@ -51,7 +51,7 @@ test('a bad request is refused with the field and its limit', async () => {
     assert.match(String(text), message)
   }
   const large = await upgrade(`{"featureLevel": ${' '.repeat(9 * 1024 * 1024)}1}`)
-  assert.deepEqual([large.status, errorOf(large)['code']], [400, 'MESSAGE_TOO_LARGE'])
+  assert.deepEqual([large.status, errorOf(large)['code']], [413, 'MESSAGE_TOO_LARGE'])
   assert.equal((await upgrade({}, '?dryRun=true')).status, 200)
 })
 
@@ -90,9 +90,13 @@ test('requests act for who logs in, by header or by the cookie of a session', as
     requestHttp(bootstrap, '/v1/cluster/quorum', { headers })
   assert.equal((await requestHttp(bootstrap, '/livez')).status, 200)
   const stranger = await quorum()
-  assert.deepEqual([stranger.status, stranger.headers['www-authenticate']], [401, 'Basic, Bearer'])
-  // A browser would ask for the password in a window of its own.
-  assert.equal((await quorum({ 'sec-fetch-site': 'same-origin' })).headers['www-authenticate'], undefined)
+  const bearer = 'Bearer realm="stratalog"'
+  assert.equal(stranger.status, 401)
+  assert.equal(stranger.headers['www-authenticate'], `Basic realm="stratalog", charset="UTF-8", ${bearer}`)
+  // A browser would answer a Basic challenge with its own password dialog.
+  for (const browser of [{ 'sec-fetch-site': 'same-origin' }, { 'x-requested-with': 'stratalog-console' }]) {
+    assert.equal((await quorum(browser)).headers['www-authenticate'], bearer)
+  }
   assert.equal((await quorum(basicLogin('admin', 'wrong'))).status, 401)
   assert.equal((await quorum(basicLogin('admin', 'secret'))).status, 200)
 

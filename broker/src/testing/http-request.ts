@@ -6,6 +6,8 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>>
   /** Sent as JSON unless it is text or bytes. */
   readonly body?: unknown
+  /** Sends the path exactly as given, without the normalization and escaping of URLs. */
+  readonly isRawPath?: boolean
 }
 
 export interface HttpAnswer {
@@ -24,8 +26,13 @@ export function requestHttp(bootstrap: string, path: string, request: HttpReques
   return new Promise((resolve, reject) => {
     // Node leaves the length out where a method seldom has a body.
     const length = payload === undefined ? {} : { 'content-length': Buffer.byteLength(payload) }
-    const options = { method, headers: { ...length, ...given }, agent: false }
-    const sent = sendRequest(`http://${bootstrap}${path}`, options, (response) => {
+    const options = {
+      method,
+      ...(request.isRawPath === true && { path }),
+      headers: { ...length, ...given },
+      agent: false,
+    }
+    const sent = sendRequest(`http://${bootstrap}${request.isRawPath === true ? '' : path}`, options, (response) => {
       const { statusCode: status = 0, headers } = response
       if (headers['content-type'] === 'text/event-stream') {
         // It lasts for ever.

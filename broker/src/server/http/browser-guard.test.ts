@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type BrowserRules, isKnownHost, isOnThisHost, mayChange } from './browser-guard.ts'
+import { type BrowserRules, isFromBrowser, isKnownHost, isOnThisHost, mayChange } from './browser-guard.ts'
 
-const RULES: BrowserRules = { hosts: new Set(['a.example']), origins: new Set(['https://console.example']) }
+const RULES: BrowserRules = {
+  hosts: new Set(['a.example']),
+  origins: new Set(['https://console.example']),
+  isCertified: () => false,
+}
 
 test('a broker answers only by names that a stranger cannot have', () => {
   for (const host of [
@@ -17,6 +21,23 @@ test('a broker answers only by names that a stranger cannot have', () => {
   }
   for (const host of ['evil.example:9400', 'a.example.evil.example', '127.0.0.1.evil.example']) {
     assert.equal(isKnownHost(host, RULES), false, host)
+  }
+})
+
+test('a browser is recognized without Fetch Metadata, and programs are not taken for one', () => {
+  const chrome = 'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36'
+  const firefox = 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0'
+  const powerShell = 'Mozilla/5.0 (Windows NT; Windows NT 10.0; en-US) WindowsPowerShell/5.1.19041.1'
+  for (const [method, headers, expected] of [
+    ['GET', { 'user-agent': chrome }, true],
+    ['HEAD', { 'user-agent': firefox }, true],
+    ['GET', { 'user-agent': 'custom', 'x-requested-with': 'stratalog-console' }, true],
+    ['GET', { 'user-agent': powerShell }, false],
+    ['GET', { 'user-agent': 'node', 'sec-fetch-mode': 'cors' }, false],
+    // A browser would have sent its origin.
+    ['POST', { 'user-agent': chrome }, false],
+  ] as const) {
+    assert.equal(isFromBrowser({ method, headers }), expected, JSON.stringify(headers))
   }
 })
 

@@ -30,10 +30,13 @@ const PAGE_HEADERS: Readonly<Record<string, string>> = {
 }
 /** In the page, the way from its own address to that of the console. */
 const ROOT = '{{root}}'
+const ACCEPTS_GZIP = /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i
 const ASSETS = '/assets/'
 const ASSET_NAME = /^[\w-]+\.\w+$/
-/** Names of topics and groups, further down, have dots, too. */
-const PAGE_PATH = /^\/(?!v1\/)[^/.]*(?:\/|$)/
+/** The first segment has no dot, unlike a file name; names of topics and groups, further down, may have one. */
+const PAGE_PATH = /^\/(?:$|(?!(?:v1|livez|readyz|metrics)(?:\/|$))[\w-]+(?:\/|$))/
+/** An empty or dot segment, or a backslash. A proxy may resolve such a path differently, so it is not served. */
+const UNNORMALIZED = /\/\/|\/\.\.?(?:\/|$)|\\/
 
 export class ConsoleFiles {
   readonly #directory: string | null
@@ -43,30 +46,34 @@ export class ConsoleFiles {
     this.#directory = directory !== null && existsSync(join(directory, 'index.html')) ? directory : null
   }
 
-  /** @returns whether there is anything at this path. */
-  send(call: HttpCall, path: string): boolean {
+  has(path: string): boolean {
     if (this.#directory === null) return false
-    if (path.startsWith(ASSETS)) return this.#sendAsset(this.#directory, call, path.slice(ASSETS.length))
-    if (!PAGE_PATH.test(path)) return false
-    const root = '../'.repeat(path.split('/').length - 2) || './'
-    const page = readFileSync(join(this.#directory, 'index.html'), 'utf8')
-    call.send(200, { ...PAGE_HEADERS, 'cache-control': 'no-cache' }, page.replaceAll(ROOT, root))
-    return true
+    if (!path.startsWith(ASSETS)) return PAGE_PATH.test(path) && !UNNORMALIZED.test(path)
+    const name = path.slice(ASSETS.length)
+    // Checked each time: another release may have been installed since the broker started.
+    return ASSET_NAME.test(name) && extname(name) in TYPES && existsSync(join(this.#directory, path))
   }
 
-  #sendAsset(directory: string, call: HttpCall, name: string): boolean {
-    const type = TYPES[extname(name)]
-    // Looked for each time: another release may have been installed since the broker's start.
-    const path = join(directory, ASSETS, name)
-    if (type === undefined || !ASSET_NAME.test(name) || !existsSync(path)) return false
-    const isZipped = /\bgzip\b/.test(String(call.request.headers['accept-encoding'])) && existsSync(`${path}.gz`)
+  /** @param path one that the console {@link has}. */
+  send(call: HttpCall, path: string): void {
+    const directory = this.#directory!
+    if (path.startsWith(ASSETS)) {
+      this.#sendAsset(call, join(directory, path))
+      return
+    }
+    const root = '../'.repeat(path.split('/').length - 2) || './'
+    const page = readFileSync(join(directory, 'index.html'), 'utf8')
+    call.send(200, { ...PAGE_HEADERS, 'cache-control': 'no-cache' }, page.replaceAll(ROOT, root))
+  }
+
+  #sendAsset(call: HttpCall, path: string): void {
+    const isZipped = ACCEPTS_GZIP.test(call.request.headers['accept-encoding'] ?? '') && existsSync(`${path}.gz`)
     const headers = {
-      'content-type': type,
+      'content-type': TYPES[extname(path)]!,
       'cache-control': 'public, max-age=31536000, immutable',
       vary: 'accept-encoding',
       ...(isZipped ? { 'content-encoding': 'gzip' } : {}),
     }
     call.send(200, headers, readFileSync(isZipped ? `${path}.gz` : path))
-    return true
   }
 }

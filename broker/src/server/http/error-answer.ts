@@ -1,5 +1,5 @@
 /** Errors as HTTP clients get them: a status, and the error's code, text and hint as JSON. */
-import { ERRORS, type StratalogError } from '@stratalog/proto'
+import { ERRORS, StratalogError } from '@stratalog/proto'
 import type { ApiError } from '@stratalog/proto/http-api'
 
 type GrpcStatus = (typeof ERRORS)[StratalogError['code']]['grpcStatus']
@@ -19,12 +19,35 @@ const STATUS: Readonly<Partial<Record<GrpcStatus, number>>> = {
   DEADLINE_EXCEEDED: 504,
 }
 
-export function httpStatusOf({ code }: StratalogError): number {
-  return STATUS[ERRORS[code].grpcStatus] ?? 500
+/** An INVALID_REQUEST for which HTTP has a more specific status than 400. */
+export class HttpError extends StratalogError {
+  readonly status: number
+  readonly headers: Readonly<Record<string, string>>
+
+  constructor(
+    status: number,
+    message: string,
+    { headers = {}, ...options }: { readonly headers?: Readonly<Record<string, string>>; readonly hint?: string } = {},
+  ) {
+    super('INVALID_REQUEST', message, options)
+    this.status = status
+    this.headers = headers
+  }
+}
+
+/** @param isPartial whether some records were written. That is never a 413, after which clients send everything again in smaller parts. */
+export function httpStatusOf(error: StratalogError, isPartial = false): number {
+  if (error instanceof HttpError) return error.status
+  if (error.code === 'MESSAGE_TOO_LARGE' && !isPartial) return 413
+  return STATUS[ERRORS[error.code].grpcStatus] ?? 500
+}
+
+export function errorHeaders(error: StratalogError): Readonly<Record<string, string>> {
+  return error instanceof HttpError ? error.headers : retryHeaders(error)
 }
 
 /** When the client should ask again, in whole seconds. */
-export function retryHeaders(error: StratalogError): Record<string, string> {
+function retryHeaders(error: StratalogError): Record<string, string> {
   const status = httpStatusOf(error)
   if (status !== 429 && status !== 503) return {}
   return { 'retry-after': String(Math.max(1, Math.ceil(Number(error.metadata['throttleMs'] ?? 0) / 1000))) }

@@ -14,6 +14,8 @@ export interface HttpServerSettings {
   readonly clusterName: string
   /** Whether everybody may read the metrics. */
   readonly hasOpenMetrics: boolean
+  /** Addresses and CIDR ranges of the proxies whose `x-forwarded-proto` is believed. */
+  readonly trustedProxies: readonly string[]
   /** For a connection without requests. */
   readonly idleMs: number
   /** For a client that does not take its answer. */

@@ -9,6 +9,7 @@ import { ANONYMOUS, type ClientConnection, type Principal, type RequestContext }
 import type { Session } from '../../service/session.ts'
 import { EventStream } from './event-stream.ts'
 import { LastingAnswer } from './lasting-answer.ts'
+import { RequestBody } from './request-body.ts'
 import { UnsentBytes } from './unsent-bytes.ts'
 import type { OpenWebSocket } from './web-sockets.ts'
 
@@ -37,18 +38,14 @@ export class HttpCall implements RequestContext {
   /** Of the operation; null while that is not known. */
   meter: CallMeter | null = null
   /** Null when the client asks for none. */
-  readonly openWebSocket: OpenWebSocket | null
+  openWebSocket: OpenWebSocket | null = null
+  readonly body: RequestBody
   readonly unsent: UnsentBytes
   readonly #end = new AbortController()
   #endLasting: (() => void) | null = null
 
-  constructor(
-    request: IncomingMessage,
-    response: ServerResponse,
-    connection: ClientConnection,
-    openWebSocket: OpenWebSocket | null = null,
-  ) {
-    this.openWebSocket = openWebSocket
+  constructor(request: IncomingMessage, response: ServerResponse, connection: ClientConnection) {
+    this.body = new RequestBody(request, response)
     this.request = request
     this.response = response
     this.connection = connection
@@ -66,6 +63,11 @@ export class HttpCall implements RequestContext {
 
   get principal(): Principal {
     return this.session?.principal ?? ANONYMOUS
+  }
+
+  /** The path exactly as it was sent: neither decoded nor normalized. */
+  get path(): string {
+    return (this.request.url ?? '').replace(/\?.*/s, '')
   }
 
   get clientId(): string {
@@ -99,12 +101,24 @@ export class HttpCall implements RequestContext {
   send(status: number, headers: Readonly<Record<string, string>>, body: Uint8Array | string = ''): void {
     const { response, request } = this
     if (response.headersSent || response.destroyed) return
-    // A client that still sends its request would take the rest of it for another one.
-    const isUnread = !request.complete && request.headers['content-length'] !== '0'
+    const { isIncomplete } = this.body
     const length = status === 204 ? {} : { 'content-length': Buffer.byteLength(body) }
-    response.writeHead(status, { ...SAFETY_HEADERS, ...length, ...(isUnread && { connection: 'close' }), ...headers })
+    response.writeHead(status, {
+      ...SAFETY_HEADERS,
+      ...length,
+      ...(isIncomplete && { connection: 'close' }),
+      ...headers,
+    })
     this.unsent.hold(body.length)
-    response.end(request.method === 'HEAD' || status === 204 ? undefined : body)
+    const content = request.method === 'HEAD' || status === 204 ? '' : body
+    if (!isIncomplete) {
+      response.end(content)
+      return
+    }
+    response.flushHeaders()
+    response.write(content)
+    this.onEnd(() => response.end())
+    this.body.discard(() => response.end())
   }
 
   /** Begins an answer that lasts until somebody ends it. */
@@ -133,27 +147,35 @@ export class HttpCall implements RequestContext {
     this.#endLasting?.()
   }
 
-  /** Errors: MESSAGE_TOO_LARGE, OVERLOADED. */
-  async readBody(): Promise<Buffer> {
+  /**
+   * The whole body; the limit applies before and after decompression. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST.
+   *
+   * @param form `encoded` keeps the `content-encoding`.
+   */
+  async readBody(form: 'decoded' | 'encoded' = 'decoded'): Promise<Buffer> {
+    if (this.body.declaredBytes > BODY_BYTES_MAX) throw bodyTooLarge()
     const { produceBudget } = this.connection
     const chunks: Buffer[] = []
     let length = 0
     try {
-      for await (const chunk of this.request as AsyncIterable<Buffer>) {
+      for await (const chunk of this.body[form]()) {
         if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
         produceBudget.take(chunk.length)
         length += chunk.length
         chunks.push(chunk)
-        if (length > BODY_BYTES_MAX) {
-          const text = `the body has more than ${BODY_BYTES_MAX} bytes, which is the limit`
-          throw new StratalogError('MESSAGE_TOO_LARGE', text)
-        }
+        if (length > BODY_BYTES_MAX) throw bodyTooLarge()
       }
       return Buffer.concat(chunks)
     } finally {
       produceBudget.give(length)
     }
   }
+}
+
+function bodyTooLarge(): StratalogError {
+  return new StratalogError('MESSAGE_TOO_LARGE', `the body has more than ${BODY_BYTES_MAX} bytes, which is the limit`, {
+    hint: 'Send smaller requests, or use records.ndjson, which accepts a body of any length.',
+  })
 }
 
 /** Of an empty text an empty object. Errors: INVALID_REQUEST. @param place of the text, for the error. */

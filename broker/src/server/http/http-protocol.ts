@@ -7,7 +7,8 @@ import type { Socket } from 'node:net'
 import type { ClientConnection } from '../../service/request-context.ts'
 import type { ProtocolServer } from '../broker-server.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
-import type { HttpServer, HttpServerOptions } from './http-server.ts'
+import type { HttpServerOptions } from './call-pipeline.ts'
+import type { HttpServer } from './http-server.ts'
 
 export interface HttpProtocolOptions extends HttpServerOptions {
   /** Brings the connections. */

@@ -1,47 +1,20 @@
 /**
- * Answers HTTP requests: finds the operation, finds out who asks, checks what was sent, and calls the handler.
+ * The HTTP/1.1 server on the connections of the client port: timeouts, requests in flight, and shutdown.
  *
  * ```
- *  header ── foreign page? ── operation ── login ── parameters, body ── handler ── JSON
+ *  request ─┬─ health probe or scrape ── probes.ts ──┬── call-pipeline.ts ── handler
+ *           └─ anything else ────────── http-app.ts ─┘
  * ```
- * Nothing of a body is read before it is known who sends it.
+ * Probes and scrapes reach every broker, so they are served without Fastify, which is loaded by the first other request.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { type InvariantError, StratalogError } from '@stratalog/proto'
-import FindMyWay from 'find-my-way'
-import type { CallMeter } from '../../runtime/call-meter.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
-import { errorNamer, type NameError } from '../../runtime/name-error.ts'
-import type { ClientServices } from '../../service/client-services.ts'
-import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
-import { ApiDescription, type Operation } from './api-description.ts'
-import { type BrowserRules, isFromBrowser, isKnownHost, mayChange } from './browser-guard.ts'
-import { ConsoleFiles } from './console-files.ts'
-import { apiErrorOf, httpStatusOf, retryHeaders } from './error-answer.ts'
-import type { AnyHandler, HttpServerSettings } from './handlers.ts'
+import { CallPipeline, type HttpServerOptions } from './call-pipeline.ts'
+import type { HttpApp } from './http-app.ts'
 import { HttpCall } from './http-call.ts'
-import { HttpLogins, isReadOnly } from './http-logins.ts'
-import { allHandlers } from './operations/all-handlers.ts'
-import { type OpenWebSocket, serveWebSockets } from './web-sockets.ts'
-
-export interface HttpServerOptions {
-  readonly services: ClientServices
-  readonly metrics: MetricsApi
-  readonly browsers: BrowserRules
-  readonly settings: HttpServerSettings
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly onInvariantBroken: (error: InvariantError) => void
-}
-
-interface Route {
-  readonly operation: Operation
-  readonly meter: CallMeter
-  readonly handler: AnyHandler
-}
+import { Probes } from './probes.ts'
+import { serveUpgrades } from './upgrades.ts'
 
 const HEADERS_MS = 10_000
 const HEADERS_CHECK_MS = 2_000
@@ -50,22 +23,20 @@ const HEADER_BYTES_MAX = 16 * 1024
 export class HttpServer {
   readonly #options: HttpServerOptions
   readonly #server: Server
-  readonly #router = FindMyWay({ maxParamLength: 1000 })
-  readonly #logins: HttpLogins
-  readonly #console: ConsoleFiles
-  readonly #nameError: NameError
+  readonly #pipeline: CallPipeline
+  readonly #probes: Probes
   readonly #connections = new WeakMap<Socket, ClientConnection>()
   readonly #openCalls = new Set<HttpCall>()
+  #app: Promise<HttpApp> | null = null
   #onIdle: (() => void) | null = null
-  #isDraining = false
 
   constructor(options: HttpServerOptions) {
     this.#options = options
-    const { services, settings, clock, logger, onInvariantBroken } = options
-    this.#logins = new HttpLogins(services.login, clock)
-    this.#console = new ConsoleFiles(settings.consoleDirectory)
-    this.#nameError = errorNamer(logger, onInvariantBroken)
-    this.#addRoutes()
+    const { settings } = options
+    this.#pipeline = new CallPipeline(options)
+    this.#probes = new Probes(options, this.#pipeline)
+    const receive = (request: IncomingMessage, response: ServerResponse, upgradeHead: Buffer | null = null): void =>
+      this.#dispatch(new HttpCall(request, response, this.#connections.get(request.socket)!), upgradeHead)
     this.#server = createServer(
       {
         maxHeaderSize: HEADER_BYTES_MAX,
@@ -73,11 +44,13 @@ export class HttpServer {
         connectionsCheckingInterval: HEADERS_CHECK_MS,
         keepAliveTimeout: settings.idleMs,
       },
-      (request, response) => void this.#answer(request, response),
+      receive,
     )
-    serveWebSockets(this.#server, (request, response, open) => void this.#answer(request, response, open))
+    // `100 Continue` is sent when a handler reads the body, so a client does not upload what will be rejected.
+    this.#server.on('checkContinue', receive)
+    serveUpgrades(this.#server, receive)
     this.#server.timeout = settings.stallMs
-    // A server that never listens looks after its time-outs from this event on.
+    // Node enforces its timeouts only after this event, and this server never listens.
     this.#server.emit('listening')
   }
 
@@ -86,9 +59,9 @@ export class HttpServer {
     this.#server.emit('connection', socket)
   }
 
-  /** Takes no more requests. @returns whether those under way were answered in time. */
+  /** Rejects new requests. @returns whether those in flight completed in time. */
   async drain(graceMs: number): Promise<boolean> {
-    this.#isDraining = true
+    this.#pipeline.drain()
     this.#server.closeIdleConnections()
     for (const call of this.#openCalls) call.endLasting()
     if (this.#openCalls.size === 0) return true
@@ -108,122 +81,17 @@ export class HttpServer {
     this.#server.closeAllConnections()
   }
 
-  #addRoutes(): void {
-    const description = new ApiDescription()
-    const handlers = allHandlers({ ...this.#options, description: description.text, logins: this.#logins })
-    for (const operation of description.operations) {
-      const handler = handlers[operation.id]
-      if (handler === undefined) continue
-      const path = operation.path.replace(/\{(\w+)\}/g, ':$1')
-      const route: Route = { operation, handler, meter: this.#options.metrics.calls.of('http', operation.id) }
-      this.#router.on(operation.method as 'GET', path, () => undefined, route)
-    }
-  }
-
-  async #answer(
-    request: IncomingMessage,
-    response: ServerResponse,
-    openWebSocket: OpenWebSocket | null = null,
-  ): Promise<void> {
-    const call = new HttpCall(request, response, this.#connections.get(request.socket)!, openWebSocket)
+  /** @param upgradeHead bytes received after the headers of a WebSocket handshake; null for any other request. */
+  #dispatch(call: HttpCall, upgradeHead: Buffer | null): void {
     this.#openCalls.add(call)
-    response.once('close', () => {
+    call.response.once('close', () => {
       this.#openCalls.delete(call)
       if (this.#openCalls.size === 0) this.#onIdle?.()
     })
-    const startMs = this.#options.clock.monotonicMs()
-    try {
-      await this.#handle(call)
-    } catch (error) {
-      const named = this.#nameError(error, `${request.method} ${request.url?.replace(/\?.*/s, '')}`)
-      call.meter?.failed(named.code)
-      this.#sendError(call, named)
-    }
-    call.meter?.ended((this.#options.clock.monotonicMs() - startMs) / 1000)
+    if (this.#probes.serve(call)) return
+    this.#app ??= import('./http-app.ts').then(({ HttpApp }) => HttpApp.create(this.#options, this.#pipeline))
+    this.#app
+      .then((app) => app.route(call, upgradeHead))
+      .catch((error: unknown) => this.#pipeline.run(call, () => Promise.reject(error)))
   }
-
-  async #handle(call: HttpCall): Promise<void> {
-    const { request } = call
-    const { method = 'GET', url = '/', headers } = request
-    if (this.#isDraining) throw new StratalogError('SHUTTING_DOWN')
-    if (!isKnownHost(headers.host, this.#options.browsers)) {
-      const text = `this broker is not called ${headers.host}; if it should be, add its address to http.origins`
-      call.sendJson(421, { error: apiErrorOf(new StratalogError('INVALID_REQUEST', text)) })
-      return
-    }
-    const { origin } = headers
-    if (origin !== undefined && this.#options.browsers.origins.has(origin)) {
-      call.response.setHeader('access-control-allow-origin', origin)
-    }
-    const { pathname, searchParams } = new URL(url, 'http://broker')
-    // The answer to HEAD is that of GET, without its body.
-    const found = this.#router.find(method === 'HEAD' ? 'GET' : (method as 'GET'), pathname)
-    if (found === null) {
-      if (method !== 'GET' && method !== 'HEAD') throw unknownRequest(method, pathname)
-      const hasConsole = this.#options.settings.console !== 'off'
-      if (!hasConsole || !this.#console.send(call, pathname)) throw unknownRequest(method, pathname)
-      return
-    }
-    const { operation, handler, meter } = found.store as Route
-    call.meter = meter
-    const isOpen = operation.isOpen || (operation.id === 'readMetrics' && this.#options.settings.hasOpenMetrics)
-    if (isOpen) await this.#logins.greet(call)
-    else await this.#logins.identify(call)
-    this.#assertAllowed(call, operation)
-    const parameters = operation.readParameters(found.params, searchParams)
-    const body = operation.hasBody ? await call.readJson() : null
-    operation.checkBody(body)
-    const answer = await this.#withoutStall(request.socket, () => handler(call, parameters, body))
-    if (answer !== null) call.sendJson(operation.status, answer)
-    else if (operation.status === 204) call.send(204, {})
-  }
-
-  /** A client that waits for its answer has not stalled. */
-  async #withoutStall<Answer>(socket: Socket, answer: () => Answer | Promise<Answer>): Promise<Answer> {
-    socket.setTimeout(0)
-    try {
-      return await answer()
-    } finally {
-      socket.setTimeout(this.#options.settings.stallMs)
-    }
-  }
-
-  /** What web pages may do. Errors: INVALID_REQUEST, CLUSTER_AUTHORIZATION_FAILED. */
-  #assertAllowed(call: HttpCall, { method, area, isOpen }: Operation): void {
-    const { settings, browsers } = this.#options
-    const { headers } = call.request
-    if (!isFromBrowser(headers)) return
-    if (area === 'records' && !settings.showsRecords) {
-      throw refusedPage('console.records is false: this broker shows no records to web pages')
-    }
-    // A browser keeps other answers from a foreign page, but not what comes over a WebSocket.
-    if (method === 'GET' && call.openWebSocket === null) return
-    if (!mayChange(headers, browsers)) {
-      const what = method === 'GET' ? 'open no WebSocket' : 'change nothing'
-      throw refusedPage(`pages of other addresses may ${what} here, unless http.origins names them`)
-    }
-    if (method === 'GET') return
-    if (!isOpen && isReadOnly(settings.console, call)) {
-      const reason = settings.console === 'auto' ? 'until somebody has logged in' : `console = ${settings.console}`
-      throw refusedPage(`web pages may only read here: ${reason}`)
-    }
-  }
-
-  #sendError(call: HttpCall, error: StratalogError): void {
-    const status = httpStatusOf(error)
-    const headers: Record<string, string> = retryHeaders(error)
-    // A browser would open a window of its own for user and password.
-    if (status === 401 && !isFromBrowser(call.request.headers)) headers['www-authenticate'] = 'Basic, Bearer'
-    if (call.response.headersSent) call.response.destroy()
-    else call.sendJson(status, { error: apiErrorOf(error) }, headers)
-  }
-}
-
-function unknownRequest(method: string, path: string): StratalogError {
-  const hint = 'see /v1/openapi.json for all requests'
-  return new StratalogError('RESOURCE_NOT_FOUND', `there is nothing at ${method} ${path}`, { hint })
-}
-
-function refusedPage(text: string): StratalogError {
-  return new StratalogError('CLUSTER_AUTHORIZATION_FAILED', text)
 }

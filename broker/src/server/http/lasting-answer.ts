@@ -15,7 +15,9 @@ export class LastingAnswer {
     this.#unsent = unsent
     const timer = setInterval(() => void this.write(signOfLife), SIGN_OF_LIFE_MS).unref()
     response.once('close', () => clearInterval(timer))
-    response.flushHeaders()
+    // The response to HEAD is complete with its headers.
+    if (response.req.method === 'HEAD') response.end()
+    else response.flushHeaders()
   }
 
   /** Bytes that the client has not taken. */

@@ -6,6 +6,8 @@ import { ROOT } from './root.ts'
 import { needLogin } from './session.ts'
 
 const TIMEOUT_MS = 30_000
+/** Identifies the console to the broker; over plain HTTP, browsers send no header that does. */
+const CONSOLE_HEADERS = { 'x-requested-with': 'stratalog-console' }
 
 /** What the broker has refused, in its own words. */
 export class RefusedError extends Error {
@@ -33,9 +35,12 @@ export async function ask<Id extends OperationId>(
 ): Promise<Answer<Id>> {
   const { method, path } = requestLine(id, parameters)
   const limit = AbortSignal.timeout(TIMEOUT_MS)
-  const init: RequestInit = { method, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) }
-  if (body !== null)
-    Object.assign(init, { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } })
+  const init: RequestInit = {
+    method,
+    headers: body === null ? CONSOLE_HEADERS : { ...CONSOLE_HEADERS, 'content-type': 'application/json' },
+    body: body === null ? null : JSON.stringify(body),
+    signal: signal === undefined ? limit : AbortSignal.any([signal, limit]),
+  }
   let response: Response
   let text: string
   try {

@@ -2,13 +2,21 @@
 import type { BrokerOperations } from '@stratalog/proto/http-api'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
-export function brokerHandlers({ description }: HandlerOptions): Omit<Handlers<BrokerOperations>, 'readMetrics'> {
+export function healthHandlers(
+  _: Pick<HandlerOptions, 'services'>,
+): Pick<Handlers<BrokerOperations>, 'isLive' | 'isReady'> {
   return {
     isLive: () => ({ status: 'ok' }),
     // A broker that is starting or stopping serves no requests at all.
     isReady: () => ({ status: 'ok' }),
+  }
+}
+
+export function brokerHandlers(options: HandlerOptions): Omit<Handlers<BrokerOperations>, 'readMetrics'> {
+  return {
+    ...healthHandlers(options),
     describeApi: (call) => {
-      call.send(200, { 'content-type': 'application/json; charset=utf-8' }, description)
+      call.send(200, { 'content-type': 'application/json; charset=utf-8' }, options.description)
       return null
     },
   }

@@ -3,7 +3,9 @@ import type { BrokerOperations } from '@stratalog/proto/http-api'
 import type { MetricsFormat } from '../../../service/metrics/exposition.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
-export function metricsHandlers({ metrics }: HandlerOptions): Handlers<Pick<BrokerOperations, 'readMetrics'>> {
+export function metricsHandlers({
+  metrics,
+}: Pick<HandlerOptions, 'metrics'>): Handlers<Pick<BrokerOperations, 'readMetrics'>> {
   return {
     readMetrics: async (call) => {
       const { contentType, text } = await metrics.read(call, formatFor(call.request.headers.accept ?? ''))

@@ -34,8 +34,8 @@ export function sessionHandlers({ services, logins, settings }: HandlerOptions):
       await logins.logIn(call, user, password)
       return describe(call)
     },
-    logOut: (call) => {
-      logins.logOut(call)
+    logOut: async (call) => {
+      await logins.logOut(call)
       return null
     },
   }

@@ -2,7 +2,8 @@
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { RecordQuery } from '../../../../service/plain-records/record-types.ts'
 
-const ISO_TIME = /^\d{4}-\d{2}-\d{2}(T\d{2}:\d{2}(:\d{2}(\.\d{1,3})?)?(Z|[+-]\d{2}:\d{2}))?$/
+/** RFC 3339, with optional seconds or time. An unescaped `+` in a query arrives as a space. */
+const TIME = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?::(\d{2})(?:\.(\d+))?)?(Z|[+ -]\d{2}:\d{2}))?$/i
 
 /** Errors: INVALID_REQUEST. */
 export function readPosition(name: string, text: string): Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'> {
@@ -16,9 +17,17 @@ export function readPosition(name: string, text: string): Pick<RecordQuery, 'off
   return { ...none, timestampMs: readTime(name, text, 'an offset, earliest, latest, or ') }
 }
 
-/** ms since 1970; a day alone begins at midnight UTC. Errors: INVALID_REQUEST. @param others what may stand there besides. */
+/**
+ * Milliseconds since 1970; finer digits are truncated, as in record timestamps. A date alone is midnight UTC. Errors: INVALID_REQUEST.
+ *
+ * @param others the other valid forms, for the error message.
+ */
 export function readTime(name: string, text: string, others = ''): number {
-  const timeMs = ISO_TIME.test(text) ? Date.parse(text) : Number.NaN
+  const [, day, minute = '00:00', second = '00', fraction = '', zone = 'Z'] = TIME.exec(text) ?? []
+  // Unix time has no leap second: it counts as the last millisecond of its minute.
+  const seconds = second === '60' ? '59.999' : `${second}.${fraction.padEnd(3, '0').slice(0, 3)}`
+  const offset = zone.toUpperCase().replace(' ', '+')
+  const timeMs = day === undefined ? Number.NaN : Date.parse(`${day}T${minute}:${seconds}${offset}`)
   // A day that the month does not have would become one of the next month.
   const hasDay = new Date(`${text.slice(0, 10)}T00:00:00Z`).getUTCDate() === Number(text.slice(8, 10))
   if (timeMs >= 0 && hasDay) return timeMs

@@ -10,7 +10,7 @@ import type { RecordsOperations } from '@stratalog/proto/http-api'
 import { whileAuthorized } from '../../../../security/call-authorization.ts'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce-api.ts'
-import { apiErrorOf, httpStatusOf, retryHeaders } from '../../error-answer.ts'
+import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-answer.ts'
 import type { Handlers } from '../../handlers.ts'
 import { readNewRecords } from './new-records.ts'
 import { writtenRecord } from './record-json.ts'
@@ -29,7 +29,8 @@ export function writingHandlers(
       const records = results.map(writtenRecord)
       const error = errorOf(results)
       if (error === null) return { records }
-      call.sendJson(httpStatusOf(error), { error: apiErrorOf(error), records }, retryHeaders(error))
+      const isPartial = results.some((result) => result.error === null)
+      call.sendJson(httpStatusOf(error, isPartial), { error: apiErrorOf(error), records }, errorHeaders(error))
       return null
     },
     writeLines: (call, { topic }) => writeLines(produce, call, topic),

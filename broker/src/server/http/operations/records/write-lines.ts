@@ -13,7 +13,7 @@ import { assertAuthorized, whileAuthorized } from '../../../../security/call-aut
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord, RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce-api.ts'
-import { apiErrorOf, httpStatusOf, retryHeaders } from '../../error-answer.ts'
+import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-answer.ts'
 import { type HttpCall, parsed } from '../../http-call.ts'
 import { readExportedRecord } from './new-records.ts'
 import { writtenRecord } from './record-json.ts'
@@ -60,8 +60,6 @@ export async function writeLines(
     return { writtenCount }
   } catch (error) {
     if (isStratalogError(error)) return refuse(call, error, nextLine, [])
-    // Half a line may have come from a client that is gone.
-    if (!call.request.complete) return null
     throw error
   }
 }
@@ -71,7 +69,7 @@ function refuse(call: HttpCall, error: StratalogError, nextLine: number, results
   const hasWritten = results.some((result) => result.error === null)
   const records = hasWritten ? { records: results.map(writtenRecord) } : {}
   const answer: LinesFailure = { error: apiErrorOf(error), nextLine, ...records }
-  call.sendJson(httpStatusOf(error), answer, retryHeaders(error))
+  call.sendJson(httpStatusOf(error, hasWritten || nextLine > 1), answer, errorHeaders(error))
   return null
 }
 
@@ -112,7 +110,7 @@ function recordOf({ number, bytes }: Line): PlainRecord {
   return readExportedRecord(text, place)
 }
 
-/** Lines that are not empty. Errors: MESSAGE_TOO_LARGE, OVERLOADED; that of the request when the client is gone. */
+/** Lines that are not empty. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
 async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void, undefined> {
   const { produceBudget } = call.connection
   let lines: Line[] = []
@@ -164,7 +162,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
 
 /** The body. A revocation ends it even while the client sends nothing. */
 async function* chunksOf(call: HttpCall): AsyncGenerator<Buffer, void, undefined> {
-  const chunks: AsyncIterator<Buffer> = call.request.iterator({ destroyOnReturn: false })
+  const chunks: AsyncIterator<Buffer> = call.body.decoded()
   try {
     for (;;) {
       const { done, value } = await whileAuthorized(call, chunks.next())

@@ -22,12 +22,14 @@ export async function writeValue(
   parameters: Readonly<WriteValueParameters>,
 ): Promise<WrittenRecord> {
   const { topic, partition, timestamp } = parameters
+  // A record that carries the content-encoding header must have the value that the header describes.
+  const keepsEncoding = parameters.headers.toLowerCase().split(',').includes('content-encoding')
   const record: PlainRecord = {
     key: keyOf(parameters),
     headers: headersOf(call.request, parameters.headers),
     ...(partition === undefined ? {} : { partition }),
     ...(timestamp === undefined ? {} : { timestampMs: timestamp }),
-    value: await whileAuthorized(call, call.readBody()),
+    value: await whileAuthorized(call, call.readBody(keepsEncoding ? 'encoded' : 'decoded')),
   }
   const records = withTrace([record], call.request.headers)
   const request = { topic, partition: null, acks: 'all', timeoutMs: 0, records } as const

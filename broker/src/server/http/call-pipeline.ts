@@ -1,0 +1,103 @@
+/** The steps that every HTTP request passes, however it was routed: host check, authentication, metrics and error responses. */
+import { type InvariantError, StratalogError } from '@stratalog/proto'
+import type { Clock } from '../../runtime/clock.ts'
+import type { Logger } from '../../runtime/logger.ts'
+import { errorNamer, type NameError } from '../../runtime/name-error.ts'
+import type { ClientServices } from '../../service/client-services.ts'
+import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
+import { type BrowserRules, isFromBrowser, isKnownHost } from './browser-guard.ts'
+import { apiErrorOf, errorHeaders, HttpError, httpStatusOf } from './error-answer.ts'
+import type { HttpServerSettings } from './handlers.ts'
+import type { HttpCall } from './http-call.ts'
+import { HttpLogins } from './http-logins.ts'
+
+export interface HttpServerOptions {
+  readonly services: ClientServices
+  readonly metrics: MetricsApi
+  readonly browsers: BrowserRules
+  readonly settings: HttpServerSettings
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly onInvariantBroken: (error: InvariantError) => void
+}
+
+const BASIC_CHALLENGE = 'Basic realm="stratalog", charset="UTF-8"'
+const BEARER_CHALLENGE = 'Bearer realm="stratalog"'
+
+export class CallPipeline {
+  readonly logins: HttpLogins
+  readonly #options: HttpServerOptions
+  readonly #nameError: NameError
+  #isDraining = false
+
+  constructor(options: HttpServerOptions) {
+    this.#options = options
+    this.logins = new HttpLogins(options.services, options.clock)
+    this.#nameError = errorNamer(options.logger, options.onInvariantBroken)
+  }
+
+  /** Rejects all further requests with SHUTTING_DOWN. */
+  drain(): void {
+    this.#isDraining = true
+  }
+
+  /** Runs `handle`, and sends what it throws as an error response. Never rejects. */
+  async run(call: HttpCall, handle: () => void | Promise<void>): Promise<void> {
+    const { clock } = this.#options
+    const startMs = clock.monotonicMs()
+    try {
+      this.#admit(call)
+      await handle()
+    } catch (error) {
+      const named = this.#nameError(error, `${call.request.method} ${call.path}`)
+      call.meter?.failed(named.code)
+      this.#sendError(call, named)
+    }
+    call.meter?.ended((clock.monotonicMs() - startMs) / 1000)
+  }
+
+  /** Attributes the call to an operation and authenticates it. Errors: SASL_AUTHENTICATION_FAILED. */
+  async begin(call: HttpCall, { id, isOpen }: { readonly id: string; readonly isOpen: boolean }): Promise<void> {
+    const { metrics, settings } = this.#options
+    call.meter = metrics.calls.of('http', id)
+    if (isOpen || (id === 'readMetrics' && settings.hasOpenMetrics)) await this.logins.greet(call)
+    else await this.logins.identify(call)
+  }
+
+  /** Suspends the stall timeout while `handle` runs: a client that waits for its response has not stalled. */
+  async withoutStall<Result>({ request }: HttpCall, handle: () => Result | Promise<Result>): Promise<Result> {
+    const { socket } = request
+    socket.setTimeout(0)
+    try {
+      return await handle()
+    } finally {
+      socket.setTimeout(this.#options.settings.stallMs)
+    }
+  }
+
+  #admit({ request }: HttpCall): void {
+    if (this.#isDraining) throw new StratalogError('SHUTTING_DOWN')
+    const { host } = request.headers
+    if (isKnownHost(host, this.#options.browsers)) return
+    throw new HttpError(421, `this broker is not called ${host}; if it should be, add its address to http.origins`)
+  }
+
+  #sendError(call: HttpCall, error: StratalogError): void {
+    if (call.response.headersSent) {
+      call.response.destroy()
+      return
+    }
+    const status = httpStatusOf(error)
+    if (status === 401) call.response.setHeader('www-authenticate', this.#challengesFor(call))
+    call.sendJson(status, { error: apiErrorOf(error) }, errorHeaders(error))
+  }
+
+  /**
+   * Basic is not offered to browsers, which would open their own password dialog, nor where passwords are rejected, because clients
+   * would send one in clear text.
+   */
+  #challengesFor({ request, connection }: HttpCall): string[] {
+    const acceptsPasswords = this.#options.services.login.mechanismsFor(connection).includes('PLAIN')
+    return acceptsPasswords && !isFromBrowser(request) ? [BASIC_CHALLENGE, BEARER_CHALLENGE] : [BEARER_CHALLENGE]
+  }
+}

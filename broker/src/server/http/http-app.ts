@@ -1,0 +1,160 @@
+/**
+ * The Fastify application: routes the operations of the OpenAPI description and the console, and handles CORS, HEAD and proxy headers.
+ *
+ * ```
+ *  CORS ── route ── authentication ── rules for web pages ── parameters, body ── handler ── JSON
+ * ```
+ * Bodies and responses go through {@link HttpCall}, which charges them to the broker's memory budgets and reads nothing before authentication.
+ */
+import type { IncomingMessage } from 'node:http'
+import cors, { type FastifyCorsOptions } from '@fastify/cors'
+import { StratalogError } from '@stratalog/proto'
+import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
+import { ApiDescription, type Operation } from './api-description.ts'
+import type { CallPipeline, HttpServerOptions } from './call-pipeline.ts'
+import { ConsoleFiles } from './console-files.ts'
+import { HttpError } from './error-answer.ts'
+import type { AnyHandler } from './handlers.ts'
+import type { HttpCall } from './http-call.ts'
+import { allHandlers } from './operations/all-handlers.ts'
+import { assertPageMay, refusedPage } from './page-rules.ts'
+import { webSocketOpener } from './web-sockets.ts'
+
+const BODY_METHODS = ['POST', 'PUT', 'PATCH', 'DELETE']
+const METHODS = ['GET', 'HEAD', ...BODY_METHODS]
+const PATH_PARAMETER_LENGTH_MAX = 1000
+const PREFLIGHT_CACHE_S = 600
+const SEE_DESCRIPTION = 'see /v1/openapi.json for all requests'
+
+export class HttpApp {
+  readonly #options: HttpServerOptions
+  readonly #pipeline: CallPipeline
+  readonly #fastify: FastifyInstance
+  readonly #console: ConsoleFiles
+  readonly #calls = new WeakMap<IncomingMessage, HttpCall>()
+
+  private constructor(options: HttpServerOptions, pipeline: CallPipeline) {
+    this.#options = options
+    this.#pipeline = pipeline
+    this.#console = new ConsoleFiles(options.settings.consoleDirectory)
+    const { trustedProxies } = options.settings
+    const reject = (error: FastifyError, request: FastifyRequest, reply: FastifyReply): void =>
+      this.#serve(request, reply, () => Promise.reject(requestErrorOf(error)))
+    this.#fastify = Fastify({
+      routerOptions: { maxParamLength: PATH_PARAMETER_LENGTH_MAX },
+      trustProxy: trustedProxies.length > 0 && [...trustedProxies],
+      frameworkErrors: reject,
+      // Plugin timeouts count wall time, which a busy or paused broker may exceed.
+      pluginTimeout: 0,
+    })
+    this.#fastify.setErrorHandler(reject)
+    // Fastify would buffer bodies outside the memory budgets, and select a parser by a content type that `curl -d` gets wrong.
+    for (const method of [...BODY_METHODS, 'OPTIONS']) {
+      this.#fastify.addHttpMethod(method, { hasBody: false, overrideExisting: true })
+    }
+  }
+
+  static async create(options: HttpServerOptions, pipeline: CallPipeline): Promise<HttpApp> {
+    const app = new HttpApp(options, pipeline)
+    await app.#fastify.register(cors, corsOptions(options.browsers.origins))
+    app.#addRoutes()
+    await app.#fastify.ready()
+    return app
+  }
+
+  /** @param upgradeHead bytes received after the headers of a WebSocket handshake; null for any other request. */
+  route(call: HttpCall, upgradeHead: Buffer | null): void {
+    if (upgradeHead !== null) call.openWebSocket = webSocketOpener(call.request, upgradeHead)
+    this.#calls.set(call.request, call)
+    this.#fastify.routing(call.request, call.response)
+  }
+
+  #addRoutes(): void {
+    const description = new ApiDescription()
+    const { logins } = this.#pipeline
+    const handlers = allHandlers({ ...this.#options, description: description.text, logins })
+    for (const operation of description.operations) {
+      const handler = handlers[operation.id]
+      if (handler === undefined) continue
+      this.#fastify.route({
+        method: operation.method === 'GET' ? ['GET', 'HEAD'] : operation.method,
+        url: operation.path.replace(/\{(\w+)\}/g, ':$1'),
+        handler: (request, reply) => {
+          const path = request.params as Record<string, string>
+          this.#serve(request, reply, (call) => this.#callOperation(call, operation, handler, path))
+        },
+      })
+    }
+    this.#fastify.setNotFoundHandler((request, reply) => this.#serve(request, reply, (call) => this.#unrouted(call)))
+  }
+
+  /** Takes the response over from Fastify, with the headers that its plugins have set. */
+  #serve(request: FastifyRequest, reply: FastifyReply, handle: (call: HttpCall) => void | Promise<void>): void {
+    const call = this.#calls.get(request.raw)!
+    reply.hijack()
+    for (const [name, value] of Object.entries(reply.getHeaders())) {
+      if (value !== undefined) call.response.setHeader(name, value)
+    }
+    call.connection.isTlsProxied = !call.connection.isEncrypted && request.protocol === 'https'
+    void this.#pipeline.run(call, () => handle(call))
+  }
+
+  async #callOperation(
+    call: HttpCall,
+    operation: Operation,
+    handler: AnyHandler,
+    path: Readonly<Record<string, string>>,
+  ): Promise<void> {
+    await this.#pipeline.begin(call, operation)
+    assertPageMay(call, operation, this.#options)
+    const query = new URLSearchParams(call.request.url?.slice(call.path.length))
+    const parameters = operation.readParameters(path, query)
+    const body = operation.hasBody ? await call.readJson() : null
+    operation.checkBody(body)
+    const result = await this.#pipeline.withoutStall(call, () => handler(call, parameters, body))
+    if (result !== null) call.sendJson(operation.status, result)
+    else if (operation.status === 204) call.send(204, {})
+  }
+
+  /** Serves a file of the console, or reports the methods that the path has. */
+  #unrouted(call: HttpCall): void {
+    const { path } = call
+    const { method = '', headers } = call.request
+    if (method === 'OPTIONS' && headers['access-control-request-method'] !== undefined) {
+      throw refusedPage(`the origin ${headers.origin} is not in http.origins`)
+    }
+    const routed = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)
+    const isConsole = routed.length === 0 && this.#options.settings.console !== 'off' && this.#console.has(path)
+    if (routed.length === 0 && !isConsole) {
+      throw new StratalogError('RESOURCE_NOT_FOUND', `there is nothing at ${method} ${path}`, { hint: SEE_DESCRIPTION })
+    }
+    const allow = [...(isConsole ? ['GET', 'HEAD'] : routed), 'OPTIONS'].join(', ')
+    if (isConsole && (method === 'GET' || method === 'HEAD')) this.#console.send(call, path)
+    else if (method === 'OPTIONS') call.send(204, { allow })
+    else
+      throw new HttpError(405, `${path} allows ${allow}, not ${method}`, { headers: { allow }, hint: SEE_DESCRIPTION })
+  }
+}
+
+function corsOptions(origins: ReadonlySet<string>): FastifyCorsOptions {
+  return {
+    origin: (origin, decide) => decide(null, origin !== undefined && origins.has(origin)),
+    credentials: true,
+    methods: METHODS,
+    exposedHeaders: ['allow', 'content-disposition', 'retry-after', 'www-authenticate'],
+    maxAge: PREFLIGHT_CACHE_S,
+    strictPreflight: false,
+  }
+}
+
+/** Translates what Fastify rejects itself, such as a malformed percent-encoding, into an error of the API. */
+function requestErrorOf(error: FastifyError): Error {
+  const { statusCode = 500, message } = error
+  if (statusCode === 414) {
+    return new HttpError(
+      414,
+      `a path segment has more than ${PATH_PARAMETER_LENGTH_MAX} characters, which is the limit`,
+    )
+  }
+  return statusCode < 500 ? new HttpError(statusCode, message) : error
+}

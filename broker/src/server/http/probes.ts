@@ -1,0 +1,40 @@
+/** Serves health probes and metrics scrapes without loading the router, the API description or the other handlers. */
+import type { CallPipeline, HttpServerOptions } from './call-pipeline.ts'
+import type { AnyHandler } from './handlers.ts'
+import type { HttpCall } from './http-call.ts'
+import { healthHandlers } from './operations/broker.ts'
+import { metricsHandlers } from './operations/metrics.ts'
+
+/** By request target, as in the OpenAPI description. */
+const PROBES = new Map([
+  ['/livez', { id: 'isLive', isOpen: true }],
+  ['/readyz', { id: 'isReady', isOpen: true }],
+  ['/metrics', { id: 'readMetrics', isOpen: false }],
+])
+
+export class Probes {
+  readonly #pipeline: CallPipeline
+  readonly #handlers: Readonly<Record<string, AnyHandler>>
+
+  constructor(options: HttpServerOptions, pipeline: CallPipeline) {
+    this.#pipeline = pipeline
+    this.#handlers = { ...healthHandlers(options), ...metricsHandlers(options) } as Record<string, AnyHandler>
+  }
+
+  /** @returns false if the request is not a plain probe; the application then serves it. */
+  serve(call: HttpCall): boolean {
+    const { method, url = '', headers } = call.request
+    const probe = PROBES.get(url)
+    if (probe === undefined || (method !== 'GET' && method !== 'HEAD')) return false
+    const needsCors = headers.origin !== undefined
+    const needsProxyCheck = headers.authorization !== undefined && headers['x-forwarded-proto'] !== undefined
+    if (needsCors || needsProxyCheck) return false
+    call.connection.isTlsProxied = false
+    void this.#pipeline.run(call, async () => {
+      await this.#pipeline.begin(call, probe)
+      const result = await this.#pipeline.withoutStall(call, () => this.#handlers[probe.id]!(call, {}, null))
+      if (result !== null) call.sendJson(200, result)
+    })
+    return true
+  }
+}

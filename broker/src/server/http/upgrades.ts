@@ -1,0 +1,42 @@
+/** Turns requests with an `upgrade` header, which Node hands over as bare sockets, back into requests with a response. */
+import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+
+/** The headers that offer another protocol; the request is valid without them. */
+const UPGRADE_HEADERS = new Set(['upgrade', 'connection', 'http2-settings'])
+
+/** @param receive is called for WebSocket handshakes, with the bytes received after the headers. */
+export function serveUpgrades(
+  server: Server,
+  receive: (request: IncomingMessage, response: ServerResponse, head: Buffer) => void,
+): void {
+  server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    if (request.method !== 'GET' || request.headers.upgrade?.toLowerCase() !== 'websocket') {
+      parseAgain(server, request, socket, head)
+      return
+    }
+    const response = new ServerResponse(request)
+    response.shouldKeepAlive = false
+    try {
+      response.assignSocket(socket)
+    } catch {
+      // The handshake was pipelined behind a request whose response still owns the socket.
+      socket.destroy()
+      return
+    }
+    response.once('finish', () => socket.destroySoon())
+    receive(request, response, head)
+  })
+}
+
+/** Serves the request as if it had offered no upgrade. Java's client, for example, offers HTTP/2 with each first request. */
+function parseAgain(server: Server, request: IncomingMessage, socket: Socket, head: Buffer): void {
+  const { method, url, httpVersion, rawHeaders } = request
+  const lines = [`${method} ${url} HTTP/${httpVersion}`]
+  for (let i = 0; i < rawHeaders.length; i += 2) {
+    if (!UPGRADE_HEADERS.has(rawHeaders[i]!.toLowerCase())) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`)
+  }
+  if (head.length > 0) socket.unshift(head)
+  socket.unshift(Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'))
+  server.emit('connection', socket)
+}
