@@ -27,6 +27,11 @@ const FLAGS = [
 /** Generous, as other tests run beside this one. */
 const TIMEOUT_MS = 60_000
 
+export function launchBrowser(executablePath: string, flags: readonly string[] = []): Promise<Browser> {
+  const isRoot = process.getuid?.() === 0
+  return chromium.launch({ executablePath, args: [...FLAGS, ...flags, ...(isRoot ? ['--no-sandbox'] : [])] })
+}
+
 export class PageVisitor implements AsyncDisposable {
   readonly page: Page
   readonly #browser: Browser
@@ -49,8 +54,7 @@ export class PageVisitor implements AsyncDisposable {
   }
 
   static async start(executablePath: string, origin: string): Promise<PageVisitor> {
-    const isRoot = process.getuid?.() === 0
-    const browser = await chromium.launch({ executablePath, args: isRoot ? [...FLAGS, '--no-sandbox'] : FLAGS })
+    const browser = await launchBrowser(executablePath)
     return new PageVisitor(browser, await browser.newPage(), origin)
   }
 
