@@ -166,6 +166,22 @@ test('a client that sends all of an oversized body before it reads still gets th
   }
 })
 
+test('a request that cannot be parsed gets an error of the API', LIMITED, async () => {
+  for (const [request, expected] of [
+    [`GET /v1/topics?x=${'x'.repeat(MIB)} HTTP/1.1\r\n\r\n`, /^HTTP\/1\.1 431 .*more than 16384 bytes/s],
+    ['GET /v1/topics HTTP/1.1\r\nno colon\r\n\r\n', /^HTTP\/1\.1 400 .*INVALID_REQUEST/s],
+  ] as const) {
+    const socket = connectRaw().pause()
+    await new Promise((resolve) => socket.write(request, resolve))
+    assert.match(await text(socket), expected)
+  }
+})
+
+test('a leadership transfer without another replica is a conflict, not a server error', LIMITED, async () => {
+  const response = await send('/v1/topics/coded/partitions/0/leader', { method: 'PUT', body: {} })
+  assert.deepEqual([response.status, errorOf(response).code], [409, 'ELIGIBLE_LEADERS_NOT_AVAILABLE'])
+})
+
 test('100 Continue is sent only for a body that will be read', LIMITED, async () => {
   for (const [length, expected] of [
     [2, [100, 200]],

@@ -39,6 +39,8 @@ export class HttpError extends StratalogError {
 export function httpStatusOf(error: StratalogError, isPartial = false): number {
   if (error instanceof HttpError) return error.status
   if (error.code === 'MESSAGE_TOO_LARGE' && !isPartial) return 413
+  // The state of the partition prevents the transfer, permanently if it has one replica; the broker itself is available.
+  if (error.code === 'ELIGIBLE_LEADERS_NOT_AVAILABLE') return 409
   return STATUS[ERRORS[error.code].grpcStatus] ?? 500
 }
 

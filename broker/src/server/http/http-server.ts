@@ -13,12 +13,12 @@ import type { ClientConnection } from '../../service/request-context.ts'
 import { CallPipeline, type HttpServerOptions } from './call-pipeline.ts'
 import type { HttpApp } from './http-app.ts'
 import { HttpCall } from './http-call.ts'
+import { HEADER_BYTES_MAX, rejectMalformed } from './malformed-requests.ts'
 import { Probes } from './probes.ts'
 import { serveUpgrades } from './upgrades.ts'
 
 const HEADERS_MS = 10_000
 const HEADERS_CHECK_MS = 2_000
-const HEADER_BYTES_MAX = 16 * 1024
 
 export class HttpServer {
   readonly #options: HttpServerOptions
@@ -48,6 +48,10 @@ export class HttpServer {
     )
     // `100 Continue` is sent when a handler reads the body, so a client does not upload what will be rejected.
     this.#server.on('checkContinue', receive)
+    this.#server.on('clientError', (error, socket) => {
+      const calls = [...this.#openCalls].filter(({ request }) => request.socket === socket)
+      rejectMalformed(error, socket, calls)
+    })
     serveUpgrades(this.#server, receive)
     this.#server.timeout = settings.stallMs
     // Node enforces its timeouts only after this event, and this server never listens.
