@@ -105,6 +105,8 @@ export interface BrokerCoreOptions {
   readonly certificates?: () => readonly CertificateExpiry[]
   /** The certificate that this broker presents to its peers; null without TLS between brokers. */
   readonly peerCertificate?: () => CertificateIdentity | null
+  /** See MetadataFreshnessOptions.ageMsMax; default null. */
+  readonly metadataAgeMsMax?: (() => number) | null
   readonly limits: BrokerCoreLimits
   /** How the cluster is balanced while this broker is the active controller. */
   readonly balance?: BalanceLimits

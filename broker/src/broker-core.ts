@@ -23,6 +23,7 @@ import { isLeaving, LeaderBalancer } from './cluster/leader-balancer.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
 import { type LeaderEntry, LeaderTable } from './cluster/leader-table.ts'
 import { LostFolderWatch, RebuildNotice } from './cluster/lost-folders.ts'
+import { MetadataFreshness } from './cluster/metadata-freshness.ts'
 import { OwnRemoval } from './cluster/own-removal.ts'
 import { LEADERS } from './cluster/peer-requests.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
@@ -77,6 +78,7 @@ type CoreOptions = BrokerCoreOptions & { readonly store: RecoveringStore }
 export class BrokerCore {
   readonly registry: ReplicaRegistry
   readonly status: ClusterView
+  readonly freshness: MetadataFreshness
   readonly environment: PartitionContext
   readonly #options: CoreOptions
   readonly #teardown: Teardown
@@ -135,6 +137,7 @@ export class BrokerCore {
     this.#foreign = new ForeignBrokers(clock)
     this.#removal = new OwnRemoval(options.identity, (error) => options.onRemoved?.(error))
     this.status = this.#newClusterView()
+    this.freshness = this.#newFreshness()
     this.#directory = this.#newDirectory()
     const survey = new LeaderSurvey(clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
     this.#member = new QuorumMember(this.#context, {
@@ -274,6 +277,7 @@ export class BrokerCore {
     const registration = await this.#member.enter()
     signal?.removeEventListener('abort', abort)
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
+    this.#teardown.add('metadata polling', this.freshness.start())
     // Long before the logs are closed: until then the other brokers elect leaders for partitions that could not be transferred.
     this.#teardown.add('replication', () => this.registry.stop())
     await this.metadata.subscribe(this.#follower)
@@ -319,6 +323,14 @@ export class BrokerCore {
     this.#teardown.add('leader balancer', () => balancer.close())
     this.#teardown.add('reconciler', () => this.#reconciler.close())
     this.#teardown.add('lost replicas', () => this.#lost.close())
+  }
+
+  #newFreshness(): MetadataFreshness {
+    return new MetadataFreshness({
+      ...this.#context,
+      ageMsMax: this.#options.metadataAgeMsMax ?? null,
+      appliedOffsetOf: (brokerId) => this.status.appliedOffsetOf(brokerId),
+    })
   }
 
   #newDirectory(): BrokerDirectory {
@@ -453,6 +465,7 @@ export class BrokerCore {
         ...this.#resources.diskTroubles,
         rebuild: this.#rebuild.problem(),
         others: [
+          ...this.freshness.problems(),
           ...this.#foreign.problems(),
           ...this.#resources.shortages(),
           ...this.#coordinators.problems(),
@@ -483,6 +496,7 @@ export class BrokerCore {
       settings: clients,
       controller: () => this.controller,
       cluster: this.status,
+      freshness: this.freshness,
       coordinator: this.#coordinators.groups,
       transactions: this.#coordinators.transactions,
       withTransactions: this.#withTransactions,

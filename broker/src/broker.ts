@@ -10,6 +10,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type InvariantError, invariant, isStratalogError, type StratalogError, VERSION } from '@stratalog/proto'
 import { BrokerCore } from './broker-core.ts'
+import type { BrokerCoreOptions } from './broker-core-options.ts'
 import {
   type ClientAddresses,
   createBrokerServer,
@@ -26,6 +27,7 @@ import type { BrokerConfig } from './config/load-config.ts'
 import { openPortNotice } from './config/open-ports.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
 import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-certificates.ts'
+import { isAccessControlled } from './config/security-settings.ts'
 import type { Settings } from './config/settings.ts'
 import { resetAppliedPositions } from './coordinator/group-record-store.ts'
 import { clientSettings, coreSettings } from './core-settings.ts'
@@ -386,17 +388,12 @@ async function startCore(
   const { network, peerCertificate } = await startNetwork(config, dependencies, { identity, logger, clock, random })
   teardown.add('peers', () => network.close())
   const peerAddress = settings['peer.advertised'] === '' ? network.address : parseHostPort(settings['peer.advertised'])
-  const configured = parseBrokerAddresses(settings.controllers)
-  const join = parseHostPorts(settings.join)
-  // A broker that names nobody is a cluster of its own, to begin with.
-  const controllers = configured.size === 0 && join.length === 0 ? new Map([[brokerId, peerAddress]]) : configured
   const compactionEngine = new CompactionThread()
   teardown.add('thread of compaction', () => compactionEngine.close())
   const core = await BrokerCore.start({
     identity,
     rack: settings['broker.rack'],
-    controllers,
-    join,
+    ...initialContacts(settings, peerAddress),
     clientAddress: parts.clientAddress,
     listeners: parts.listenerAddresses,
     peerAddress,
@@ -420,13 +417,10 @@ async function startCore(
     onFatal: dependencies.onFatal ?? ((error) => failStop(logger, error)),
     onRemoved: (error) => removal.abort(error),
     process: parts.process,
-    // Clients and brokers may be shown the same certificate.
-    problems: () => [
-      ...new Set(certificates.flatMap((files) => files.problems())),
-      ...revocationProblems(peerCertificate(), dependencies),
-    ],
+    problems: () => certificateProblems(peerCertificate(), dependencies),
     peerCertificate,
     certificates: () => certificates.map(({ expiry }) => expiry),
+    metadataAgeMsMax: isAccessControlled(settings) ? () => settings['metadata.max.staleness.ms'] : null,
     compactionEngine,
     ...coreSettings(dynamicSettings),
     clients: parts.clients,
@@ -438,6 +432,14 @@ async function startCore(
   })
   teardown.add('core', () => core.close())
   return core
+}
+
+/** A broker whose settings name no other broker founds a cluster of its own. */
+function initialContacts(settings: Settings, peerAddress: HostPort): Pick<BrokerCoreOptions, 'controllers' | 'join'> {
+  const controllers = parseBrokerAddresses(settings.controllers)
+  const join = parseHostPorts(settings.join)
+  const isAlone = controllers.size === 0 && join.length === 0
+  return { controllers: isAlone ? new Map([[settings['broker.id'], peerAddress]]) : controllers, join }
 }
 
 function openFileSystem(
@@ -477,9 +479,13 @@ async function startNetwork(
   return { network, peerCertificate: () => identityOf(tls.files.current.own) }
 }
 
-function revocationProblems(own: CertificateIdentity | null, { revoked }: Dependencies): string[] {
-  if (own === null || !revoked.has(own)) return []
-  return ['its peer certificate is revoked: the other brokers refuse it until it has a certificate with a new key']
+function certificateProblems(peerCertificate: CertificateIdentity | null, dependencies: Dependencies): string[] {
+  // Clients and brokers may be shown the same certificate.
+  const problems = new Set(dependencies.certificates.flatMap((files) => files.problems()))
+  if (peerCertificate !== null && dependencies.revoked.has(peerCertificate)) {
+    problems.add('its peer certificate is revoked: the other brokers refuse it until it has a new one')
+  }
+  return [...problems]
 }
 
 const OTHER_CLUSTER_HINT =

@@ -148,6 +148,7 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
     produce: clients.produce,
     groups: clients.groups,
     image: () => core.image,
+    freshness: core.freshness,
     budgets: { produce: budgets.produceBudget, fetch: budgets.fetchMemory },
     connections: () => port.figures,
     certificates: () => certificates.map(({ expiry }) => expiry),

@@ -130,6 +130,17 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogControllerMissing"}', value: 1 }
 
+  - name: "a broker with stale metadata"
+    interval: 1m
+    input_series:
+      - { series: 'stratalog_metadata_stale{job="stratalog", instance="a"}', values: 1x60 }
+      - { series: 'stratalog_metadata_stale{job="stratalog", instance="b"}', values: 0+0x60 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="StratalogMetadataStale"}', value: 1 }
+
   - name: "replicas that do not catch up, for longer than a restart takes"
     interval: 1m
     input_series:

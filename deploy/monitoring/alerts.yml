@@ -44,6 +44,15 @@ groups:
           description: Records are written and read, but nothing can be changed, and failed replicas are not replaced.
           runbook: docs/runbook.md#stratalogcontrollermissing
 
+      - alert: StratalogMetadataStale
+        expr: stratalog_metadata_stale == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} refuses clients because its metadata is stale"
+          description: A majority of the controllers has not confirmed its users and ACLs within metadata.max.staleness.ms.
+          runbook: docs/runbook.md#stratalogmetadatastale
+
       - alert: StratalogPartitionsLeaderless
         # Half of the brokers: one that is cut off from the others takes all partitions for leaderless.
         expr: quantile by (job) (0.5, stratalog_cluster_partitions_leaderless) > 0

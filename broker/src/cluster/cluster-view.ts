@@ -57,6 +57,9 @@ export interface ClusterViewOptions {
   readonly troubles: () => BrokerTroubles
 }
 
+/** Longer than that of the request type: no client waits for it, and links may be slow. */
+const APPLIED_OFFSET_TIMEOUT_MS = 5000
+
 /** One for each broker. */
 export class ClusterView implements PartitionLeaders {
   readonly leaderRequests: LeaderRequests
@@ -185,6 +188,11 @@ export class ClusterView implements PartitionLeaders {
     const end = (await this.#ask(controllerId, METADATA_END, null))?.metadataOffset ?? 0
     const cluster = { onChange: this.#options.onImageChange }
     await waitForCluster(cluster, clock, () => image().metadataOffset >= end, METADATA_END.timeoutMs)
+  }
+
+  /** The metadata offset that a broker has applied; null if it does not respond. Never rejects. */
+  async appliedOffsetOf(brokerId: number): Promise<number | null> {
+    return (await this.#ask(brokerId, METADATA_END, null, APPLIED_OFFSET_TIMEOUT_MS))?.metadataOffset ?? null
   }
 
   /** Asks every broker for its report. By id. Never rejects. */

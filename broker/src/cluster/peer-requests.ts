@@ -258,7 +258,7 @@ export const QUORUM: PeerRequestType<null, QuorumStatus> = {
   ),
 }
 
-/** To the leader of the metadata log: how far it has applied it. */
+/** To a controller: how far it has applied the metadata log. */
 export const METADATA_END: PeerRequestType<null, { readonly metadataOffset: number }> = {
   kind: 'metadata-end',
   timeoutMs: 1000,

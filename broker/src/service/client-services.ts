@@ -54,6 +54,7 @@ import { SecurityApi } from './security-api.ts'
 import { GroupSettings } from './share-groups/group-settings.ts'
 import { ShareApi } from './share-groups/share-api.ts'
 import { ShareHost } from './share-groups/share-host.ts'
+import type { Freshness } from './stale-metadata-gate.ts'
 import { HistoryServices } from './statistics/history-services.ts'
 import { Statistics } from './statistics/statistics.ts'
 import { TopicApi } from './topic-api.ts'
@@ -98,6 +99,7 @@ export interface ClientServicesOptions {
   readonly controller: () => ControllerClient
   readonly registry: ReplicaRegistry
   readonly cluster: ClusterView
+  readonly freshness: Freshness
   readonly coordinator: GroupCoordinator
   readonly transactions: TransactionCoordinator
   /** Replicas that may have open transactions. */

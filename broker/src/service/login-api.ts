@@ -24,6 +24,7 @@ import { UserPasswords } from '../security/user-passwords.ts'
 import { Reauthorizer } from './reauthorizer.ts'
 import { ANONYMOUS, type ClientConnection, type Principal } from './request-context.ts'
 import { Session } from './session.ts'
+import { type Freshness, StaleMetadataGate } from './stale-metadata-gate.ts'
 
 export type { Login, LoginExchange, LoginStep, Mechanism } from '../security/login-exchange.ts'
 export { LoginError }
@@ -47,6 +48,8 @@ export interface LoginCaller {
 export interface LoginApiOptions {
   readonly rules: LoginRules
   readonly image: () => Pick<MetadataImage, 'security'>
+  /** Default: the metadata is never stale. */
+  readonly freshness?: Freshness
   readonly audit: Pick<AuditLog, 'write'>
   readonly clock: Clock
   readonly logger: Pick<EventLog, 'warn'>
@@ -58,6 +61,7 @@ const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'OAU
 export class LoginApi {
   /** Watches what stays open after it was authenticated. */
   readonly reauthorizer: Reauthorizer
+  readonly staleGate: StaleMetadataGate
   readonly #options: LoginApiOptions
   readonly #passwords: UserPasswords
   readonly #tokens: AccessTokens | null
@@ -71,6 +75,7 @@ export class LoginApi {
     this.#tokens = rules.tokens === null ? null : new AccessTokens({ ...options, ...rules.tokens })
     this.#failures = new FailureDelays(rules.failureDelayMs)
     this.reauthorizer = new Reauthorizer(options)
+    this.staleGate = new StaleMetadataGate(options.freshness ?? null, this.reauthorizer)
     this.#anonymous = this.#newSession({ principal: ANONYMOUS, mechanism: null, endsAtMs: null, credential: null })
   }
 

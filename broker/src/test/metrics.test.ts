@@ -12,8 +12,8 @@ import { basicLogin, requestHttp } from '../testing/http-request.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
 import { WireClient, waitFor } from '../testing/wire-client.ts'
 
-/** Need what this broker does not have: other brokers, certificates, errors. */
-const ABSENT = /_peer_|certificate|_errors_/
+/** Need what this broker does not have: other brokers, certificates, errors, access control. */
+const ABSENT = /_peer_|certificate|_errors_|_metadata_age_/
 
 /** As an operator does, while the group has no members. */
 async function commitOffset(client: WireClient, groupId: string, topic: string, offset: number): Promise<void> {

@@ -341,8 +341,10 @@ export class Client implements AsyncDisposable, RpcCaller {
   }
 }
 
-function mayTryAnother({ error: { code }, sent }: CallFailure, isRepeatable: boolean): boolean {
+function mayTryAnother({ error: { code, metadata }, sent }: CallFailure, isRepeatable: boolean): boolean {
   if (!sent) return CONNECT_ERRORS.has(code) || code === 'BROKER_NOT_TRUSTED'
+  // A broker with stale metadata has refused the call before it began.
+  if (code === 'BROKER_NOT_AVAILABLE' && metadata['reason'] === 'METADATA_STALE') return true
   // NOT_CONTROLLER: the broker did nothing, as another one decides.
   return code === 'NOT_CONTROLLER' || (isRepeatable && (code === 'NETWORK_EXCEPTION' || code === 'SHUTTING_DOWN'))
 }

@@ -11,7 +11,7 @@ paths:
       operationId: isReady
       security: []
       summary: Whether the broker is part of its cluster and takes requests.
-      description: A broker that stops answers 503.
+      description: A broker that is stopping, or whose metadata is stale, responds with 503.
       x-rights: Nothing.
       responses: { "200": { $ref: Liveness } }
   /metrics:

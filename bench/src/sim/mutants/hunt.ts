@@ -4,4 +4,6 @@ import { runChecked } from '../simulator.ts'
 
 const focus = JSON.parse(process.argv[2]!) as object
 
-await huntSeeds(async (seed) => (await runChecked({ ...drawBrokerOptions(seed), ...focus })).violation)
+await huntSeeds(
+  async (seed) => (await runChecked({ ...drawBrokerOptions(seed), tracksMetadataAge: false, ...focus })).violation,
+)

@@ -41,7 +41,7 @@ export class CallLogins {
    */
   identify(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
     if (isOpenToAll(path)) return this.#greet(context, metadata)
-    const session = this.#sessionOf(context, metadata)
+    const session = this.#admittedSession(path, context, metadata)
     if (session instanceof Promise) return session.then((known) => this.#admit(context, known))
     this.#admit(context, session)
     return null
@@ -50,7 +50,7 @@ export class CallLogins {
   /** As {@link identify}, for a call whose request has not been read yet: it is not watched. */
   authenticate(path: string, context: CallContext, metadata: Metadata): Promise<unknown> | null {
     if (isOpenToAll(path)) return this.#greet(context, metadata)
-    const session = this.#sessionOf(context, metadata)
+    const session = this.#admittedSession(path, context, metadata)
     return session instanceof Promise ? session : null
   }
 
@@ -73,7 +73,7 @@ export class CallLogins {
       announceLifetime(session, call)
       work()
     }
-    const session = this.#sessionOf(stream.context, call.metadata)
+    const session = this.#admittedSession(path, stream.context, call.metadata)
     if (!(session instanceof Promise)) {
       begin(session)
       return
@@ -93,6 +93,11 @@ export class CallLogins {
     if (newcomer === null || metadata.get(HEADER).length === 0) return null
     const done = (): void => undefined
     return Promise.resolve(this.#sessionOf(context, metadata)).then(done, done)
+  }
+
+  #admittedSession(path: string, context: CallContext, metadata: Metadata): Session | Promise<Session> {
+    const refusal = this.#logins.staleGate.admit(context, path)
+    return refusal === null ? this.#sessionOf(context, metadata) : Promise.reject(refusal)
   }
 
   #sessionOf(context: CallContext, metadata: Metadata): Session | Promise<Session> {

@@ -97,7 +97,10 @@ export class GrpcProtocol implements ProtocolServer {
   }
 
   admit(): void {
-    this.#health.setServing(true)
+    const { staleGate } = this.#options.services.login
+    const update = (): void => this.#health.setServing(!this.#isDraining && staleGate.refusal === null)
+    staleGate.onChange(update)
+    update()
   }
 
   async drain(graceMs: number): Promise<boolean> {

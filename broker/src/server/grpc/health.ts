@@ -1,7 +1,7 @@
 /**
  * The standard health service (grpc.health.v1): the whole broker under the empty name, and each service under its own.
  *
- * All share one state: SERVING from readiness until the stop begins. A broker with one bad partition still serves the others, so
+ * All share one state: SERVING from readiness until the stop begins, except while the metadata is stale. A broker with one bad partition still serves the others, so
  * partitions that are not served are among the problems of DescribeCluster.
  */
 import { type grpc, HealthService, StratalogError } from '@stratalog/proto'

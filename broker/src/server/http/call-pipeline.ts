@@ -56,10 +56,12 @@ export class CallPipeline {
     call.meter?.ended((clock.monotonicMs() - startMs) / 1000)
   }
 
-  /** Attributes the call to an operation and authenticates it. Errors: SASL_AUTHENTICATION_FAILED. */
+  /** Attributes the call to an operation and authenticates it. Errors: SASL_AUTHENTICATION_FAILED; BROKER_NOT_AVAILABLE with stale metadata. */
   async begin(call: HttpCall, { id, isOpen }: { readonly id: string; readonly isOpen: boolean }): Promise<void> {
-    const { metrics, settings } = this.#options
+    const { metrics, settings, services } = this.#options
     call.meter = metrics.calls.of('http', id)
+    const refusal = isOpen ? null : services.login.staleGate.admit(call, id)
+    if (refusal !== null) throw refusal
     if (isOpen || (id === 'readMetrics' && settings.hasOpenMetrics)) await this.logins.greet(call)
     else await this.logins.identify(call)
   }

@@ -1,5 +1,6 @@
 /** What this broker knows of the cluster: brokers, the controller and the metadata. Nobody is asked. */
 import type { ClusterView } from '../../cluster/cluster-view.ts'
+import type { MetadataFreshness } from '../../cluster/metadata-freshness.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
@@ -10,10 +11,17 @@ export interface ClusterSources {
   readonly brokerId: number
   readonly image: () => MetadataImage
   readonly cluster: Pick<ClusterView, 'liveness' | 'controllerId'>
+  readonly freshness: Pick<MetadataFreshness, 'ageMs' | 'isStale'>
   readonly environment: Pick<PartitionContext, 'groups'>
 }
 
-export function* clusterReadings({ brokerId, image, cluster, environment }: ClusterSources): Generator<Reading> {
+export function* clusterReadings({
+  brokerId,
+  image,
+  cluster,
+  freshness,
+  environment,
+}: ClusterSources): Generator<Reading> {
   const { metadataOffset, featureLevel } = image()
   for (const [id, { isUp }] of cluster.liveness()) {
     if (id !== brokerId) yield reading('stratalog_peer_up', Number(isUp), { peer: String(id) })
@@ -22,6 +30,9 @@ export function* clusterReadings({ brokerId, image, cluster, environment }: Clus
   yield reading('stratalog_has_controller', Number(controllerId !== null))
   yield reading('stratalog_is_controller', Number(controllerId === brokerId))
   yield reading('stratalog_metadata_offset', metadataOffset)
+  const { ageMs, isStale } = freshness
+  if (ageMs !== null) yield reading('stratalog_metadata_age_seconds', ageMs / 1000)
+  yield reading('stratalog_metadata_stale', Number(isStale))
   const metadataGroup = environment.groups.get(raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION))
   if (metadataGroup !== undefined) yield reading('stratalog_metadata_leader_epoch', metadataGroup.leaderEpoch)
   yield reading('stratalog_feature_level', featureLevel)

@@ -84,6 +84,10 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_has_controller: gauge('1 if this broker knows an active controller, else 0.'),
     stratalog_is_controller: gauge('1 on the active controller, else 0.'),
     stratalog_metadata_offset: gauge('Up to where this broker has applied the metadata log.'),
+    stratalog_metadata_age_seconds: gauge(
+      'Time since a majority of the controllers confirmed that the metadata of this broker is current. Only with access control.',
+    ),
+    stratalog_metadata_stale: gauge('1 while this broker refuses clients because its metadata is stale, else 0.'),
     stratalog_metadata_leader_epoch: gauge('Term of the active controller.'),
     stratalog_feature_level: gauge('Feature level of the cluster.'),
   },

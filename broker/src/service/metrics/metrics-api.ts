@@ -4,6 +4,7 @@
  * Whoever asks within a second of somebody else gets the same values, so that many who watch cost no more than one.
  */
 import type { ClusterView } from '../../cluster/cluster-view.ts'
+import type { MetadataFreshness } from '../../cluster/metadata-freshness.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
@@ -33,6 +34,7 @@ export interface MetricsApiOptions {
   readonly image: () => MetadataImage
   readonly registry: ReplicaRegistry
   readonly cluster: ClusterView
+  readonly freshness: MetadataFreshness
   readonly environment: PartitionContext
   readonly quotas: Quotas
   readonly groups: Pick<GroupApi, 'progress' | 'rebalanceCount'>

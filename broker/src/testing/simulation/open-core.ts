@@ -48,6 +48,8 @@ export interface CoreHost extends NetworkHost {
 
 /** Clients of a simulation call brokers directly. */
 const CLIENT_PORT = 9400
+/** Short enough for a partition to exceed it. */
+const METADATA_AGE_MS_MAX = 5000
 
 /** Resolves when the broker is part of its cluster. @param created called before anything of the core has begun. */
 export async function openCore(
@@ -104,6 +106,7 @@ export async function openCore(
     process: () => ({ pid: startCount, version: 'simulated', startedAtMs: 0, isStopping: false }),
     // As with thousands of partitions, at every other start.
     limits: (sim.seed + startCount) % 2 === 0 ? LIMITS : { ...LIMITS, awakeGroupsMax: 0 },
+    metadataAgeMsMax: sim.tracksMetadataAge ? () => METADATA_AGE_MS_MAX : null,
     balance: sim.balance,
     compactionEngine: new InlineCompactionEngine(),
     groups: TEST_GROUPS,

@@ -141,6 +141,7 @@ export class Operator {
     const cores: BrokerCore[] = []
     for (const broker of brokers.values()) {
       if (broker.core === null || !broker.isRegistered) return `broker ${broker.id} is not registered`
+      if (broker.core.freshness.isStale) return `the metadata of broker ${broker.id} is stale`
       cores.push(broker.core)
     }
     const offsets = new Set(cores.map((core) => core.image.metadataOffset))

@@ -67,6 +67,8 @@ export interface BrokerSimOptions {
   readonly partitionsPerTopic: number
   /** Further partitions, in topics of their own: one to all of them are written now and then, and all fall silent in between. */
   readonly idlePartitionCount: number
+  /** Whether brokers confirm their metadata with the controllers, as they do with access control. */
+  readonly tracksMetadataAge: boolean
   readonly replicationFactor: number
   /** Of the topics: segments are closed at this age. */
   readonly segmentMs: number
@@ -105,6 +107,7 @@ export function drawBrokerOptions(seed: number): BrokerSimOptions {
     topicCount: random.pick([1, 1, 2]),
     partitionsPerTopic: random.pick([1, 2, 3]),
     idlePartitionCount: 0,
+    tracksMetadataAge: seed % 4 === 3,
     replicationFactor: 3,
     segmentMs: random.pick([2_000, 10_000, 3_600_000]),
     faultyMs: random.pick([20_000, 30_000, 60_000]),

@@ -2,13 +2,17 @@
 import type { BrokerOperations } from '@stratalog/proto/http-api'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
-export function healthHandlers(
-  _: Pick<HandlerOptions, 'services'>,
-): Pick<Handlers<BrokerOperations>, 'isLive' | 'isReady'> {
+export function healthHandlers({
+  services,
+}: Pick<HandlerOptions, 'services'>): Pick<Handlers<BrokerOperations>, 'isLive' | 'isReady'> {
   return {
     isLive: () => ({ status: 'ok' }),
     // A broker that is starting or stopping serves no requests at all.
-    isReady: () => ({ status: 'ok' }),
+    isReady: () => {
+      const { refusal } = services.login.staleGate
+      if (refusal !== null) throw refusal
+      return { status: 'ok' }
+    },
   }
 }
 

@@ -1,0 +1,154 @@
+/**
+ * Tracks how long ago this broker last knew that its metadata was current, so that it does not authenticate and authorize from old
+ * users, ACLs and revocations indefinitely.
+ *
+ * An idle metadata log sends no messages, so silence proves nothing. The broker polls the controllers for their applied offsets instead.
+ * When a majority has responded and this broker has applied the highest of those offsets, its metadata was current at the time of the
+ * request. No leader is trusted, because one that was paused or partitioned may not know that it has been replaced.
+ */
+import { StratalogError } from '@stratalog/proto'
+import { quorumOf } from '../controller/commands.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
+import type { Clock } from '../runtime/clock.ts'
+import type { EventLog } from '../runtime/event-log.ts'
+import { Listeners } from '../runtime/listeners.ts'
+
+export interface MetadataFreshnessOptions {
+  readonly brokerId: number
+  readonly image: () => Pick<MetadataImage, 'controllers' | 'metadataOffset'>
+  /** Returns the age at which the metadata is stale; 0 for no limit. Null if no access decision depends on the metadata. */
+  readonly ageMsMax: (() => number) | null
+  /** Resolves with the metadata offset that a broker has applied; null if it does not respond. */
+  readonly appliedOffsetOf: (brokerId: number) => Promise<number | null>
+  readonly clock: Pick<Clock, 'every' | 'monotonicMs'>
+  readonly logger: EventLog
+}
+
+/** The value of `reason` in the metadata of an error. */
+const REASON = 'METADATA_STALE'
+const HINT = 'Use another broker. If all of them refuse, see StratalogMetadataStale in docs/runbook.md.'
+const TICK_MS = 500
+const POLL_INTERVAL_MS_MAX = 10_000
+const POLLS_PER_LIMIT = 5
+/** From this age on the health report has a warning. */
+const WARNING_AGE_MS = 60_000
+
+export class MetadataFreshness {
+  readonly #options: MetadataFreshnessOptions
+  readonly #listeners = new Listeners()
+  /** Null before {@link start}, and if nothing is tracked. */
+  #confirmedAtMs: number | null = null
+  /** The oldest result of a poll that this broker has not applied yet. */
+  #pending: { readonly requestedAtMs: number; readonly metadataOffset: number } | null = null
+  #isPolling = false
+  #wasStale = false
+
+  constructor(options: MetadataFreshnessOptions) {
+    this.#options = options
+  }
+
+  /** To be called when the broker has applied its registration. @returns a function that stops the polling. */
+  start(): () => void {
+    const { ageMsMax, clock } = this.#options
+    if (ageMsMax === null) return () => undefined
+    this.#confirmedAtMs = clock.monotonicMs()
+    return clock.every(TICK_MS, () => this.#tick())
+  }
+
+  /** Null if it is not tracked. */
+  get ageMs(): number | null {
+    const { brokerId, image, clock } = this.#options
+    if (this.#confirmedAtMs === null) return null
+    const { controllers } = image()
+    const isOnlyController = controllers.length === 1 && controllers[0]!.brokerId === brokerId
+    if (isOnlyController) this.#confirmedAtMs = clock.monotonicMs()
+    return isOnlyController ? 0 : clock.monotonicMs() - this.#confirmedAtMs
+  }
+
+  /** Does not depend on a timer, so it is right immediately after a pause of the process. */
+  get isStale(): boolean {
+    const { ageMs } = this
+    return ageMs !== null && this.#limitMs > 0 && ageMs > this.#limitMs
+  }
+
+  /**
+   * The error for a request that has not begun; null unless the metadata is stale. It has no code of its own, because clients of
+   * earlier releases do not retry after an unknown one.
+   */
+  refusal(): StratalogError | null {
+    return this.isStale ? this.#error('BROKER_NOT_AVAILABLE') : null
+  }
+
+  /** The error for a stream or request in progress. Producers take BROKER_NOT_AVAILABLE to mean that nothing was written. */
+  interruption(): StratalogError | null {
+    return this.isStale ? this.#error('NETWORK_EXCEPTION') : null
+  }
+
+  /** Calls `listener` when the metadata has become stale or current again. @returns a function that removes it. */
+  onChange(listener: () => void): () => void {
+    return this.#listeners.add(listener)
+  }
+
+  /** For the health report. */
+  problems(): string[] {
+    const ageMs = this.ageMs ?? 0
+    if (this.isStale) return [`it refuses clients because its metadata is stale: ${this.#cause()}`]
+    if (ageMs < WARNING_AGE_MS) return []
+    const outlook = this.#limitMs === 0 ? '' : `; it will refuse clients in ${seconds(this.#limitMs - ageMs)}`
+    return [`its metadata may be outdated: ${this.#cause()}${outlook}`]
+  }
+
+  get #limitMs(): number {
+    return this.#options.ageMsMax?.() ?? 0
+  }
+
+  #cause(): string {
+    return `a majority of the controllers last confirmed it ${seconds(this.ageMs ?? 0)} ago`
+  }
+
+  #error(code: 'BROKER_NOT_AVAILABLE' | 'NETWORK_EXCEPTION'): StratalogError {
+    const text =
+      `broker ${this.#options.brokerId} refuses clients because its metadata is stale: ${this.#cause()} ` +
+      `(metadata.max.staleness.ms is ${this.#limitMs})`
+    return new StratalogError(code, text, { hint: HINT, metadata: { reason: REASON } })
+  }
+
+  #tick(): void {
+    this.#update()
+    const intervalMs = Math.min(POLL_INTERVAL_MS_MAX, this.#limitMs / POLLS_PER_LIMIT || POLL_INTERVAL_MS_MAX)
+    if (!this.#isPolling && (this.ageMs ?? 0) >= intervalMs) void this.#poll()
+  }
+
+  async #poll(): Promise<void> {
+    const { image, appliedOffsetOf, clock } = this.#options
+    const { controllers } = image()
+    const requestedAtMs = clock.monotonicMs()
+    this.#isPolling = true
+    const responses = await Promise.all(controllers.map(({ brokerId }) => appliedOffsetOf(brokerId)))
+    this.#isPolling = false
+    const offsets = responses.filter((offset) => offset !== null)
+    if (offsets.length < quorumOf(controllers.length)) return
+    const result = { requestedAtMs, metadataOffset: Math.max(...offsets) }
+    // Under constant changes a newer result might never be reached, so an older one is kept.
+    if (this.#pending === null || result.metadataOffset <= image().metadataOffset) this.#pending = result
+    this.#update()
+  }
+
+  #update(): void {
+    const { image, logger } = this.#options
+    if (this.#pending !== null && image().metadataOffset >= this.#pending.metadataOffset) {
+      this.#confirmedAtMs = this.#pending.requestedAtMs
+      this.#pending = null
+    }
+    const { isStale, ageMs } = this
+    if (isStale === this.#wasStale) return
+    this.#wasStale = isStale
+    if (isStale) logger.error({ ageMs, hint: HINT }, 'the metadata is stale: this broker refuses clients')
+    else logger.info({}, 'the metadata is current again: this broker serves clients')
+    this.#listeners.notify()
+  }
+}
+
+function seconds(ms: number): string {
+  return `${Math.round(ms / 1000)} s`
+}

@@ -1,0 +1,51 @@
+/** Refuses clients in every protocol while the metadata is stale. Only the operations that diagnose the cluster are still served. */
+import type { StratalogError } from '@stratalog/proto'
+import type { MetadataFreshness } from '../cluster/metadata-freshness.ts'
+import type { Reauthorizer } from './reauthorizer.ts'
+
+/** gRPC methods by path, and HTTP operations by id. None reads records or changes the cluster. */
+const DIAGNOSTIC_OPERATIONS: ReadonlySet<string> = new Set([
+  '/stratalog.v1.Metadata/DescribeCluster',
+  '/stratalog.v1.Metadata/DescribeHosts',
+  '/stratalog.v1.Admin/DescribeQuorum',
+  'describeCluster',
+  'describeQuorum',
+  'readMetrics',
+])
+
+export type Freshness = Pick<MetadataFreshness, 'isStale' | 'refusal' | 'interruption' | 'onChange'>
+
+export class StaleMetadataGate {
+  readonly #freshness: Freshness | null
+  /** The contexts of diagnostic calls. */
+  readonly #exempt = new WeakSet<object>()
+
+  /** @param freshness null: the metadata is never stale. */
+  constructor(freshness: Freshness | null, reauthorizer: Pick<Reauthorizer, 'addVeto' | 'recheck'>) {
+    this.#freshness = freshness
+    if (freshness === null) return
+    reauthorizer.addVeto((call) => (freshness.isStale && !this.#exempt.has(call) ? freshness.interruption() : null))
+    freshness.onChange(() => reauthorizer.recheck())
+  }
+
+  /** Why the broker is not ready; null if it is. */
+  get refusal(): StratalogError | null {
+    return this.#freshness?.refusal() ?? null
+  }
+
+  /**
+   * To be called before a call is authenticated: stale metadata would reject a new password with an error that clients do not retry.
+   *
+   * @param call the object that is passed to `Reauthorizer.watch`. @returns the error that the call must get, or null.
+   */
+  admit(call: object, operation: string): StratalogError | null {
+    if (!DIAGNOSTIC_OPERATIONS.has(operation)) return this.refusal
+    this.#exempt.add(call)
+    return null
+  }
+
+  /** Calls `listener` when {@link refusal} has changed. */
+  onChange(listener: () => void): void {
+    this.#freshness?.onChange(listener)
+  }
+}
