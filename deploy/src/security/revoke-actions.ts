@@ -19,6 +19,7 @@ import { CommandError, fileError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left } from '../output/table.ts'
 
 interface SelectionOptions extends ClusterOptions {
@@ -89,7 +90,7 @@ export async function unrevokeCertificates(ids: readonly string[], options: Sele
 
 export async function listRevocations(options: ClusterOptions): Promise<void> {
   const rows = (await withClient(options, ({ admin }) => readRevocations(admin))).map(rowOf)
-  if (rows.length === 0 && options.output === 'table') process.stdout.write('no certificate is revoked\n')
+  if (rows.length === 0 && options.output === 'table') writeOutput('no certificate is revoked\n')
   else printListing(rows, COLUMNS, options.output)
 }
 
