@@ -27,7 +27,7 @@ import type { BrokerConfig } from './config/load-config.ts'
 import { openPortNotice } from './config/open-ports.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
 import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-certificates.ts'
-import { isAccessControlled } from './config/security-settings.ts'
+import { isAccessControlled, STALENESS_MS_MIN } from './config/security-settings.ts'
 import type { Settings } from './config/settings.ts'
 import { resetAppliedPositions } from './coordinator/group-record-store.ts'
 import { clientSettings, coreSettings } from './core-settings.ts'
@@ -420,7 +420,7 @@ async function startCore(
     problems: () => certificateProblems(peerCertificate(), dependencies),
     peerCertificate,
     certificates: () => certificates.map(({ expiry }) => expiry),
-    metadataAgeMsMax: isAccessControlled(settings) ? () => settings['metadata.max.staleness.ms'] : null,
+    metadataAgeMsMax: metadataAgeLimit(settings, peerCertificate, dependencies),
     compactionEngine,
     ...coreSettings(dynamicSettings),
     clients: parts.clients,
@@ -476,7 +476,24 @@ async function startNetwork(
     return { network: aroundNetwork(await TcpPeers.start({ ...address, ...options })), peerCertificate: none }
   certificates.push(tls.files)
   const network = aroundNetwork(await TcpPeers.start({ ...address, ...options, sockets: tls.sockets }))
-  return { network, peerCertificate: () => identityOf(tls.files.current.own) }
+  let own = identityOf(tls.files.current.own)
+  tls.files.onChange(() => {
+    own = identityOf(tls.files.current.own)
+  })
+  return { network, peerCertificate: () => own }
+}
+
+/** A broker that knows its peer certificate to be revoked does not wait for the full limit: its peers will not respond. */
+function metadataAgeLimit(
+  settings: Settings,
+  peerCertificate: StartedNetwork['peerCertificate'],
+  { revoked }: Dependencies,
+): (() => number) | null {
+  if (!isAccessControlled(settings)) return null
+  return () => {
+    const own = peerCertificate()
+    return own !== null && revoked.has(own) ? STALENESS_MS_MIN : settings['metadata.max.staleness.ms']
+  }
 }
 
 function certificateProblems(peerCertificate: CertificateIdentity | null, dependencies: Dependencies): string[] {

@@ -92,10 +92,10 @@ export class MetadataFreshness {
   /** For the health report. */
   problems(): string[] {
     const ageMs = this.ageMs ?? 0
-    if (this.isStale) return [`it refuses clients because its metadata is stale: ${this.#cause()}`]
+    if (this.isStale) return [`metadata is stale, so clients are refused: ${this.#cause()}`]
     if (ageMs < WARNING_AGE_MS) return []
-    const outlook = this.#limitMs === 0 ? '' : `; it will refuse clients in ${seconds(this.#limitMs - ageMs)}`
-    return [`its metadata may be outdated: ${this.#cause()}${outlook}`]
+    const outlook = this.#limitMs === 0 ? '' : `; clients will be refused in ${seconds(this.#limitMs - ageMs)}`
+    return [`metadata may be outdated: ${this.#cause()}${outlook}`]
   }
 
   get #limitMs(): number {
@@ -109,7 +109,7 @@ export class MetadataFreshness {
   #error(code: 'BROKER_NOT_AVAILABLE' | 'NETWORK_EXCEPTION'): StratalogError {
     const text =
       `broker ${this.#options.brokerId} refuses clients because its metadata is stale: ${this.#cause()} ` +
-      `(metadata.max.staleness.ms is ${this.#limitMs})`
+      `(the limit is ${seconds(this.#limitMs)})`
     return new StratalogError(code, text, { hint: HINT, metadata: { reason: REASON } })
   }
 

@@ -11,6 +11,9 @@ export interface SecuritySettings extends LoginSettings, PeerTlsSettings, TlsSet
   readonly 'metadata.max.staleness.ms': number
 }
 
+/** Lowest limit on the age of the metadata. */
+export const STALENESS_MS_MIN = 5000
+
 export const SECURITY_SETTINGS: { readonly [Name in keyof SecuritySettings]: Setting<SecuritySettings[Name]> } = {
   ...LOGIN_SETTINGS,
   ...PEER_TLS_SETTINGS,
@@ -26,7 +29,7 @@ export const SECURITY_SETTINGS: { readonly [Name in keyof SecuritySettings]: Set
   'allow.everyone.if.no.acl.found': boolean(false).describe(
     'Whether everybody may use what no ACL names. The first ACL for somebody shuts out all others.',
   ),
-  'metadata.max.staleness.ms': integer({ default: 15 * 60_000, min: 5000, orZero: true }).changeable(
+  'metadata.max.staleness.ms': integer({ default: 15 * 60_000, min: STALENESS_MS_MIN, orZero: true }).changeable(
     'How long a broker keeps serving clients without confirmation from a majority of the controllers that its users, ACLs and revoked certificates are current. After that it serves only diagnostics until it has caught up. Applies only with authentication, client certificates or rights = on. 0: no limit.',
   ),
 }

@@ -182,6 +182,16 @@ test('bad input, a lockout and the loss of a quorum are refused', LIMIT, async (
   assert.equal(await succeeds('security', 'revocations'), listing)
 })
 
+test('the active controller can be revoked, and then refuses clients until that is undone', LIMIT, async (t) => {
+  const { controllerId } = JSON.parse(await succeeds('cluster', 'info', '--output', 'json')) as { controllerId: number }
+  const isRefusing = async (): Promise<boolean> =>
+    /metadata is stale/.test((await run('topic', 'list', '--bootstrap', addressOf(controllerId))).text)
+  await succeeds(...revoke('--broker', String(controllerId)))
+  await until(isRefusing, t.signal)
+  await succeeds('security', 'unrevoke', '--broker', String(controllerId))
+  await until(async () => !(await isRefusing()) && (await run('cluster', 'health')).status === 0, t.signal)
+})
+
 test('a revoked broker is disconnected, and returns with a new certificate', LIMIT, async (t) => {
   await succeeds(...revoke('--broker', '2', '--bootstrap', addressOf(2)))
   for (const seenFrom of [1, 3]) {
@@ -193,5 +203,5 @@ test('a revoked broker is disconnected, and returns with a new certificate', LIM
   await nextSecond()
   await issue('--broker', `2=${addressOf(2)}`)
   await brokers.get(2)!.reloadCertificates()
-  await until(async () => /meanwhile/.test(await succeeds('topic', 'list', '--bootstrap', addressOf(2))), t.signal)
+  await until(async () => /^meanwhile/m.test((await run('topic', 'list', '--bootstrap', addressOf(2))).text), t.signal)
 })

@@ -40,6 +40,7 @@ test('a stale broker serves only diagnostics until it has caught up', { timeout:
   assert.equal((await cli(first, 'user remove former --yes')).status, 0)
   const ending = (await stream.end()) as StratalogError
   assert.deepEqual([ending.code, ending.metadata['reason']], ['NETWORK_EXCEPTION', 'METADATA_STALE'])
+  await untilStatus('/readyz', 503)
   for (const headers of [former, ADMIN, basicLogin('added-meanwhile', 'any-password')]) {
     const { status, text } = await requestHttp(cutOff, '/v1/topics', { headers })
     assert.equal(status, 503)
@@ -49,7 +50,6 @@ test('a stale broker serves only diagnostics until it has caught up', { timeout:
   }
   using kafka = await KafkaWireClient.connect(cutOff)
   await assert.rejects(kafka.call(SaslHandshake, 1, { mechanism: 'PLAIN' }))
-  assert.equal((await requestHttp(cutOff, '/readyz')).status, 503)
   assert.equal((await requestHttp(cutOff, '/livez')).status, 200)
   assert.equal((await grpc.call(HealthService.check, {})).status, NOT_SERVING)
 
