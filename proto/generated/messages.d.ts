@@ -21118,6 +21118,9 @@ export namespace stratalog {
             /** ForwardedWorker bytesMax. */
             bytesMax: number;
 
+            /** ForwardedWorker takeId. */
+            takeId: string;
+
             /**
              * Creates a new ForwardedWorker instance using the specified properties.
              * @param [properties] Properties to set
@@ -21155,6 +21158,9 @@ export namespace stratalog {
 
                 /** ForwardedWorker bytesMax */
                 bytesMax?: (number|null);
+
+                /** ForwardedWorker takeId */
+                takeId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -22098,4 +22104,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: a0bbcaaa84c2b9cc667ae38d7e3188a4e603de1b907b26e84c4cd51969314bf9
+// Seal: c1f969a5ca56d3e96a4162667ca71abf040435b56354acd3813f6213e1db0cd0

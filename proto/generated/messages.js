@@ -28720,6 +28720,7 @@ this[keys[i]] = properties[keys[i]];
 };
 ForwardedWorker.prototype.deadLettersDenied = false;
 ForwardedWorker.prototype.bytesMax = 0;
+ForwardedWorker.prototype.takeId = "";
 ForwardedWorker.create = function(properties) {
 return new ForwardedWorker(properties);
 };
@@ -28734,6 +28735,8 @@ if (message.deadLettersDenied != null && $Object.hasOwnProperty.call(message, "d
 writer.uint32(/* id 1000, wireType 0 =*/8000).bool(message.deadLettersDenied);
 if (message.bytesMax != null && $Object.hasOwnProperty.call(message, "bytesMax") && (typeof message.bytesMax === "object" ? message.bytesMax.low || message.bytesMax.high : message.bytesMax !== 0))
 writer.uint32(/* id 1001, wireType 0 =*/8008).uint64(message.bytesMax);
+if (message.takeId != null && $Object.hasOwnProperty.call(message, "takeId") && message.takeId !== "")
+writer.uint32(/* id 1002, wireType 2 =*/8018).string(message.takeId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -28782,6 +28785,15 @@ if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.
 message.bytesMax = value;
 else
 delete message.bytesMax;
+continue;
+}
+case 1002: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.takeId = value;
+else
+delete message.takeId;
 continue;
 }
 }
@@ -29973,4 +29985,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: c8432f1298e24d0caef4b3f9038be782a7b2b72ecd27e62cde85a5b828c30d26
+// Seal: d7d4fdb65a632e69a0c8f5c03d0d23aaff3c0be14182709099161dfe5929e2ca

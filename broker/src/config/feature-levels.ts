@@ -27,6 +27,7 @@ export type Feature =
   | 'queues'
   | 'late-folders'
   | 'transactions'
+  | 'take-cancellation'
   | 'merged-batches'
   | 'schedule-owners'
   | 'revoked-certificates'
@@ -46,6 +47,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   queues: { level: 2, what: 'work queues' },
   'late-folders': { level: 2, what: 'partitions that get their folder with the first record' },
   transactions: { level: 2, what: 'transactions' },
+  'take-cancellation': { level: 3, what: 'cancelling a forwarded wait for jobs' },
   'merged-batches': { level: 2, what: 'merging the empty batches of compacted topics' },
   'underscored-topics': { level: 2, what: 'topics of clients whose names begin with __' },
   'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },

@@ -4,7 +4,7 @@
  * `AccessControl.assert` records each permission here, so handlers do not list them again. `Reauthorizer` re-checks them.
  * Invariant: a revocation is final, and every listener hears of it exactly once.
  */
-import type { StratalogError } from '@stratalog/proto'
+import { type StratalogError, withResolvers } from '@stratalog/proto'
 
 /** Returns the reason for a denial, or null. */
 export type Check = () => StratalogError | null
@@ -21,7 +21,7 @@ export class CallAuthorization {
   readonly #onRelease: (authorization: CallAuthorization) => void
   /** By permission. Null until the first one. */
   #permissions: Map<string, Check> | null = null
-  readonly #listeners: RevocationListener[] = []
+  #listeners: Set<RevocationListener> | null = null
   #recheckListeners: Set<() => void> | null = null
   #revocation: StratalogError | null = null
 
@@ -50,11 +50,9 @@ export class CallAuthorization {
       listener(this.#revocation)
       return NOTHING
     }
-    this.#listeners.push(listener)
-    return () => {
-      const index = this.#listeners.indexOf(listener)
-      if (index !== -1) this.#listeners.splice(index, 1)
-    }
+    this.#listeners ??= new Set()
+    const listeners = this.#listeners.add(listener)
+    return () => void listeners.delete(listener)
   }
 
   /** Calls `listener` after each re-check that the call survives, for parts that are authorized separately. @returns the unsubscribe function. */
@@ -74,7 +72,7 @@ export class CallAuthorization {
     }
     this.#revocation = denial
     this.release()
-    for (const listener of this.#listeners.splice(0).reverse()) listener(denial)
+    for (const listener of [...(this.#listeners ?? [])].reverse()) listener(denial)
   }
 
   /** The call has ended: it is no longer re-checked. Idempotent. */
@@ -134,7 +132,7 @@ export function whileAuthorized<Result>(
 }
 
 /** Happens when the call is revoked, or when a re-check finds that it has lost a part that is authorized separately. */
-export function interruptionOf({ authorization }: Revocable, hasLostPart: () => boolean): Interruption {
+export function interruptionOf({ authorization }: Revocable, hasLostPart: () => boolean = () => false): Interruption {
   if (!authorization) return () => NOTHING
   return (listener) => {
     if (authorization.revocation !== null || hasLostPart()) {
@@ -155,4 +153,13 @@ export function interruptionOf({ authorization }: Revocable, hasLostPart: () => 
     }
     return unsubscribe
   }
+}
+
+/** Settles as `wait` does, or resolves with null if the interruption comes first. */
+export async function unlessInterrupted<Result>(
+  interruption: Interruption,
+  wait: Promise<Result>,
+): Promise<Result | null> {
+  const { promise, resolve } = withResolvers<null>()
+  return await Promise.race([wait, promise]).finally(interruption(() => resolve(null)))
 }

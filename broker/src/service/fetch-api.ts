@@ -7,7 +7,7 @@ import { FetchAccount, type FetchMemory, type Reservation } from '../runtime/fet
 import type { Live } from '../runtime/live.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { AccessControl } from '../security/access-control.ts'
-import { assertAuthorized } from '../security/call-authorization.ts'
+import { assertAuthorized, interruptionOf, unlessInterrupted } from '../security/call-authorization.ts'
 import type { NamedPartition } from './batch-appender.ts'
 import { type BatchAnswer, BatchFetcher, type BatchRequest } from './batch-fetcher.ts'
 import { invalidField } from './invalid-field.ts'
@@ -175,8 +175,13 @@ export class FetchApi {
     const { quotas } = this.#options
     checkRecordRequest(request)
     const isCounted = quotas.read.isUsed && request.isProbe !== true
-    if (isCounted) await quotas.whenWithin(quotas.read, context)
-    const answers = await this.#rightsTo('read', context).answerAllowed(
+    const rights = this.#rightsTo('read', context)
+    if (isCounted) {
+      // Only when nothing is left to read: naming a denied topic must not be a way around the quota.
+      const hasLostAll = (): boolean => request.queries.every(({ topic }) => rights.refusal(topic) !== null)
+      await unlessInterrupted(interruptionOf(context, hasLostAll), quotas.whenWithin(quotas.read, context))
+    }
+    const answers = await rights.answerAllowed(
       request.queries,
       (queries, isPart, interruption) =>
         this.#records.fetch(context, isPart ? { ...request, queries, maxWaitMs: 0 } : request, interruption),
@@ -217,6 +222,7 @@ export class FetchApi {
     if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const facts = await this.#queries.describe(topic, partition, offset)
+    assertAuthorized(context)
     keepForSending(reservation, sizeOfRecord(facts.record))
     if (quotas.read.isUsed) quotas.read.spend(context, sizeOfRecord(facts.record))
     return facts

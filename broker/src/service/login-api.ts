@@ -131,10 +131,10 @@ export class LoginApi {
     const principal: Principal = { kind: 'User', name: user }
     caller.connection.newcomer?.loggedIn()
     audit.write({ event: 'login', principal: principalText(principal), ...placeOf(caller), details: { mechanism } })
-    const limitMs = rules.sessionMsMax === 0 ? null : clock.nowMs() + rules.sessionMsMax
-    const endsAtMs =
-      limitMs === null || expiresAtMs === null ? (limitMs ?? expiresAtMs) : Math.min(limitMs, expiresAtMs)
-    return this.#newSession({ principal, mechanism, endsAtMs, credential })
+    if (rules.sessionMsMax === 0) return this.#newSession({ principal, mechanism, endsAtMs: expiresAtMs, credential })
+    const renewedEndMs = (): number =>
+      Math.min(clock.nowMs() + rules.sessionMsMax, expiresAtMs ?? Number.POSITIVE_INFINITY)
+    return this.#newSession({ principal, mechanism, endsAtMs: renewedEndMs(), credential, renewedEndMs })
   }
 
   /** Continues the session of an earlier login, which was audited then. @param isLoggedOut ends the session when it returns true. */

@@ -3,7 +3,7 @@
  *
  * A worker that holds a stream is served by the group's coordinator. Other requests are forwarded to it.
  */
-import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../config/topic-config.ts'
 import { PRIORITIES, PRIORITY_COUNT } from '../coordinator/queues/priorities.ts'
 import type { Delivery, DeliveryBudget, JobResult, WorkerOptions } from '../coordinator/queues/queue-types.ts'
@@ -12,7 +12,7 @@ import { internalTopic, isInternalTopic } from '../metadata/topic-name.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { AccessControl } from '../security/access-control.ts'
-import { whileAuthorized } from '../security/call-authorization.ts'
+import { interruptionOf, whileAuthorized } from '../security/call-authorization.ts'
 import type { GroupApi } from './group-api.ts'
 import { invalidField } from './invalid-field.ts'
 import type { CoordinatorRequests } from './queues/coordinator-requests.ts'
@@ -37,6 +37,7 @@ import {
   type TakeRequest,
 } from './queues/queue-messages.ts'
 import type { ScheduleOwners } from './queues/schedule-owners.ts'
+import { cancellableTake, type TakeSender } from './queues/take-cancellation.ts'
 import type { Quotas } from './quotas.ts'
 import { ReadLimit } from './read-limit.ts'
 import { recordBytes, totalRecordBytes } from './record-bytes.ts'
@@ -44,7 +45,7 @@ import type { RequestContext } from './request-context.ts'
 import type { TopicApi } from './topic-api.ts'
 import type { TopicLookup } from './topic-lookup.ts'
 
-export interface QueueApiOptions {
+export interface QueueApiOptions extends TakeSender {
   readonly access: AccessControl
   readonly groups: GroupApi
   readonly topics: TopicApi
@@ -188,7 +189,8 @@ export class QueueApi {
     const { access, quotas } = this.#options
     access.assert(context, 'write', 'topic', request.queue)
     const partition = (await this.#hasPriorities(request.queue)) ? PRIORITIES.normal : null
-    const call = (): Promise<Buffer | null> => this.answers.request(context, request, partition)
+    const call = (): Promise<Buffer | null> =>
+      whileAuthorized(context, this.answers.request(context, request, partition)).catch(markInFlight)
     return await quotas.meterRead(context, call, (response) => response?.length ?? 0)
   }
 
@@ -233,7 +235,7 @@ export class QueueApi {
     return await quotas.meterRead(context, take, sizeOf)
   }
 
-  /** The coordinator keeps waiting for a caller that was revoked or has gone. The jobs that it then hands out are given back. */
+  /** Jobs that are handed out for a caller that was revoked or has gone are given back. */
   async #takeFor(context: RequestContext, request: TakeRequest): Promise<readonly Delivery[]> {
     const { queue, groupId, waitMs } = request
     const giveBack = (deliveries: readonly Delivery[]): void => {
@@ -245,7 +247,11 @@ export class QueueApi {
         this.#ask(SETTLE_JOBS, { queue, groupId, results, mayDeadLetter: false }).catch(() => undefined)
     }
     const { signal } = context
-    const taking = this.#ask(TAKE_JOBS, request, { timeoutMs: TAKE_JOBS.timeoutMs + waitMs })
+    const taking = cancellableTake(
+      this.#options,
+      { groupId, signal, interruption: interruptionOf(context) },
+      (takeId) => this.#ask(TAKE_JOBS, { ...request, takeId }, { timeoutMs: TAKE_JOBS.timeoutMs + waitMs }),
+    )
     const deliveries = await whileAuthorized(context, taking, giveBack)
     if (!signal.aborted) return deliveries
     giveBack(deliveries)
@@ -367,6 +373,13 @@ export class QueueApi {
 export function checkTake(count: number, waitMs: number): void {
   if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
   if (waitMs > WAIT_MS_MAX) throw invalidField('wait_ms', `wait_ms is ${waitMs}; at most ${WAIT_MS_MAX} is allowed`)
+}
+
+/** Clients repeat a call after SESSION_ENDED, which here would put the job twice. */
+function markInFlight(error: unknown): never {
+  if (!isStratalogError(error, 'SESSION_ENDED')) throw error
+  const hint = 'The job may still be processed, but its response is lost. Authenticate again for further requests.'
+  throw new StratalogError(error.code, error.message, { hint, metadata: { inFlight: 'true' } })
 }
 
 function sizeOf(deliveries: readonly Delivery[]): number {

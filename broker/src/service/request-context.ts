@@ -7,6 +7,14 @@ import type { CallAuthorization } from '../security/call-authorization.ts'
 import type { Principal } from '../security/principal.ts'
 
 export { CLUSTER } from '../security/access-control.ts'
+export {
+  assertAuthorized,
+  type CallAuthorization,
+  interruptionOf,
+  revocationOf,
+  unlessInterrupted,
+  whileAuthorized,
+} from '../security/call-authorization.ts'
 export { ANONYMOUS, OWN_PROGRAM, type Principal } from '../security/principal.ts'
 
 /** One per call; a stream has one for its whole life. */

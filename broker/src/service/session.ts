@@ -15,6 +15,8 @@ export interface SessionFacts {
   readonly credential: Credential | null
   /** Only console sessions have a logout. */
   readonly isLoggedOut?: () => boolean
+  /** `endsAtMs` of a session that begins now with the same credentials. Absent where that would be no later. */
+  readonly renewedEndMs?: () => number
 }
 
 export class Session {
@@ -23,6 +25,7 @@ export class Session {
   readonly endsAtMs: number | null
   readonly credential: Credential | null
   readonly #isLoggedOut: (() => boolean) | null
+  readonly #facts: SessionFacts
   readonly #passwords: UserPasswords
   readonly #clock: Pick<Clock, 'nowMs'>
   /** The passwords among which that of the user was found last. */
@@ -34,8 +37,19 @@ export class Session {
     this.endsAtMs = facts.endsAtMs
     this.credential = facts.credential
     this.#isLoggedOut = facts.isLoggedOut ?? null
+    this.#facts = facts
     this.#passwords = passwords
     this.#clock = clock
+  }
+
+  /**
+   * The session of a request that has just presented these credentials. Sessions are cached, so without this a request that arrives just
+   * before `connections.max.reauth.ms` has passed would be revoked although its credentials are valid.
+   */
+  forRequest(): Session {
+    const { renewedEndMs } = this.#facts
+    if (renewedEndMs === undefined) return this
+    return new Session({ ...this.#facts, endsAtMs: renewedEndMs() }, this.#passwords, this.#clock)
   }
 
   /** How long it lasts at most; null for no limit. */

@@ -20,8 +20,8 @@ const RETRY_MS = 100
 const ANSWERS = jsonSerde<unknown>()
 
 /**
- * Errors: JOB_FAILED with the reason when the job went to the dead letters; REQUEST_TIMED_OUT, CANCELLED and NETWORK_EXCEPTION, after which it
- * may be done all the same.
+ * Errors: JOB_FAILED with the reason when the job went to the dead letters; REQUEST_TIMED_OUT, CANCELLED, NETWORK_EXCEPTION and
+ * SESSION_ENDED, after which it may be done all the same.
  */
 export async function requestJob(
   client: Client,

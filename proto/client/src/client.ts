@@ -278,8 +278,10 @@ export class Client implements AsyncDisposable, RpcCaller {
           },
         )
       let outcome = await ask()
-      // The broker refused the call before it did anything; the next one has a new token.
-      if ('error' in outcome && outcome.error.code === 'SESSION_ENDED') outcome = await ask()
+      // The next call has a new token. One that was in flight may have taken effect.
+      const hasExpired =
+        'error' in outcome && outcome.error.code === 'SESSION_ENDED' && !outcome.error.metadata['inFlight']
+      if (hasExpired) outcome = await ask()
       if (only === undefined && !ending.signal.aborted) this.#noteOutcome(outcome, startedMs)
       if ('error' in outcome) throw outcome.error
       if (only === undefined && outcome.broker !== undefined) {

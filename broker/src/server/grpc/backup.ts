@@ -1,6 +1,5 @@
 /** The Backup service. */
 import { BackupService } from '@stratalog/proto'
-import { whileAuthorized } from '../../security/call-authorization.ts'
 import type { BackupApi } from '../../service/backup/backup-api.ts'
 import {
   entryMessage,
@@ -9,6 +8,7 @@ import {
   jobPageMessage,
   queueImportOf,
 } from '../../service/backup/backup-messages.ts'
+import { whileAuthorized } from '../../service/request-context.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 

@@ -1,7 +1,12 @@
 /** The context of a gRPC call. What few calls need is made on first use. */
 import type { Deadline, Metadata } from '@grpc/grpc-js'
-import type { CallAuthorization } from '../../security/call-authorization.ts'
-import { ANONYMOUS, type ClientConnection, type Principal, type RequestContext } from '../../service/request-context.ts'
+import {
+  ANONYMOUS,
+  type CallAuthorization,
+  type ClientConnection,
+  type Principal,
+  type RequestContext,
+} from '../../service/request-context.ts'
 
 export interface ClientCall {
   readonly metadata: Metadata

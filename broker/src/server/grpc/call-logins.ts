@@ -2,9 +2,9 @@
 import { Metadata } from '@grpc/grpc-js'
 import { asStratalogError } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
-import { assertAuthorized, type CallAuthorization } from '../../security/call-authorization.ts'
 import { HeaderLogins } from '../../service/header-logins.ts'
 import type { LoginApi } from '../../service/login-api.ts'
+import { assertAuthorized, type CallAuthorization } from '../../service/request-context.ts'
 import type { Session } from '../../service/session.ts'
 import type { OutboundStream } from '../stream-call.ts'
 import type { CallContext } from './call-context.ts'
@@ -106,7 +106,7 @@ export class CallLogins {
   }
 
   #admit(context: CallContext, session: Session): void {
-    this.#watch(context, session)
+    this.#watch(context, session.forRequest())
     assertAuthorized(context)
   }
 

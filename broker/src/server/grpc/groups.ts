@@ -1,13 +1,12 @@
 /** The Groups service: consumer groups. */
 import { GroupsService, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
-import { whileAuthorized } from '../../security/call-authorization.ts'
 import type { GroupApi, GroupHeartbeat, NamedOffset, TopicPartitions } from '../../service/group-api.ts'
 import type { GroupProgress } from '../../service/group-progress.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { GroupCommit } from '../../service/offset-commits.ts'
 import type { ResetTarget } from '../../service/offset-resets.ts'
 import { groupDetailsMessage, groupListMessage, groupStateName, offsetMessage } from '../../service/peer-requests.ts'
-import type { RequestContext } from '../../service/request-context.ts'
+import { type RequestContext, whileAuthorized } from '../../service/request-context.ts'
 import { errorForClient } from './error-for-client.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
@@ -48,11 +47,8 @@ export function bindGroups(server: GrpcServer, groups: GroupApi): void {
     GroupsService.fetchOffsets,
     async (request, context) => {
       const partitions = request.partitions as TopicPartitions[]
-      const results = await whileAuthorized(
-        context,
-        groups.fetchOffsets(context, request.groupId, memberOf(request), partitions),
-      )
-      return { offsets: results.map(offsetMessage) }
+      const fetching = groups.fetchOffsets(context, request.groupId, memberOf(request), partitions)
+      return { offsets: (await whileAuthorized(context, fetching)).map(offsetMessage) }
     },
     GROUP_REQUEST,
   )

@@ -1,7 +1,7 @@
 /** The Metadata service: the cluster and its topics. */
 import { MetadataService } from '@stratalog/proto'
-import { whileAuthorized } from '../../security/call-authorization.ts'
 import type { ClientServices } from '../../service/client-services.ts'
+import { whileAuthorized } from '../../service/request-context.ts'
 import type { LeaderWait } from '../../service/topic-locator.ts'
 import { brokerMessage, hostMessage, problemMessage, topicsMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'

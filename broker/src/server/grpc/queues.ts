@@ -1,6 +1,5 @@
 /** The Queues service: work queues. */
 import { QueuesService, type stratalog } from '@stratalog/proto'
-import { whileAuthorized } from '../../security/call-authorization.ts'
 import type { QueueApi, WorkStart } from '../../service/queue-api.ts'
 import { jobAnswerOf } from '../../service/queues/answer-messages.ts'
 import {
@@ -10,6 +9,7 @@ import {
   refusalMessages,
   statsMessage,
 } from '../../service/queues/queue-messages.ts'
+import { whileAuthorized } from '../../service/request-context.ts'
 import { chargeResponse } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
@@ -65,7 +65,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
   })
   server.unary(QueuesService.requestJob, async ({ queue, key, value, headers, timeoutMs }, context) => {
     const job = { key: key ?? null, value: value ?? null, headers }
-    const answer = await whileAuthorized(context, queues.request(context, { queue, job, timeoutMs }))
+    const answer = await queues.request(context, { queue, job, timeoutMs })
     return answer === null ? {} : { value: answer }
   })
   server.unary(QueuesService.answerJob, async (request, context) => {

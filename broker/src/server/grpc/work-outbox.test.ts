@@ -52,3 +52,16 @@ test('the loss of a job comes after the job', () => {
     ],
   )
 })
+
+test('withdrawn jobs are not sent, but the acknowledgements beside them are', async () => {
+  const { sent, outbox } = opened()
+  outbox.addJobs([delivery(5)], true)
+  outbox.addTaken(7, [delivery(6)])
+  outbox.addSettled([null])
+  deepEqual(
+    outbox.withdrawJobs().map(({ offset }) => offset),
+    [5, 6],
+  )
+  await nextTurn()
+  deepEqual(sent, [{ jobs: [], aheadCount: 0, taken: [], settledCount: 1, refusals: [] }])
+})

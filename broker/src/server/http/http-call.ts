@@ -3,9 +3,14 @@ import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
 import type { CallMeter } from '../../runtime/call-meter.ts'
-import type { CallAuthorization } from '../../security/call-authorization.ts'
 import { invalidField } from '../../service/invalid-field.ts'
-import { ANONYMOUS, type ClientConnection, type Principal, type RequestContext } from '../../service/request-context.ts'
+import {
+  ANONYMOUS,
+  type CallAuthorization,
+  type ClientConnection,
+  type Principal,
+  type RequestContext,
+} from '../../service/request-context.ts'
 import type { Session } from '../../service/session.ts'
 import { EventStream } from './event-stream.ts'
 import { LastingAnswer } from './lasting-answer.ts'

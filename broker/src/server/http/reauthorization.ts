@@ -1,6 +1,7 @@
 /** Connects HTTP requests to the broker's re-authorization. Operations that stream or wait react to it with `whileAuthorized`. */
-import { assertAuthorized } from '../../security/call-authorization.ts'
+
 import type { Reauthorizer } from '../../service/reauthorizer.ts'
+import { assertAuthorized } from '../../service/request-context.ts'
 import type { Session } from '../../service/session.ts'
 import type { HttpCall } from './http-call.ts'
 
@@ -8,7 +9,7 @@ type Handler = (call: HttpCall, parameters: object, body: unknown) => object | n
 
 /** Watches an authenticated request until it ends. Errors: that of a veto. */
 export function watchCall(reauthorizer: Reauthorizer, call: HttpCall, session: Session): void {
-  const authorization = reauthorizer.watch(call, session)
+  const authorization = reauthorizer.watch(call, session.forRequest())
   call.authorization = authorization
   if (call.signal.aborted) authorization.release()
   else call.signal.addEventListener('abort', () => authorization.release(), { once: true })

@@ -1,7 +1,6 @@
 /** A request that was received and is not yet answered: its handler's context, and then its answer. */
 import type { KafkaReader, RequestHeader } from '@stratalog/kafka'
-import type { CallAuthorization } from '../../security/call-authorization.ts'
-import type { ClientConnection, Principal } from '../../service/request-context.ts'
+import type { CallAuthorization, ClientConnection, Principal } from '../../service/request-context.ts'
 import type { KafkaContext, KafkaHandler } from './handler.ts'
 import type { KafkaAnswer } from './kafka-answer.ts'
 import type { KafkaLogin } from './kafka-login.ts'

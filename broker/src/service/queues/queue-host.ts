@@ -33,6 +33,7 @@ import {
   type TakeRequest,
   type WorkerPermissions,
 } from './queue-messages.ts'
+import { PendingTakes } from './take-cancellation.ts'
 
 export interface QueueHostOptions extends Pick<QueueOptions, 'read' | 'warn'> {
   readonly coordinator: GroupCoordinator
@@ -68,6 +69,7 @@ const PROMPT_DELETION_PART = 1 / 32
 const BACKOFF = { backoffMs: 1000, backoffMaxMs: 60_000 }
 
 export class QueueHost {
+  readonly takes: PendingTakes
   readonly #options: QueueHostOptions
   /** By group and topic id. */
   readonly #hosted = new Map<string, Hosted>()
@@ -83,7 +85,8 @@ export class QueueHost {
     this.#stopSweeping = () => {
       for (const stop of stops) stop()
     }
-    requests.serve(TAKE_JOBS, (request) => this.take(request, null))
+    this.takes = new PendingTakes(requests)
+    requests.serve(TAKE_JOBS, (request) => this.takes.run(request.takeId, ({ signal }) => this.take(request, signal)))
     requests.serve(SETTLE_JOBS, async (request) => {
       return (await this.openToWork(request)).settle(request.results, this.deadLetterCheck(request))
     })
@@ -176,9 +179,10 @@ export class QueueHost {
   /** Jobs whose locks only time ends; none when there is none in time. @param signal ends the wait. */
   async take(
     { lockMs, count, waitMs, bytesMax, ...name }: TakeRequest,
-    signal: AbortSignal | null,
+    signal: AbortSignal,
   ): Promise<readonly Delivery[]> {
     const queue = await this.openToWork(name)
+    if (signal.aborted) return []
     const ended = new AbortController()
     const worker = queue.join({
       ...{ lockMs, isBound: false, deliver: () => undefined, lost: () => undefined },
@@ -187,12 +191,7 @@ export class QueueHost {
       end: (error) => ended.abort(error),
     })
     try {
-      const deliveries = await queue.take(
-        worker,
-        count,
-        waitMs,
-        AbortSignal.any([ended.signal, signal ?? ended.signal]),
-      )
+      const deliveries = await queue.take(worker, count, waitMs, AbortSignal.any([ended.signal, signal]))
       if (ended.signal.aborted) throw ended.signal.reason
       return deliveries
     } finally {

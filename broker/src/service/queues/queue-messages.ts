@@ -32,6 +32,8 @@ export interface SettleRequest extends QueueName, WorkerPermissions {
 export interface TakeRequest extends QueueName, WorkerPermissions {
   /** No further job is added to a response of this size; Infinity = no limit. */
   readonly bytesMax: number
+  /** See take-cancellation.ts. */
+  readonly takeId?: string
   readonly lockMs: number
   readonly count: number
   readonly waitMs: number
@@ -141,15 +143,19 @@ export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
   kind: 'take-jobs',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: ({ queue, groupId, lockMs, count, waitMs, mayDeadLetter, bytesMax }) => {
+    encode: ({ queue, groupId, lockMs, count, waitMs, mayDeadLetter, bytesMax, takeId }) => {
       const writer = v1.TakeJobsRequest.encode({ start: { queue, group: groupId, lockMs }, count, waitMs })
-      const worker = { deadLettersDenied: !mayDeadLetter, bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0 }
+      const worker = {
+        deadLettersDenied: !mayDeadLetter,
+        bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0,
+        takeId: takeId || null,
+      }
       return bytesOf(v1.ForwardedWorker.encode(worker, writer))
     },
     decode: (bytes) => {
       const { start, count, waitMs } = v1.TakeJobsRequest.decode(bytes)
       const { queue, group, lockMs } = v1.WorkStart.create(start ?? {})
-      const { deadLettersDenied, bytesMax } = v1.ForwardedWorker.decode(bytes)
+      const { deadLettersDenied, bytesMax, takeId } = v1.ForwardedWorker.decode(bytes)
       return {
         queue,
         groupId: group,
@@ -158,6 +164,7 @@ export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
         waitMs,
         mayDeadLetter: !deadLettersDenied,
         bytesMax: bytesMax || Number.POSITIVE_INFINITY,
+        takeId,
       }
     },
   },

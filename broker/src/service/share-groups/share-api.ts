@@ -11,13 +11,14 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
 import type { AccessControl } from '../../security/access-control.ts'
+import type { Interruption } from '../../security/call-authorization.ts'
 import { MEMORY_WAIT_MS_MIN } from '../batch-fetcher.ts'
 import type { GroupApi } from '../group-api.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
 import type { FetchablePartition } from '../partition-fetch.ts'
-import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
 import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import { type JobResult, SETTLE_JOBS } from '../queues/queue-messages.ts'
+import { cancellableTake, type TakeSender } from '../queues/take-cancellation.ts'
 import type { Quotas } from '../quotas.ts'
 import type { RequestContext } from '../request-context.ts'
 import { type JobBatches, readJobBatches } from './job-batches.ts'
@@ -29,12 +30,11 @@ export type { ShareMember } from '../../coordinator/share-groups/share-members.t
 export type { JobResult } from '../queues/queue-messages.ts'
 export type { JobRun } from './share-messages.ts'
 
-export interface ShareApiOptions {
+export interface ShareApiOptions extends TakeSender {
   readonly access: AccessControl
   readonly groups: GroupApi
   readonly host: ShareHost
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows' | 'allowsResults'>
-  readonly coordinators: CoordinatorRequests
   readonly registry: {
     get(topic: string, partition: number, topicId?: Uint8Array): FetchablePartition | StratalogError
   }
@@ -173,7 +173,8 @@ export class ShareApi {
   /** Records for a member, which must have the right to the topics; none when there is none in time. Errors: those of the coordinator. */
   async take(
     context: RequestContext,
-    { count, waitMs, ...request }: Omit<TakeShared, 'deadLettersDenied'>,
+    { count, waitMs, ...request }: Omit<TakeShared, 'deadLettersDenied' | 'takeId'>,
+    interruption: Interruption,
   ): Promise<SharedJobs> {
     const { coordinators, deadLetterAccess } = this.#options
     const deadLettersDenied = request.topics
@@ -186,7 +187,10 @@ export class ShareApi {
       waitMs: Math.min(waitMs, WAIT_MS_MAX),
     }
     const timeoutMs = TAKE_SHARED.timeoutMs + limited.waitMs
-    return await coordinators.ask(request.groupId, TAKE_SHARED, limited, { timeoutMs })
+    const { groupId } = request
+    return await cancellableTake(this.#options, { groupId, signal: context.signal, interruption }, (takeId) =>
+      coordinators.ask(groupId, TAKE_SHARED, { ...limited, takeId }, { timeoutMs }),
+    )
   }
 
   /** One for each result: null, LOCK_LOST. Errors: those of the coordinator. */

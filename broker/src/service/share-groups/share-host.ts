@@ -59,7 +59,9 @@ export class ShareHost {
     const { requests, clock } = options
     this.#options = options
     this.#stopSweeping = clock.every(SWEEP_MS, () => this.#sweep())
-    requests.serve(TAKE_SHARED, (request) => this.#take(request))
+    requests.serve(TAKE_SHARED, (request) =>
+      options.queues.takes.run(request.takeId, (end) => this.#take(request, end)),
+    )
   }
 
   get heartbeatIntervalMs(): number {
@@ -177,7 +179,11 @@ export class ShareHost {
     }
   }
 
-  async #take({ groupId, topics: asked, deadLettersDenied = [], count, waitMs }: TakeShared): Promise<SharedJobs> {
+  /** @param found is aborted by the first records, or by a cancellation. */
+  async #take(
+    { groupId, topics: asked, deadLettersDenied = [], count, waitMs }: TakeShared,
+    found: AbortController,
+  ): Promise<SharedJobs> {
     const topics = asked.map(({ queue, partitions }) => {
       const mayDeadLetter = this.#options.queues.deadLetterCheck({
         queue,
@@ -198,8 +204,7 @@ export class ShareHost {
       taken[place] = await takeFrom(queues[place]!, { ...topics[place]!, lockMs, count: left, waitMs: 0 })
       left -= taken[place].length
     }
-    if (left === count) {
-      const found = new AbortController()
+    if (left === count && !found.signal.aborted) {
       const waits = queues.map((queue, i) => takeFrom(queue, { ...topics[i]!, lockMs, count, waitMs }, found))
       for (const [i, deliveries] of (await Promise.all(waits)).entries()) taken[i] = deliveries
     }

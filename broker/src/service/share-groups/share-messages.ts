@@ -7,6 +7,8 @@ export interface TakeShared {
   readonly topics: readonly { readonly queue: string; readonly partitions: readonly number[] }[]
   /** Those of the topics for which the member is not authorized to write dead letters. Release 0.2.0 neither sends nor reads it. */
   readonly deadLettersDenied?: readonly string[] | undefined
+  /** See take-cancellation.ts. */
+  readonly takeId?: string | undefined
   readonly count: number
   /** On top of the request's timeout. */
   readonly waitMs: number
@@ -44,6 +46,7 @@ export const TAKE_SHARED: PeerRequestType<TakeShared, SharedJobs> = {
       groupId: v.string(),
       topics: v.array(v.object({ queue: v.string(), partitions: v.array(v.number()) })),
       deadLettersDenied: v.array(v.string()).optional(),
+      takeId: v.string().optional(),
       count: v.number(),
       waitMs: v.number(),
     }),

@@ -1,10 +1,10 @@
 /** Work queues, for programs with nothing but HTTP. No connection holds a job here: only time ends its lock. */
 
 import type { Job, QueuesOperations } from '@stratalog/proto/http-api'
-import { whileAuthorized } from '../../../security/call-authorization.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { PRIORITIES } from '../../../service/queue-api.ts'
 import type { Delivery, JobResult } from '../../../service/queues/queue-messages.ts'
+import { whileAuthorized } from '../../../service/request-context.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
 import { recordAsJson } from './records/record-json.ts'
@@ -94,7 +94,7 @@ async function requestJob(
 ): Promise<null> {
   const job = { key: keyOf(key), value: await whileAuthorized(call, call.readBody()), headers: [] }
   await queues.ensure(call, queue, false)
-  const answer = await whileAuthorized(call, queues.request(call, { queue, job, timeoutMs }))
+  const answer = await queues.request(call, { queue, job, timeoutMs })
   call.send(200, { 'content-type': 'application/octet-stream' }, answer ?? Buffer.alloc(0))
   return null
 }

@@ -5,9 +5,9 @@
  */
 import { type Draft, Fetch, type FetchRequest, type FetchResponse, KAFKA_ERRORS } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import { revocationOf } from '../../../security/call-authorization.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { BatchQuery, PartitionBatches } from '../../../service/partition-fetch.ts'
+import { revocationOf } from '../../../service/request-context.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { isolationOf } from '../isolation.ts'

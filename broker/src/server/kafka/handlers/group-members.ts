@@ -1,8 +1,8 @@
 /** JoinGroup, SyncGroup, Heartbeat, LeaveGroup: members of groups that assign their partitions among themselves. */
 import { Heartbeat, JoinGroup, KAFKA_ERRORS, LeaveGroup, SyncGroup } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import { revocationOf, whileAuthorized } from '../../../security/call-authorization.ts'
 import type { ClassicGroupApi, ClassicIdentity } from '../../../service/classic-group-api.ts'
+import { revocationOf, whileAuthorized } from '../../../service/request-context.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 

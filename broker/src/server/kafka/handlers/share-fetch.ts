@@ -16,9 +16,9 @@ import {
   type ShareFetchRequest,
   type ShareFetchResponse,
 } from '@stratalog/kafka'
-import { isStratalogError, messageOf, type StratalogError, withResolvers } from '@stratalog/proto'
-import { interruptionOf, revocationOf } from '../../../security/call-authorization.ts'
+import { isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
+import { interruptionOf, revocationOf, unlessInterrupted } from '../../../service/request-context.ts'
 import type { JobBatches } from '../../../service/share-groups/job-batches.ts'
 import type { JobResult } from '../../../service/share-groups/share-api.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
@@ -182,7 +182,7 @@ class ShareRequest {
     return { errorCode: kafkaErrorCode(revocation), errorMessage: revocation.message }
   }
 
-  /** Waits for records and adds them to the session. If the member loses its access first, they are given back when they arrive. */
+  /** Waits for records and adds them to the session. If the member loses its access first, any that still arrive are given back. */
   async #acquire(
     session: ShareSession,
     topics: readonly ReadableTopic[],
@@ -192,7 +192,9 @@ class ShareRequest {
     const { shares } = this.#services
     const { groupId } = session
     const asked = topics.map(({ name, partitions }) => ({ queue: name, partitions }))
-    const taking = shares.take(this.#context, { groupId, topics: asked, count, waitMs })
+    const hasLostTopic = (): boolean => topics.some(({ topicId }) => this.#denialOf(topicId) !== null)
+    const interruption = interruptionOf(this.#context, hasLostTopic)
+    const taking = shares.take(this.#context, { groupId, topics: asked, count, waitMs }, interruption)
     const addTo = (holder: ShareSession, taken: Awaited<typeof taking>): void => {
       const lockedUntilMs = shares.nowMs() + taken.lockMs
       holder.lockMs = taken.lockMs
@@ -200,10 +202,7 @@ class ShareRequest {
         for (const run of runs) holder.add(topics[i]!.topicId, run, epoch, lockedUntilMs)
       }
     }
-    const hasLostTopic = (): boolean => topics.some(({ topicId }) => this.#denialOf(topicId) !== null)
-    const interrupted = withResolvers<null>()
-    const stopListening = interruptionOf(this.#context, hasLostTopic)(() => interrupted.resolve(null))
-    const taken = await Promise.race([taking, interrupted.promise]).finally(stopListening)
+    const taken = await unlessInterrupted(interruption, taking)
     if (taken !== null) {
       addTo(session, taken)
       return

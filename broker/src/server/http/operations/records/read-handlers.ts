@@ -1,8 +1,8 @@
 /** Reads a partition forwards, searches a topic backwards, and shows how much there is when. */
 import type { RecordsOperations } from '@stratalog/proto/http-api'
-import { whileAuthorized } from '../../../../security/call-authorization.ts'
 import type { FetchApi } from '../../../../service/fetch-api.ts'
 import { decodeRecords } from '../../../../service/peer-requests.ts'
+import { whileAuthorized } from '../../../../service/request-context.ts'
 import { apiErrorOf } from '../../error-answer.ts'
 import type { Handlers } from '../../handlers.ts'
 import { readPosition, readTime } from './read-position.ts'

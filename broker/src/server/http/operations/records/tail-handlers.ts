@@ -1,9 +1,9 @@
 /** Sends all records of a topic from a position on, as fast as the client takes them. */
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
-import { assertAuthorized, whileAuthorized } from '../../../../security/call-authorization.ts'
 import type { FetchApi } from '../../../../service/fetch-api.ts'
 import type { RecordTail, TailPiece } from '../../../../service/record-search/record-tail.ts'
+import { assertAuthorized, whileAuthorized } from '../../../../service/request-context.ts'
 import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
 import { recordAsJson } from './record-json.ts'

@@ -7,9 +7,9 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
-import { whileAuthorized } from '../../../../security/call-authorization.ts'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce-api.ts'
+import { whileAuthorized } from '../../../../service/request-context.ts'
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-answer.ts'
 import type { Handlers } from '../../handlers.ts'
 import { readNewRecords } from './new-records.ts'

@@ -1,10 +1,10 @@
 /** Writes the body of a request as one record: a file, or what another system posts and nobody can change, such as a webhook. */
 import type { IncomingMessage } from 'node:http'
 import type { WriteValueParameters, WrittenRecord } from '@stratalog/proto/http-api'
-import { whileAuthorized } from '../../../../security/call-authorization.ts'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce-api.ts'
+import { whileAuthorized } from '../../../../service/request-context.ts'
 import type { HttpCall } from '../../http-call.ts'
 import { decodedBase64 } from './new-records.ts'
 import { writtenRecord } from './record-json.ts'
