@@ -198,6 +198,11 @@ export class Broker {
     return { usedBytes, waitingCount }
   }
 
+  /** Calls, streams and Kafka connections that are re-authorized when access changes. */
+  get watchedCallCount(): number {
+    return this.#core.clients.login.reauthorizer.openCount
+  }
+
   /** Client connections now open. */
   get connectionCount(): number {
     return this.#server.connectionCount

@@ -6,13 +6,15 @@ import type {
   BrokerOperations,
   ClusterOperations,
   GroupsOperations,
+  QueuesOperations,
   RecordsOperations,
   TopicsOperations,
 } from '@stratalog/proto/http-api'
 import { callDescribed, ROUTES } from './described-api.ts'
 import type { HttpAnswer } from './http-request.ts'
 
-type Operations = AccessOperations &
+type Operations = QueuesOperations &
+  AccessOperations &
   BrokerOperations &
   ClusterOperations &
   GroupsOperations &

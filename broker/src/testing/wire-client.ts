@@ -160,9 +160,18 @@ export class WireClient implements Disposable {
   watch<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     request: RequestIn,
+    headers: Readonly<Record<string, string>> = {},
   ): WireStream<never, ResponseOut> {
     const { path, requestSerialize, responseDeserialize } = method
-    return new WireStream(this.#client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request))
+    return new WireStream(
+      this.#client.makeServerStreamRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        request,
+        Metadata.fromHttp2Headers(headers),
+      ),
+    )
   }
 
   [Symbol.dispose](): void {

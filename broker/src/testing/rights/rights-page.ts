@@ -22,11 +22,29 @@ The setting \`rights\` of the [brokers](config.md#rights) says whether clients m
 
 - A topic that a client may not describe is refused in the same way whether it exists or not.
 - A request about several topics or groups is refused for those alone that the client has no right to.
-- A change of the ACLs holds for open streams, too: a partition that the client may no longer read ends with the error before anything
-  more of it is sent, and the stream goes on.
 - A group member that subscribes by a pattern is not told of matching topics that it may not describe. They stay unread if they are
   assigned to it.
 - Who may describe a topic, but not its settings, sees \`max.message.bytes\` alone, which producers need.
+
+## Revocation
+
+A broker re-authorizes its open streams and waiting requests as soon as it applies a change of ACLs or users, and when a token or a client
+certificate expires. From then on it delivers nothing more; data that it has already handed to the network may still arrive. A write that was
+already accepted is completed. \`super.users\` changes only with a restart, which ends everything that is open.
+
+| Open operation | A permission is lost | The user is removed, the password changes, or the token expires |
+|---|---|---|
+| gRPC fetch, produce and metadata streams; \`FetchRecords\` | \`TOPIC_AUTHORIZATION_FAILED\` for the topic; other topics continue | \`SESSION_ENDED\`; a data connection is closed |
+| gRPC \`Work\`, \`TakeJobs\`, \`RequestJob\`, \`Heartbeat\` and other waits | the call fails with the authorization error | \`SESSION_ENDED\` |
+| Kafka \`Fetch\`, \`ShareFetch\`, \`JoinGroup\`, \`SyncGroup\` | an immediate response with the authorization error | an immediate response without records (\`REBALANCE_IN_PROGRESS\` for groups), then the connection is closed; after an expiry the client may re-authenticate instead |
+| HTTP long polls and \`records.ndjson\` uploads | 403 | 401 |
+| Other HTTP uploads | 403 when the body is complete | 401 |
+| Server-sent events, \`records.ndjson\` downloads, WebSockets | a last event, line or message with the error | the same, with \`SESSION_ENDED\` |
+
+- After \`SESSION_ENDED\` the Node clients authenticate again. If that fails, they report \`SASL_AUTHENTICATION_FAILED\` and stop.
+- Jobs that a revoked worker had received are redelivered and have used an attempt. Jobs that it had not received do not count against \`queue.attempts\`.
+- A request to a queue whose caller is revoked stays in the queue; only its response is lost. The client does not repeat it. Use tokens that
+  outlive the longest request.
 
 ## What each request needs
 

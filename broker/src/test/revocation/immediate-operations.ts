@@ -1,0 +1,52 @@
+/**
+ * The operations that need no revocation case. They are authorized when they begin, and wait only for the cluster to carry them out: a
+ * change that was authorized is completed and acknowledged.
+ *
+ * An operation that streams, or waits for records, jobs or other clients, does not belong here. It needs a case.
+ */
+
+function names(text: string): readonly string[] {
+  return text.trim().split(/\s+/)
+}
+
+export const IMMEDIATE_GRPC: readonly string[] = names(`
+  Admin.CreateTopic Admin.DeleteTopic Admin.AlterTopicConfig Admin.AddPartitions Admin.DeleteRecords
+  Admin.DescribeTopicConfig Admin.DescribePartitions Admin.MovePartition Admin.CancelMove Admin.TransferLeader
+  Admin.DrainBroker Admin.DecommissionBroker Admin.DescribeQuorum Admin.UpgradeCluster Admin.DescribeBalance
+  Admin.ChangeBalance Admin.SetPassword Admin.RemoveUser Admin.ListUsers Admin.ExportUsers Admin.CreateAcls
+  Admin.DeleteAcls Admin.ListAcls Admin.SetQuotas Admin.ListQuotas Admin.DescribeBrokerConfig
+  Admin.AlterBrokerConfig Backup.ImportGroupState Backup.ImportDelayedJobs Backup.ExportSettings Fetch.ListOffsets
+  Fetch.PlanSplits Groups.FindCoordinator Groups.CommitOffsets Groups.CommitGroups Groups.DeleteOffsets
+  Groups.DeleteGroup Groups.ListGroups Groups.DescribeGroup Groups.ResetOffsets Metadata.DescribeCluster
+  Metadata.DescribeHosts Produce.InitProducerId Produce.RestoreBatches Queues.CreateQueue Queues.SettleJobs
+  Queues.CancelJob Queues.AnswerJob Queues.DescribeQueue Queues.PurgeQueue Transactions.End Transactions.List
+  Transactions.Abort Transactions.Init Health.Check
+`)
+
+export const IMMEDIATE_KAFKA: readonly string[] = names(`
+  DescribeAcls CreateAcls DeleteAcls ApiVersions DescribeConfigs AlterConfigs IncrementalAlterConfigs
+  ListConfigResources ConsumerGroupHeartbeat ConsumerGroupDescribe Heartbeat LeaveGroup OffsetCommit OffsetFetch
+  OffsetDelete FindCoordinator ListGroups DescribeGroups DeleteGroups Metadata DescribeCluster
+  DescribeTopicPartitions ListOffsets OffsetForLeaderEpoch DeleteRecords Produce InitProducerId
+  DescribeClientQuotas AlterClientQuotas ListPartitionReassignments AlterPartitionReassignments ElectLeaders
+  DescribeLogDirs DescribeQuorum SaslHandshake SaslAuthenticate ShareAcknowledge ShareGroupHeartbeat
+  ShareGroupDescribe DescribeShareGroupOffsets AlterShareGroupOffsets DeleteShareGroupOffsets CreateTopics
+  DeleteTopics CreatePartitions ListTransactions DescribeTransactions DescribeProducers WriteTxnMarkers EndTxn
+  AddPartitionsToTxn AddOffsetsToTxn TxnOffsetCommit DescribeUserScramCredentials AlterUserScramCredentials
+`)
+
+export const IMMEDIATE_HTTP: readonly string[] = names(`
+  describeSession logIn logOut listUsers setPassword removeUser listAcls createAcls deleteAcls checkAccess
+  listQuotas changeQuotas describeBalance startBalancing pauseBalancing resumeBalancing isLive isReady readMetrics
+  describeApi describeCluster listChanges readHistory listTrends describeQuorum upgradeCluster drainBroker
+  undrainBroker decommissionBroker keepBroker listGroups describeGroup deleteGroup resetOffsets deleteOffsets
+  describeQueue cancelJob purgeQueue endJob retryJob failJob extendJob readActivity describeSharedSettings
+  changeSharedSettings describeBrokerSettings changeBrokerSettings listTopics createTopic describeTopic deleteTopic
+  describeTopicSettings changeTopicSettings listTopicGroups listPartitions addPartitions describePartition
+  transferLeadership movePartition cancelMove deleteRecords
+`)
+
+/** Operations whose schema suggests a stream or a wait, and why they need no case. */
+export const EXEMPT: Readonly<Record<string, string>> = {
+  'Health.Watch': 'needs no authentication',
+}

@@ -1,0 +1,125 @@
+/** The Kafka APIs that wait. */
+import {
+  Fetch,
+  Heartbeat,
+  JoinGroup,
+  KAFKA_ERRORS,
+  kafkaErrorName,
+  Metadata,
+  ShareFetch,
+  SyncGroup,
+} from '@stratalog/kafka'
+import type { KafkaWireClient } from '../../testing/kafka-wire-client.ts'
+import { waitFor } from '../../testing/wire-client.ts'
+import { ADMIN_CREDENTIALS, LONG_WAIT_MS, type Opened, type RevocationCase, type Scene } from './scene.ts'
+
+const BYTES = 1_000_000
+/** The last version in which a new member joins with one request. */
+const JOIN_VERSION = 3
+
+/** Kafka has no error for the end of a session: the response is empty or retriable, and the connection serves nothing more. */
+function opened(client: KafkaWireClient, errorCode: Promise<number>): Opened {
+  const judge = async (code: number): Promise<string> => {
+    if (code !== 0 && code !== KAFKA_ERRORS.REBALANCE_IN_PROGRESS) return kafkaErrorName(code)
+    return await client.call(Metadata, 12, { topics: [] }).then(
+      () => 'a connection that is still served',
+      () => 'SESSION_ENDED',
+    )
+  }
+  return { outcome: errorCode.then(judge, String) }
+}
+
+function join(client: KafkaWireClient, groupId: string, memberId = '') {
+  const timeouts = { sessionTimeoutMs: LONG_WAIT_MS, rebalanceTimeoutMs: LONG_WAIT_MS }
+  const protocols = [{ name: 'any', metadata: Buffer.alloc(0) }]
+  return client.call(JoinGroup, JOIN_VERSION, { groupId, memberId, protocolType: 'test', protocols, ...timeouts })
+}
+
+/** Founds the group with a leader that then stays silent. */
+async function startLeader(scene: Scene) {
+  const leader = await scene.kafka(ADMIN_CREDENTIALS)
+  const { memberId, generationId } = await join(leader, scene.name)
+  const identity = { groupId: scene.name, memberId, generationId }
+  await leader.call(SyncGroup, 3, identity)
+  return { leader, identity }
+}
+
+export async function prepareShareFetch(scene: Scene): Promise<() => Opened> {
+  const client = await scene.kafka()
+  const { topicId } = (await client.call(Metadata, 12, { topics: [{ name: scene.name }] })).topics[0]!
+  const fetch = (shareSessionEpoch: number, maxWaitMs: number) =>
+    client.call(ShareFetch, 2, {
+      groupId: scene.name,
+      memberId: 'm',
+      shareSessionEpoch,
+      maxWaitMs,
+      maxBytes: BYTES,
+      maxRecords: 10,
+      topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }],
+    })
+  await fetch(0, 0)
+  return () => {
+    const response = fetch(1, LONG_WAIT_MS)
+    return opened(
+      client,
+      response.then(({ errorCode, responses }) => errorCode || (responses[0]?.partitions[0]?.errorCode ?? 0)),
+    )
+  }
+}
+
+export const KAFKA_CASES: readonly RevocationCase[] = [
+  {
+    operation: Fetch.name,
+    needs: ['topic'],
+    prepare: async (scene) => {
+      const client = await scene.kafka()
+      // One record is there, but not `minBytes`: the broker holds it while it waits.
+      await scene.write('held')
+      const topics = [{ topic: scene.name, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: BYTES }] }]
+      const fetch = async (): Promise<number> => {
+        const { responses } = await client.call(Fetch, 12, {
+          maxWaitMs: LONG_WAIT_MS,
+          minBytes: 1000,
+          maxBytes: BYTES,
+          topics,
+        })
+        const { errorCode, records } = responses[0]!.partitions[0]!
+        if (records?.length) throw new Error('records were delivered')
+        return errorCode
+      }
+      return () => opened(client, fetch())
+    },
+  },
+  { operation: ShareFetch.name, needs: ['topic', 'group'], takesJobs: true, prepare: prepareShareFetch },
+  {
+    operation: JoinGroup.name,
+    needs: ['group'],
+    prepare: async (scene) => {
+      await startLeader(scene)
+      const client = await scene.kafka()
+      return () =>
+        opened(
+          client,
+          join(client, scene.name).then(({ errorCode }) => errorCode),
+        )
+    },
+  },
+  {
+    operation: SyncGroup.name,
+    needs: ['group'],
+    prepare: async (scene) => {
+      const { leader, identity } = await startLeader(scene)
+      const client = await scene.kafka()
+      const joining = join(client, scene.name)
+      await waitFor(async () => (await leader.call(Heartbeat, 3, identity)).errorCode !== 0, 'a rebalance')
+      await join(leader, scene.name, identity.memberId)
+      const { memberId, generationId } = await joining
+      const sync = () => client.call(SyncGroup, 3, { groupId: scene.name, memberId, generationId })
+      return () =>
+        opened(
+          client,
+          sync().then(({ errorCode }) => errorCode),
+        )
+    },
+  },
+]

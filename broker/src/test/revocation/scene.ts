@@ -1,0 +1,164 @@
+/** The parts of the revocation test: a secured broker, a user with every permission, and what a case sees of them. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
+import { isStratalogError } from '@stratalog/proto'
+import { ApiClient } from '../../testing/api-client.ts'
+import { basicLogin, requestHttp } from '../../testing/http-request.ts'
+import { KafkaWireClient } from '../../testing/kafka-wire-client.ts'
+import type { TestBroker } from '../../testing/test-broker.ts'
+import { TokenIssuer } from '../../testing/token-issuer.ts'
+import { WireClient } from '../../testing/wire-client.ts'
+
+export type Resource = 'topic' | 'group' | 'cluster'
+export type Headers = Readonly<Record<string, string>>
+export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string }
+
+/** An operation that is open. `outcome` is the name of the error that ends it, or a description of what happened instead. */
+export interface Opened {
+  readonly outcome: Promise<string>
+}
+
+export interface RevocationCase {
+  /** A gRPC path, the name of a Kafka API, or the id of an HTTP operation. */
+  readonly operation: string
+  readonly variant?: string
+  /** A denial on each of these must end it. The end of its session always must. */
+  readonly needs: readonly Resource[]
+  /** Whether it waits for jobs, which others must then get with their first attempt. */
+  readonly takesJobs?: true
+  /** Whether its connection accepts no passwords. */
+  readonly needsToken?: true
+  /** @returns the function that opens exactly one call. */
+  prepare(scene: Scene): Promise<() => Opened | Promise<Opened>>
+}
+
+export const ADMIN_CREDENTIALS: Credentials = { user: 'admin', password: 'secret' }
+export const ADMIN: Headers = basicLogin('admin', 'secret')
+/** Longer than the test's timeout. */
+export const LONG_WAIT_MS = 60_000
+export const ISSUER: TokenIssuer = new TokenIssuer()
+/** With the quota of {@link Scene.exhaustQuotas}, the next call waits for 25 s. */
+const QUOTA = { bytesPerSecond: 100, spentBytes: 3500 }
+
+export async function securedSettings(t: TestContext): Promise<Record<string, string | number | boolean>> {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-revocation-'))
+  t.after(() => rm(directory, { recursive: true, force: true }))
+  await writeFile(join(directory, 'password'), 'secret')
+  await writeFile(join(directory, 'keys'), ISSUER.keys)
+  return {
+    auth: 'required',
+    rights: 'on',
+    'super.users': 'User:admin',
+    'super.password.file': join(directory, 'password'),
+    'reflection.enabled': true,
+    'group.initial.rebalance.delay.ms': 0,
+    'offsets.topic.partitions': 1,
+    ...ISSUER.settings(join(directory, 'keys')),
+  }
+}
+
+export async function setAcl(
+  admin: ApiClient,
+  permission: 'allow' | 'deny',
+  resources: readonly Resource[],
+): Promise<void> {
+  const acls = resources.map((resourceType) => {
+    const resourceName = resourceType === 'cluster' ? 'kafka-cluster' : '*'
+    const who = { principal: 'User:alice', host: '*', permission }
+    return { ...who, pattern: 'literal', operation: 'all', resourceType, resourceName } as const
+  })
+  await admin.ask('createAcls', {}, { acls })
+}
+
+export function outcomeOf(call: Promise<unknown>): Promise<string> {
+  return call.then(() => 'a response', nameOf)
+}
+
+export function nameOf(error: unknown): string {
+  return isStratalogError(error) ? error.code : String(error)
+}
+
+/** One for each case. */
+export class Scene {
+  readonly broker: TestBroker
+  /** Of its topic, its group and its client id. */
+  readonly name: string
+  /** Of the user. */
+  readonly headers: Headers
+  readonly admin: ApiClient
+  readonly grpc: WireClient
+  kafkaConnectionCount = 0
+  /** Set once the broker has applied the revocation, or the test has ended. */
+  isRevoked = false
+  readonly #credentials: Credentials
+  readonly #cleanups: (() => void)[] = []
+
+  constructor(broker: TestBroker, name: string, credentials: Credentials) {
+    this.broker = broker
+    this.name = name
+    this.#credentials = credentials
+    const authorization =
+      'token' in credentials
+        ? { authorization: `Bearer ${credentials.token}` }
+        : basicLogin(credentials.user, credentials.password)
+    this.headers = { ...authorization, 'x-client-id': name }
+    this.admin = new ApiClient(broker.bootstrap, ADMIN)
+    this.grpc = new WireClient(broker.bootstrap, { 'grpc.primary_user_agent': name })
+    this.defer(() => this.grpc[Symbol.dispose]())
+  }
+
+  defer(cleanup: () => void): void {
+    this.#cleanups.push(cleanup)
+  }
+
+  close(): void {
+    this.isRevoked = true
+    for (const cleanup of this.#cleanups.splice(0)) cleanup()
+  }
+
+  /** An authenticated connection. */
+  async kafka(credentials: Credentials = this.#credentials): Promise<KafkaWireClient> {
+    const client = await KafkaWireClient.connect(this.broker.bootstrap)
+    this.defer(() => client[Symbol.dispose]())
+    const [mechanism, message] =
+      'token' in credentials
+        ? ['OAUTHBEARER', `n,,\x01auth=Bearer ${credentials.token}\x01\x01`]
+        : ['PLAIN', `\0${credentials.user}\0${credentials.password}`]
+    await client.call(SaslHandshake, 1, { mechanism })
+    await client.call(SaslAuthenticate, 2, { authBytes: Buffer.from(message) })
+    this.kafkaConnectionCount++
+    return client
+  }
+
+  async write(value: string, headers: Headers = ADMIN): Promise<void> {
+    const request = { method: 'POST', headers, body: value }
+    const { status, text } = await requestHttp(this.broker.bootstrap, `/v1/topics/${this.name}/value`, request)
+    if (status !== 200) throw new Error(text)
+  }
+
+  /** Makes the user's next read or write wait. */
+  async exhaustQuotas(): Promise<void> {
+    const quotas = ['producer_byte_rate', 'consumer_byte_rate'].map((key) => ({
+      clientId: this.name,
+      key,
+      value: QUOTA.bytesPerSecond,
+    }))
+    await this.admin.ask('changeQuotas', {}, { quotas })
+    await this.write('x'.repeat(QUOTA.spentBytes), this.headers)
+    const reader = new ApiClient(this.broker.bootstrap, this.headers)
+    await reader.ask('readRecords', { topic: this.name, partition: 0, from: 'earliest' })
+  }
+
+  /** Keeps a call open whose wait the broker limits to seconds, by repeating it. */
+  async repeat(call: () => Promise<unknown>): Promise<string> {
+    for (let isFirst = true; ; isFirst = false) {
+      const outcome = await outcomeOf(call())
+      // The revocation came between two calls.
+      if (outcome === 'SASL_AUTHENTICATION_FAILED' && !isFirst) return 'SESSION_ENDED'
+      if (outcome !== 'a response' || this.isRevoked) return outcome
+    }
+  }
+}
