@@ -56,6 +56,8 @@ const client = createClient({ bootstrap: cluster.bootstrap })
 await useTopics(client)
 await useQueue(client)
 await client.close()
+// The HTTP framework is loaded by the first request.
+assert.equal((await fetch(`http://${cluster.brokers[0].bootstrap}/v1/topics`)).status, 200)
 await cluster[Symbol.asyncDispose]()
 
 const embedded = await embed()
