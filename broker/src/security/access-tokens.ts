@@ -26,6 +26,7 @@ export class AccessTokens {
   readonly #stopRefreshing: () => void
   /** Null until the first read has succeeded. */
   #keys: TokenKeySet | null = null
+  #document = ''
   #reading: Promise<void> | null = null
   #readAtMs = Number.NEGATIVE_INFINITY
 
@@ -33,6 +34,11 @@ export class AccessTokens {
     this.#options = options
     this.#stopRefreshing = options.clock.every(options.refreshMs, () => void this.#readKeys())
     void this.#readKeys()
+  }
+
+  /** Changes when the issuer's keys do. */
+  get version(): object | null {
+    return this.#keys
   }
 
   async check(token: string): Promise<TokenResult> {
@@ -59,7 +65,9 @@ export class AccessTokens {
       this.#readAtMs = clock.monotonicMs()
       try {
         const [document, { TokenKeySet }] = await Promise.all([readKeys(), import('./json-web-token.ts')])
+        if (this.#keys !== null && document === this.#document) return
         this.#keys = new TokenKeySet(document)
+        this.#document = document
       } catch (error) {
         const reason = messageOf(error)
         logger.warn({ reason, knownKeys: this.#keys?.size ?? 0 }, 'the keys of access tokens cannot be read')

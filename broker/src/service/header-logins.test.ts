@@ -4,6 +4,8 @@ import { isStratalogError } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { TestLogins } from '../testing/logins.ts'
 import { memoryConnection } from '../testing/memory-stream-call.ts'
+import { TokenIssuer } from '../testing/token-issuer.ts'
+import { waitFor } from '../testing/wire-client.ts'
 import { HeaderLogins } from './header-logins.ts'
 import type { LoginRules } from './login-api.ts'
 import type { ClientConnection } from './request-context.ts'
@@ -73,4 +75,18 @@ test('passwords are taken over TLS, or from the same host', async () => {
   await assert.rejects(async () => await open.sessionOf(header), refused(/over TLS only/))
   const encrypted = await start({}, { ...distant, isEncrypted: true })
   assert.equal((await encrypted.sessionOf(header)).principal.name, 'alice')
+})
+
+test('a remembered token is rejected once its key is withdrawn', async (t) => {
+  let issuer = new TokenIssuer()
+  const rules = { issuer: 'https://issuer.example', audiences: ['stratalog'], userClaim: 'sub', clockSkewMs: 1000 }
+  const tokens = { ...rules, refreshMs: 20, readKeys: async () => issuer.keys }
+  const { logins, sessionOf } = await start({ tokens, mechanisms: ['OAUTHBEARER'] })
+  t.after(() => logins.api.close())
+  const header = `Bearer ${issuer.tokenFor('service')}`
+  for (const _ of ['verified', 'remembered']) assert.equal((await sessionOf(header)).principal.name, 'service')
+  const { tokenKeysVersion } = logins.api
+  issuer = new TokenIssuer('second')
+  await waitFor(() => logins.api.tokenKeysVersion !== tokenKeysVersion, 'the refresh of the keys')
+  await assert.rejects(async () => await sessionOf(header), refused(/unknown key/))
 })

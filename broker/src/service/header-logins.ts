@@ -19,6 +19,8 @@ interface Remembered {
   /** A promise while it is being checked. */
   session: Session | Promise<Session>
   untilMs: number
+  /** A token is verified again after the keys have changed: its key may have been withdrawn. */
+  readonly tokenKeysVersion: object | null
 }
 
 export class HeaderLogins {
@@ -55,7 +57,8 @@ export class HeaderLogins {
       return this.#fail(caller, 'none', new LoginError('too many logins at a time over one connection'))
     }
     const session = this.#logIn(caller, header)
-    const entry: Remembered = { session, untilMs: this.#clock.monotonicMs() + REMEMBERED_MS }
+    const { tokenKeysVersion } = this.#logins
+    const entry: Remembered = { session, untilMs: this.#clock.monotonicMs() + REMEMBERED_MS, tokenKeysVersion }
     headers.set(key, entry)
     session.then(
       (known) => {
@@ -75,7 +78,8 @@ export class HeaderLogins {
     return headers
   }
 
-  #isValid({ session, untilMs }: Remembered): boolean {
+  #isValid({ session, untilMs, tokenKeysVersion }: Remembered): boolean {
+    if (tokenKeysVersion !== this.#logins.tokenKeysVersion) return false
     return !(session instanceof Promise) && !session.isOver && this.#clock.monotonicMs() < untilMs
   }
 

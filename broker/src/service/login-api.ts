@@ -84,6 +84,11 @@ export class LoginApi {
     return this.#options.rules.auth === 'off'
   }
 
+  /** Changes when the keys of access tokens do. */
+  get tokenKeysVersion(): object | null {
+    return this.#tokens?.version ?? null
+  }
+
   /** Whether everybody must log in, or have a certificate. */
   get isRequired(): boolean {
     return this.#options.rules.auth === 'required'

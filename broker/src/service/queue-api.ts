@@ -235,7 +235,7 @@ export class QueueApi {
     return await quotas.meterRead(context, take, sizeOf)
   }
 
-  /** Jobs that are handed out for a caller that was revoked or has gone are given back. */
+  /** Jobs are given back if the caller was revoked, has gone, or has lost the permission for dead letters that its request states. */
   async #takeFor(context: RequestContext, request: TakeRequest): Promise<readonly Delivery[]> {
     const { queue, groupId, waitMs } = request
     const giveBack = (deliveries: readonly Delivery[]): void => {
@@ -247,13 +247,14 @@ export class QueueApi {
         this.#ask(SETTLE_JOBS, { queue, groupId, results, mayDeadLetter: false }).catch(() => undefined)
     }
     const { signal } = context
+    const isOutdated = (): boolean => request.mayDeadLetter && !this.#options.deadLetterAccess.allows(context, queue)
     const taking = cancellableTake(
       this.#options,
-      { groupId, signal, interruption: interruptionOf(context) },
+      { groupId, signal, interruption: interruptionOf(context, isOutdated) },
       (takeId) => this.#ask(TAKE_JOBS, { ...request, takeId }, { timeoutMs: TAKE_JOBS.timeoutMs + waitMs }),
     )
     const deliveries = await whileAuthorized(context, taking, giveBack)
-    if (!signal.aborted) return deliveries
+    if (!signal.aborted && !isOutdated()) return deliveries
     giveBack(deliveries)
     return []
   }

@@ -213,8 +213,10 @@ test('only an allowed origin passes the preflight, and it can read errors', LIMI
   assert.match(String(headers['access-control-allow-methods']), /PATCH/)
   const foreign = await preflight('https://other.example')
   assert.deepEqual([foreign.status, foreign.headers['access-control-allow-origin']], [403, undefined])
-  for (const path of ['/v1/nothing', '/v1/topics/missing', '/v1/events', '/metrics']) {
-    assert.equal((await send(path, { headers: { origin: PAGE } })).headers['access-control-allow-origin'], PAGE, path)
+  for (const path of ['/v1/nothing', '/v1/topics/missing', '/v1/topics/%zz', '/v1/events', '/metrics']) {
+    const { headers } = await send(path, { headers: { origin: PAGE } })
+    assert.equal(headers['access-control-allow-origin'], PAGE, path)
+    assert.match(String(headers['vary']), /Origin/, path)
   }
 })
 

@@ -290,3 +290,19 @@ test('schedules run only while their owner may write, and backups keep the owner
     ['alice', 'alice', 'alice'],
   )
 })
+
+test('a waiting take ends without jobs when its permission for dead letters is withdrawn', TIMEOUT, async () => {
+  const permissions = ['write topic withdrawn.dead', 'create topic withdrawn.dead']
+  await createTopic('withdrawn', ...permissions)
+  await admin('DELETE', '/queues/withdrawn/jobs?group=mine')
+  // Repeated, because a withdrawal may overtake the take.
+  let response: HttpAnswer | null = null
+  const taking = alice('POST', '/queues/withdrawn/take?group=mine&waitMs=60000', '').then((each) => (response = each))
+  const deadline = AbortSignal.timeout(30_000)
+  while (response === null) {
+    assert.ok(!deadline.aborted, 'the take still waits')
+    await setAcls('DELETE', ...permissions)
+    await setAcls('POST', ...permissions)
+  }
+  assert.deepEqual((await taking).json, { jobs: [] })
+})

@@ -54,6 +54,11 @@ class Credentials {
     return this.#changes.add(listener)
   }
 
+  trust(ca: string): void {
+    this.current = { ...this.current, ca }
+    this.#changes.notify()
+  }
+
   replace({ certificate: cert, key }: KeyedCertificate): void {
     this.current = { ...this.current, cert, key }
     this.#changes.notify()
@@ -210,6 +215,15 @@ test('a new certificate counts for new connections, and ends none', async (t) =>
   one.credentials.replace(ofBroker(1))
   assert.equal((await two.peers.requestAt(address, 'echo', Buffer.from('y'), TIMEOUT_MS)).peer.brokerId, 1)
   assert.deepEqual([one.listener.events, two.listener.events], [['up 2'], ['up 1']])
+})
+
+test('removing a CA closes the connections with its brokers', async (t) => {
+  const [one, two] = [await start(t, 1), await start(t, 2, { certificate: ofBroker(2, { by: stranger }) })]
+  one.credentials.trust(authority.certificate + stranger.certificate)
+  connectAll(one, two)
+  await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
+  one.credentials.trust(authority.certificate)
+  await waitFor(() => !one.peers.isUp(2) && !two.peers.isUp(1), 'the end of both connections')
 })
 
 test('one certificate for all brokers works only where that is set', async (t) => {

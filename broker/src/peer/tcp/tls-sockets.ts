@@ -4,6 +4,7 @@
  * For a change-over they also take, or open, connections without TLS. A broker that dials TLS never falls back to a connection
  * without it: whoever sits in between could bring that about.
  */
+
 import { constants, X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import {
@@ -17,8 +18,9 @@ import {
 } from 'node:tls'
 import { peerName } from '../../config/peer-name.ts'
 import type { RevokedCertificates } from '../../config/revoked-certificates.ts'
+import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import { encodeFrame } from '../frame-codec.ts'
-import { isOfSomeBroker, peerCertificate } from '../peer-certificate.ts'
+import { isOfSomeBroker, type PeerCertificate, peerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress } from '../peer-port.ts'
 import { TLS_HANDSHAKE } from './frame-reader.ts'
 import { type AcceptedSockets, PLAIN_SOCKETS, type SocketFactory } from './socket-factory.ts'
@@ -44,14 +46,17 @@ export interface TlsSocketsOptions {
 
 export class TlsSockets implements SocketFactory {
   readonly #options: TlsSocketsOptions
+  readonly #trusted: TrustedSockets
   /** For connections that this broker opens. */
   #context: SecureContext
 
   constructor(options: TlsSocketsOptions) {
     this.#options = options
     this.#context = createSecureContext(this.#contextOptions())
+    this.#trusted = new TrustedSockets(options.credentials.current.ca)
     options.credentials.onChange(() => {
       this.#context = createSecureContext(this.#contextOptions())
+      this.#trusted.trust(options.credentials.current.ca)
     })
   }
 
@@ -71,7 +76,6 @@ export class TlsSockets implements SocketFactory {
       listener.onRefused(socket, `its TLS handshake failed: ${error.reason ?? error.message}`)
       socket.destroy()
     })
-    // Connections that are open go on.
     credentials.onChange(() => server.setSecureContext(this.#contextOptions()))
     return (socket) => {
       socket.setTimeout(timeoutMs, () => socket.destroy())
@@ -85,14 +89,14 @@ export class TlsSockets implements SocketFactory {
   }
 
   connect(...[address, brokerId, onReady]: Parameters<SocketFactory['connect']>): Socket {
-    const { mode, isShared, revoked } = this.#options
+    const { mode } = this.#options
     if (mode === 'accept') return PLAIN_SOCKETS.connect(address, brokerId, onReady)
     const socket = connect({ ...this.#target(address, brokerId), secureContext: this.#context })
     socket.setNoDelay(true)
     socket.once('secureConnect', () => {
       const certificate = socket.getPeerX509Certificate()
       if (certificate === undefined) socket.destroy(new Error('the other side has no certificate'))
-      else onReady(peerCertificate(certificate, isShared, revoked))
+      else onReady(this.#accept(socket, certificate))
     })
     return socket
   }
@@ -120,7 +124,13 @@ export class TlsSockets implements SocketFactory {
     if (certificate === undefined) refuse(socket, 'it has no certificate', listener)
     else if (!socket.authorized) {
       refuse(socket, `its certificate is not accepted: ${socket.authorizationError}`, listener)
-    } else listener.onReady(socket, peerCertificate(certificate, this.#options.isShared, this.#options.revoked))
+    } else listener.onReady(socket, this.#accept(socket, certificate))
+  }
+
+  /** @param certificate has been verified. */
+  #accept(socket: TLSSocket, certificate: X509Certificate): PeerCertificate {
+    this.#trusted.add(socket, certificate)
+    return peerCertificate(certificate, this.#options.isShared, this.#options.revoked)
   }
 
   #contextOptions(): SecureContextOptions {

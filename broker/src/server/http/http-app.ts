@@ -43,7 +43,11 @@ export class HttpApp {
     this.#fastify = Fastify({
       routerOptions: { maxParamLength: PATH_PARAMETER_LENGTH_MAX },
       trustProxy: trustedProxies.length > 0 && [...trustedProxies],
-      frameworkErrors: reject,
+      frameworkErrors: (error, request, reply) => {
+        // These errors come before the hook of the CORS plugin.
+        reply.headers(corsHeaders(request.headers.origin, options.browsers.origins))
+        reject(error, request, reply)
+      },
       // Plugin timeouts count wall time, which a busy or paused broker may exceed.
       pluginTimeout: 0,
     })
@@ -145,6 +149,11 @@ function corsOptions(origins: ReadonlySet<string>): FastifyCorsOptions {
     maxAge: PREFLIGHT_CACHE_S,
     strictPreflight: false,
   }
+}
+
+function corsHeaders(origin: string | undefined, origins: ReadonlySet<string>): Record<string, string> {
+  if (origin === undefined || !origins.has(origin)) return { vary: 'Origin' }
+  return { vary: 'Origin', 'access-control-allow-origin': origin, 'access-control-allow-credentials': 'true' }
 }
 
 /** Translates what Fastify rejects itself, such as a malformed percent-encoding, into an error of the API. */

@@ -113,6 +113,8 @@ export class HttpCall implements RequestContext {
       ...length,
       ...(isIncomplete && { connection: 'close' }),
       ...headers,
+      // CORS may have set `Vary: Origin`.
+      ...('vary' in headers && { vary: [response.getHeader('vary') ?? [], headers['vary']].flat().join(', ') }),
     })
     this.unsent.hold(body.length)
     const content = request.method === 'HEAD' || status === 204 ? '' : body

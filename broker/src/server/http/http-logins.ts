@@ -54,6 +54,9 @@ export class HttpLogins {
     call.session = session
     // With `auth = off` no password is checked, and there is no session to remember.
     if (session.credential === null) return
+    // The browser forgets the cookie that is replaced, and could never log it out.
+    const replaced = tokenOf(call)
+    if (replaced !== null) await this.#sessions.end(replaced)
     const { token, lifetimeMs } = this.#sessions.issue(session.credential, session.endsAtMs)
     setCookie(call, token, Math.ceil(lifetimeMs / 1000))
   }
@@ -82,8 +85,8 @@ function tokenOf({ request }: HttpCall): string | null {
 }
 
 function setCookie({ connection, request, response }: HttpCall, token: string, ageS: number): void {
-  // A proxy need not be trusted for this: the attribute only restricts the sender's own cookie.
-  const isHttps = connection.isEncrypted || request.headers['x-forwarded-proto'] === 'https'
+  // A proxy need not be trusted for this: the attribute only restricts the sender's own cookie. The first entry of a list is the browser's.
+  const isHttps = connection.isEncrypted || /^\s*https\b/i.test(String(request.headers['x-forwarded-proto']))
   const attributes = `Max-Age=${ageS}; Path=/; HttpOnly; SameSite=Strict${isHttps ? '; Secure' : ''}`
   response.setHeader('set-cookie', `${SESSION_COOKIE}=${token}; ${attributes}`)
 }

@@ -72,7 +72,8 @@ export class RequestBody {
       // zlib stops without an error at bytes that follow the compressed data.
       if (decoder.bytesWritten < receivedBytes) throw new Error('other bytes follow the compressed data')
     } catch (cause) {
-      throw invalidField('body', `the body is not valid for content-encoding ${coding}: ${(cause as Error).message}`)
+      const text = `the body is not valid for content-encoding ${coding}: ${(cause as Error).message}`
+      throw invalidField('body', `${text}. Any lines of it that were already written may be corrupt`)
     } finally {
       request.off('data', count).off('close', abort).unpipe(decoder)
       decoder.destroy()

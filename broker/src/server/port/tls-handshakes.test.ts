@@ -267,3 +267,21 @@ test('a new certificate is for new connections; open ones go on, old sessions do
   assert.equal(third.isSessionReused(), false)
   assert.equal(third.getPeerCertificate().subject.CN, 'renewed')
 })
+
+test('removing a CA closes the connections of its certificates, and no others', async (t) => {
+  const { secure, files, folder } = await start(t, { clientCertificates: 'requested' })
+  folder.write({ ca: authority.certificate + strangers.certificate })
+  await files.reload()
+  const [kept, removed] = [authority, strangers].map((by) => {
+    const { certificate: cert, key } = newClientCertificate(by, 'alice')
+    return secure({ cert, key })
+  })
+  const anonymous = secure()
+  for (const socket of [kept!, removed!, anonymous]) await echoOf(socket, KAFKA)
+
+  folder.write({ ca: authority.certificate })
+  await files.reload()
+  removed!.resume()
+  await waitFor(() => removed!.destroyed, 'the end of the connection')
+  for (const socket of [kept!, anonymous]) assert.deepEqual(await echoOf(socket, KAFKA), KAFKA)
+})

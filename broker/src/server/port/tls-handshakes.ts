@@ -4,11 +4,13 @@
  * The server of `node:tls` never listens: {@link TlsHandshakes.accept} gives it sockets that begin with a TLS hello, still to be read.
  * It is given real sockets only, since TLS over any other stream costs twice the time.
  */
+
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls'
 import type { RevokedCertificates } from '../../config/revoked-certificates.ts'
 import type { CertificateFiles } from '../../runtime/certificate-files.ts'
 import { type CertificateIdentity, identityOf } from '../../runtime/certificate-identity.ts'
+import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import type { Principal } from '../../service/request-context.ts'
 import type { Protocol } from './first-bytes.ts'
 
@@ -50,11 +52,13 @@ export class TlsHandshakes {
   readonly #tls: ClientTls
   readonly #listener: HandshakeListener
   readonly #server: Server
+  readonly #trusted: TrustedSockets
   readonly #stopListening: () => void
 
   constructor(tls: ClientTls, listener: HandshakeListener) {
     this.#tls = tls
     this.#listener = listener
+    this.#trusted = new TrustedSockets(tls.files.current.ca)
     this.#server = createServer({
       ...this.#secureContext(),
       ALPNProtocols: Object.keys(PROTOCOLS),
@@ -68,8 +72,11 @@ export class TlsHandshakes {
       if (error.code !== 'ECONNRESET') listener.onRefused(peerOf(socket), reasonOf(error))
       socket.destroy()
     })
-    // Open connections go on. Tickets of earlier sessions end, and with them certificates that are not trusted any more.
-    this.#stopListening = tls.files.onChange(() => this.#server.setSecureContext(this.#secureContext()))
+    this.#stopListening = tls.files.onChange(() => {
+      // This also invalidates session tickets, so no session of a removed CA is resumed.
+      this.#server.setSecureContext(this.#secureContext())
+      this.#trusted.trust(tls.files.current.ca)
+    })
   }
 
   accept(socket: Socket): void {
@@ -112,6 +119,7 @@ export class TlsHandshakes {
       refuse('no rule of ssl.principal.mapping.rules fits the name in its certificate')
       return
     }
+    if (certificate !== undefined) this.#trusted.add(socket, certificate)
     this.#listener.onSecure({
       socket,
       protocol: PROTOCOLS[socket.alpnProtocol || ''] ?? null,

@@ -11,7 +11,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
 import type { AccessControl } from '../../security/access-control.ts'
-import type { Interruption } from '../../security/call-authorization.ts'
+import { type Interruption, interruptionOf } from '../../security/call-authorization.ts'
 import { MEMORY_WAIT_MS_MIN } from '../batch-fetcher.ts'
 import type { GroupApi } from '../group-api.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
@@ -188,7 +188,16 @@ export class ShareApi {
     }
     const timeoutMs = TAKE_SHARED.timeoutMs + limited.waitMs
     const { groupId } = request
-    return await cancellableTake(this.#options, { groupId, signal: context.signal, interruption }, (takeId) =>
+    const hasLostDeadLetters = (): boolean =>
+      request.topics.some(({ queue }) => !deadLettersDenied.includes(queue) && !deadLetterAccess.allows(context, queue))
+    const onLostDeadLetters = interruptionOf(context, hasLostDeadLetters)
+    const either: Interruption = (listener) => {
+      const stops = [interruption(listener), onLostDeadLetters(listener)]
+      return () => {
+        for (const stop of stops) stop()
+      }
+    }
+    return await cancellableTake(this.#options, { groupId, signal: context.signal, interruption: either }, (takeId) =>
       coordinators.ask(groupId, TAKE_SHARED, { ...limited, takeId }, { timeoutMs }),
     )
   }

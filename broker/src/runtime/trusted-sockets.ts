@@ -1,0 +1,41 @@
+/** Closes open TLS connections whose certificate is no longer trusted because its CA was removed from the CA file. */
+import { X509Certificate } from 'node:crypto'
+import type { Socket } from 'node:net'
+
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+
+export class TrustedSockets {
+  /** With the certificate that the other side presented. */
+  readonly #open = new Map<Socket, X509Certificate>()
+  #authorities: readonly X509Certificate[]
+
+  /** @param ca the trusted CAs, in PEM. */
+  constructor(ca: string | undefined) {
+    this.#authorities = certificatesOf(ca)
+  }
+
+  add(socket: Socket, certificate: X509Certificate): void {
+    this.#open.set(socket, certificate)
+    socket.once('close', () => this.#open.delete(socket))
+  }
+
+  /**
+   * If a CA was removed, closes every connection whose certificate no remaining CA signed directly. A resumed session has no chain, so
+   * certificates of intermediate CAs are verified by the next handshake instead.
+   */
+  trust(ca: string | undefined): void {
+    const authorities = certificatesOf(ca)
+    const isKept = ({ raw }: X509Certificate): boolean => authorities.some((each) => each.raw.equals(raw))
+    const hasRemoved = !this.#authorities.every(isKept)
+    this.#authorities = authorities
+    if (!hasRemoved) return
+    for (const [socket, certificate] of this.#open) {
+      const isTrusted = authorities.some((each) => certificate.checkIssued(each) && certificate.verify(each.publicKey))
+      if (!isTrusted) socket.destroy()
+    }
+  }
+}
+
+function certificatesOf(pem: string | undefined): X509Certificate[] {
+  return (pem?.match(PEM_CERTIFICATE) ?? []).map((each) => new X509Certificate(each))
+}
