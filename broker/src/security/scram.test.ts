@@ -24,6 +24,20 @@ test('the exchange of RFC 7677', () => {
   assert.equal(String(answer), 'v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=')
 })
 
+test('a client that repeats its own nonce is accepted, as librdkafka before 2.6.1 does', async () => {
+  const exchange = login()
+  const serverFirst = exchange.begin(Buffer.from(FIRST))
+  const last = `c=biws,r=${NONCE.slice(0, 20)}${NONCE}`
+  const clientKey = createHmac('sha256', await saltPassword(MECHANISM, 'pencil', SALT))
+    .update('Client Key')
+    .digest()
+  const signature = createHmac('sha256', verifier.storedKey)
+    .update(`${FIRST.slice(3)},${serverFirst},${last}`)
+    .digest()
+  const proof = Buffer.from(clientKey.map((byte, index) => byte ^ signature[index]!)).toString('base64')
+  assert.equal(exchange.finish(Buffer.from(`${last},p=${proof}`)).user, 'user')
+})
+
 test('passwords are checked against the same verifier', async () => {
   assert.equal(await isPassword(MECHANISM, 'pencil', verifier), true)
   assert.equal(await isPassword(MECHANISM, 'Pencil', verifier), false)

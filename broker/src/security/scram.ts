@@ -51,7 +51,8 @@ interface Begun {
   readonly verifier: ScramVerifier
   /** The header as the client must repeat it. */
   readonly header: string
-  readonly nonce: string
+  /** The nonce that the client must repeat, and the form that librdkafka before 2.6.1 sends, with its own part twice. */
+  readonly nonces: readonly string[]
   /** Both first messages, as they are signed. */
   readonly signed: string
 }
@@ -86,7 +87,7 @@ export class ScramLogin {
     const verifier = verifierOfUser(user)
     const nonce = clientNonce.slice(2) + serverNonce
     const answer = `r=${nonce},s=${verifier.salt.toString('base64')},i=${verifier.iterations}`
-    this.#begun = { user, verifier, header, nonce, signed: `${rest},${answer}` }
+    this.#begun = { user, verifier, header, nonces: [`r=${nonce}`, clientNonce + nonce], signed: `${rest},${answer}` }
     return Buffer.from(answer)
   }
 
@@ -98,8 +99,8 @@ export class ScramLogin {
     this.#begun = null
     const text = message.toString()
     const proofAt = text.lastIndexOf(',p=')
-    const [binding, nonce] = text.slice(0, Math.max(0, proofAt)).split(',')
-    if (binding !== `c=${Buffer.from(begun.header).toString('base64')}` || nonce !== `r=${begun.nonce}`) {
+    const [binding, nonce = ''] = text.slice(0, Math.max(0, proofAt)).split(',')
+    if (binding !== `c=${Buffer.from(begun.header).toString('base64')}` || !begun.nonces.includes(nonce)) {
       throw new LoginError(`the last message of ${mechanism} does not belong to the first`)
     }
     const signed = `${begun.signed},${text.slice(0, proofAt)}`
