@@ -215,7 +215,7 @@ function fromFile(path: string): GivenValue[] {
   const given: GivenValue[] = []
   flatten(document, '', (name, value) => {
     // Certificates and the like lie beside the file that names them, wherever both are copied to.
-    const isPath = name.endsWith('.file') && typeof value === 'string' && value !== ''
+    const isPath = typeof value === 'string' && value !== '' && isFilePath(name, value)
     given.push({ name, givenAs: name, value: isPath ? resolve(dirname(path), value) : value, source })
   })
   return given
@@ -244,4 +244,8 @@ function badValue(entry: GivenValue, { allowed }: Setting<unknown>): ConfigProbl
 
 function problem({ givenAs, source }: GivenValue, message: string): ConfigProblem {
   return { name: givenAs, source, message }
+}
+
+function isFilePath(name: string, value: string): boolean {
+  return name.endsWith('.file') || (name === 'sasl.oauthbearer.jwks.endpoint.url' && !/^[a-z][\w+.-]*:/i.test(value))
 }

@@ -42,7 +42,7 @@ export const LOGIN_SETTINGS: { readonly [Name in keyof LoginSettings]: Setting<L
   'sasl.oauthbearer.jwks.endpoint.url': text({
     default: '',
     pattern: /^($|https:\/\/[^/]|file:\/\/\/|\/)/,
-    allowed: 'an https address, or the path of a file',
+    allowed: 'an https URL, or a file path, which may be relative only in a settings file',
   }).describe('The keys (JWKS) that tokens are signed with. Redirects are not followed.'),
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': integer({ default: 60 * MINUTE_MS, min: 10_000, max: DAY_MS }).describe(
     'How often the keys are read again; also when a token names one that is not known.',

@@ -1,9 +1,11 @@
 /** The address of the keys of access tokens, as a server on this host that has a certificate of its own. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
+import { basename, dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { loadConfig } from '../config/load-config.ts'
 import { CertificateFolder, newAuthority, newServerCertificate } from '../testing/certificates.ts'
@@ -65,11 +67,14 @@ test('the address is https or a file, and keys of a file are read', async () => 
     'https:///x',
     'keys.json',
   ]) {
-    assert.throws(() => settingOf(wrong), /an https address, or the path of a file/, wrong)
+    assert.throws(() => settingOf(wrong), /an https URL, or a file path/, wrong)
   }
   using folder = new CertificateFolder()
   folder.write({ ca: KEYS })
   const path = folder.settings['tls.ca.file']
+  const file = join(dirname(path), 'broker.toml')
+  writeFileSync(file, `sasl.oauthbearer.jwks.endpoint.url = "${basename(path)}"`)
+  assert.ok(loadConfig({ file }).effective.some(({ name, value }) => name.endsWith('endpoint.url') && value === path))
   for (const location of [path, `file://${path}`]) {
     settingOf(location)
     assert.equal(await readTokenKeySource(location), KEYS)

@@ -28,6 +28,10 @@ export function describeFailure(thrown: unknown): Failure {
     const { code, message, hint, retriable, metadata } = thrown
     return { code, message, hint, retriable, metadata, exitStatus: exitStatusOf(code) }
   }
+  // Such as SendBatchError, whose message says how many records failed.
+  if (thrown instanceof AggregateError && thrown.errors[0] instanceof StratalogError) {
+    return { ...describeFailure(thrown.errors[0]), message: thrown.message }
+  }
   if (thrown instanceof CommandError) {
     const { code, message, hint, exitStatus, metadata } = thrown
     return { code, message, hint, retriable: false, metadata, exitStatus }

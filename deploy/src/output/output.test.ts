@@ -150,3 +150,13 @@ test('a table cell cannot forge a row or move the cursor', () => {
   const table = renderTable([left<string>('NAME', (name) => name), left('N', () => 1)], ['a\nb\u001b[1A'])
   assert.equal(table, 'NAME               N\na\\u000ab\\u001b[1A  1\n')
 })
+
+test('a failed batch is reported with the code of its first error, not as a defect', () => {
+  const failure = describeFailure(
+    new AggregateError([new StratalogError('TOPIC_AUTHORIZATION_FAILED')], '1 of 2 failed'),
+  )
+  assert.deepEqual(
+    [failure.code, failure.message, failure.stack],
+    ['TOPIC_AUTHORIZATION_FAILED', '1 of 2 failed', undefined],
+  )
+})

@@ -1,5 +1,6 @@
 /** Results on standard output: text for people, `json` as one document, `jsonl` as one object a line. */
 
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { OutputFormat } from './failure.ts'
 import { writeOutput } from './standard-streams.ts'
 import { type Column, renderTable } from './table.ts'
@@ -28,5 +29,5 @@ export function printDocument(data: unknown, render: () => string, format: Outpu
 
 /** Prints a sentence that says what was done; scripts get `data` on one line. */
 export function printDone(sentence: string, data: unknown, format: OutputFormat): void {
-  writeOutput(`${format === 'table' ? sentence : JSON.stringify(data)}\n`)
+  writeOutput(`${format === 'table' ? escapeLine(sentence) : JSON.stringify(data)}\n`)
 }

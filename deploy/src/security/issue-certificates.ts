@@ -54,7 +54,9 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   const brokers = issued.map(({ each }) => `broker-${each.brokerId}`)
   const updated = [...settings, ...profiles.flat()]
   reportWritten({ dir, clusterId, brokers, clients: [...renewed, ...newClients], updated }, output, [
-    'A running broker loads a new certificate within ten seconds after it is copied to its directory.',
+    ...(brokers.length === 0
+      ? []
+      : ['A running broker loads a new certificate within ten seconds after it is copied to its directory.']),
     ...(settings.length === 0 ? [] : ['A changed broker.toml takes effect when that broker restarts.']),
   ])
 }

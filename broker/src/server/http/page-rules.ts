@@ -33,5 +33,7 @@ export function assertPageMay(
 }
 
 export function refusedPage(text: string): StratalogError {
-  return new StratalogError('CLUSTER_AUTHORIZATION_FAILED', text)
+  return new StratalogError('CLUSTER_AUTHORIZATION_FAILED', text, {
+    hint: 'See docs/http.md, and the settings http.origins and console.',
+  })
 }
