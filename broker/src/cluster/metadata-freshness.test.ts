@@ -56,6 +56,29 @@ test('a broker that lags behind constant changes is current, and one that stops 
   assert.deepEqual(scene.changes, [true])
 })
 
+test('a lowered limit leaves time for a poll, but no more than the previous limit did', async () => {
+  for (const previousMs of [0, 900_000]) {
+    const [healthy, cutOff] = [new Scene(), new Scene()]
+    cutOff.reachable = []
+    for (const scene of [healthy, cutOff]) {
+      scene.limitMs = previousMs
+      await scene.clock.advance(9000)
+      scene.limitMs = 5000
+      assert.equal(scene.freshness.isStale, false)
+      await scene.clock.advance(5500)
+    }
+    assert.deepEqual([healthy.changes, cutOff.changes], [[], [true]])
+  }
+  const scene = new Scene()
+  scene.reachable = []
+  await scene.clock.advance(LIMIT_MS - 500)
+  scene.limitMs = 5000
+  await scene.clock.advance(1000)
+  assert.equal(scene.freshness.isStale, true)
+  scene.limitMs = 6000
+  assert.equal(scene.freshness.isStale, true)
+})
+
 test('a pause makes the metadata stale before any timer runs, except on the only controller', () => {
   const scenes = [new Scene([1, 2, 3]), new Scene([1])]
   for (const { clock } of scenes) clock.standStill(LIMIT_MS + 1)

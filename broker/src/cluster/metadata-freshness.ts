@@ -40,6 +40,10 @@ export class MetadataFreshness {
   #confirmedAtMs: number | null = null
   /** The oldest result of a poll that this broker has not applied yet. */
   #pending: { readonly requestedAtMs: number; readonly metadataOffset: number } | null = null
+  /** The limit that was seen last. */
+  #knownLimitMs = 0
+  /** Until then a changed limit does not make the metadata stale. */
+  #graceEndMs = Number.NEGATIVE_INFINITY
   #isPolling = false
   #wasStale = false
 
@@ -52,6 +56,7 @@ export class MetadataFreshness {
     const { ageMsMax, clock } = this.#options
     if (ageMsMax === null) return () => undefined
     this.#confirmedAtMs = clock.monotonicMs()
+    this.#knownLimitMs = this.#limitMs
     return clock.every(TICK_MS, () => this.#tick())
   }
 
@@ -67,8 +72,7 @@ export class MetadataFreshness {
 
   /** Does not depend on a timer, so it is right immediately after a pause of the process. */
   get isStale(): boolean {
-    const { ageMs } = this
-    return ageMs !== null && this.#limitMs > 0 && ageMs > this.#limitMs
+    return this.#remainingMs() < 0
   }
 
   /**
@@ -94,12 +98,30 @@ export class MetadataFreshness {
     const ageMs = this.ageMs ?? 0
     if (this.isStale) return [`metadata is stale, so clients are refused: ${this.#cause()}`]
     if (ageMs < WARNING_AGE_MS) return []
-    const outlook = this.#limitMs === 0 ? '' : `; clients will be refused in ${seconds(this.#limitMs - ageMs)}`
+    const outlook = this.#limitMs === 0 ? '' : `; clients will be refused in ${seconds(this.#remainingMs())}`
     return [`metadata may be outdated: ${this.#cause()}${outlook}`]
   }
 
   get #limitMs(): number {
     return this.#options.ageMsMax?.() ?? 0
+  }
+
+  /**
+   * The time until the metadata is stale. The last confirmation dates from the polling interval of the previous limit, so a new limit
+   * counts from the change, but never grants more time than the previous one had left unless it is higher.
+   */
+  #remainingMs(): number {
+    const { ageMs } = this
+    if (ageMs === null) return Number.POSITIVE_INFINITY
+    const nowMs = this.#options.clock.monotonicMs()
+    const remainingUnder = (limitMs: number): number =>
+      limitMs === 0 ? Number.POSITIVE_INFINITY : Math.max(limitMs - ageMs, this.#graceEndMs - nowMs)
+    const limitMs = this.#limitMs
+    if (limitMs !== this.#knownLimitMs) {
+      this.#graceEndMs = nowMs + Math.min(limitMs, remainingUnder(this.#knownLimitMs))
+      this.#knownLimitMs = limitMs
+    }
+    return remainingUnder(limitMs)
   }
 
   #cause(): string {
