@@ -5937,6 +5937,9 @@ export namespace stratalog {
             /** ScheduleOwner address. */
             address: string;
 
+            /** ScheduleOwner isStoredUser. */
+            isStoredUser: boolean;
+
             /**
              * Creates a new ScheduleOwner instance using the specified properties.
              * @param [properties] Properties to set
@@ -5977,6 +5980,9 @@ export namespace stratalog {
 
                 /** ScheduleOwner address */
                 address?: (string|null);
+
+                /** ScheduleOwner isStoredUser */
+                isStoredUser?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -22104,4 +22110,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: c1f969a5ca56d3e96a4162667ca71abf040435b56354acd3813f6213e1db0cd0
+// Seal: 3b2ecf5d989a43e950d2302995b028edf599c39551c1c0b8778f6b8d99734754

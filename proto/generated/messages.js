@@ -7804,6 +7804,7 @@ this[keys[i]] = properties[keys[i]];
 ScheduleOwner.prototype.user = "";
 ScheduleOwner.prototype.clientId = "";
 ScheduleOwner.prototype.address = "";
+ScheduleOwner.prototype.isStoredUser = false;
 ScheduleOwner.create = function(properties) {
 return new ScheduleOwner(properties);
 };
@@ -7820,6 +7821,8 @@ if (message.clientId != null && $Object.hasOwnProperty.call(message, "clientId")
 writer.uint32(/* id 2, wireType 2 =*/18).string(message.clientId);
 if (message.address != null && $Object.hasOwnProperty.call(message, "address") && message.address !== "")
 writer.uint32(/* id 3, wireType 2 =*/26).string(message.address);
+if (message.isStoredUser != null && $Object.hasOwnProperty.call(message, "isStoredUser") && message.isStoredUser !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isStoredUser);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -7877,6 +7880,15 @@ if ((value = reader.stringVerify()).length)
 message.address = value;
 else
 delete message.address;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isStoredUser = value;
+else
+delete message.isStoredUser;
 continue;
 }
 }
@@ -29985,4 +29997,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: d7d4fdb65a632e69a0c8f5c03d0d23aaff3c0be14182709099161dfe5929e2ca
+// Seal: dde7c20b29e6fb5facf65618ed8094cc42e0c5453c9a7506e17eaa65c59e5ba8

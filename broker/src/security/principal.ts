@@ -3,6 +3,8 @@
 export interface Principal {
   readonly kind: 'User'
   readonly name: string
+  /** Set if it authenticated with a password. The cluster stores no user for a token or a certificate. */
+  readonly isStoredUser?: true
 }
 
 /** Every client that did not have to prove who it is. */

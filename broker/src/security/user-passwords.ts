@@ -43,6 +43,10 @@ export class UserPasswords {
     return this.#image().security.credentials.get(credentialKey({ mechanism, user })) ?? null
   }
 
+  hasUser(user: string): boolean {
+    return SCRAM_MECHANISMS.some((mechanism) => this.credential(mechanism, user) !== null)
+  }
+
   /** Whether the user still has this password. */
   isCurrent(credential: Credential): boolean {
     const { mechanism, user, salt } = credential

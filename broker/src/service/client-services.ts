@@ -195,7 +195,7 @@ export class ClientServices {
     this.topicNames = new TopicNames(options.image, this.access)
     const metadata = { ...options, access, addresses: this.addresses, lookup: new TopicLookup(options.image, cluster) }
     this.#deadLetterAccess = new DeadLetterAccess(shared)
-    this.#scheduleOwners = new ScheduleOwners(shared)
+    this.#scheduleOwners = new ScheduleOwners({ ...shared, login: this.login, audit })
     const limits = { quotas, deadLetterAccess: this.#deadLetterAccess, scheduleOwners: this.#scheduleOwners }
     this.topics = new TopicApi({ ...metadata, ...settings, ...limits, errors })
     const groups = async () => (await this.groups.allProgress()).groups

@@ -120,6 +120,11 @@ export class LoginApi {
     return beginLogin(mechanism, { passwords: this.#passwords, tokens: this.#tokens })
   }
 
+  /** Whether the user has a password. */
+  hasUser(user: string): boolean {
+    return this.#passwords.hasUser(user)
+  }
+
   /** Errors: LoginError. */
   byPassword(user: string, password: string): Promise<Login> {
     return passwordLogin(this.#passwords, user, password)
@@ -133,7 +138,7 @@ export class LoginApi {
 
   admitted(caller: LoginCaller, { user, mechanism, expiresAtMs, credential }: Login): Session {
     const { audit, clock, rules } = this.#options
-    const principal: Principal = { kind: 'User', name: user }
+    const principal = principalOf({ user, credential })
     caller.connection.newcomer?.loggedIn()
     audit.write({ event: 'login', principal: principalText(principal), ...placeOf(caller), details: { mechanism } })
     if (rules.sessionMsMax === 0) return this.#newSession({ principal, mechanism, endsAtMs: expiresAtMs, credential })
@@ -144,7 +149,7 @@ export class LoginApi {
 
   /** Continues the session of an earlier login, which was audited then. @param isLoggedOut ends the session when it returns true. */
   resume({ user, mechanism, expiresAtMs, credential }: Login, isLoggedOut: () => boolean): Session {
-    const principal: Principal = { kind: 'User', name: user }
+    const principal = principalOf({ user, credential })
     return this.#newSession({ principal, mechanism, endsAtMs: expiresAtMs, credential, isLoggedOut })
   }
 
@@ -182,6 +187,10 @@ export class LoginApi {
 export function isPrivate(connection: ClientConnection): boolean {
   if (connection.isEncrypted || connection.isTlsProxied === true) return true
   return /^(::1|(::ffff:)?127\.[\d.]+)$/.test(hostOf(connection.clientAddress))
+}
+
+function principalOf({ user, credential }: Pick<Login, 'user' | 'credential'>): Principal {
+  return credential === null ? { kind: 'User', name: user } : { kind: 'User', name: user, isStoredUser: true }
 }
 
 function placeOf({ connection, clientId }: LoginCaller): { readonly address: string; readonly clientId: string } {

@@ -259,7 +259,7 @@ test('only workers of the queue that was called respond to a request', TIMEOUT, 
   assert.equal((await response).text, 'genuine')
 })
 
-test('schedules run only while their owner may write, and backups keep the owner', TIMEOUT, async () => {
+test('schedules run only while their owner exists and may write, and backups keep the owner', TIMEOUT, async () => {
   using client = new WireClient(addressOf(1))
   await client.call(QueuesService.createQueue, { queue: 'reports' }, ADMIN)
   await setAcls('POST', 'write topic reports', 'read topic reports')
@@ -278,6 +278,17 @@ test('schedules run only while their owner may write, and backups keep the owner
   assert.equal(await readyAfter(HOUR_MS), 6)
   await setAcls('POST', 'write topic reports')
   assert.equal(await readyAfter(HOUR_MS), 9)
+  const untilStatus = async (status: number): Promise<void> => {
+    for (const id of BROKER_IDS) {
+      await waitFor(async () => (await alice('GET', '/topics', undefined, id)).status === status, `status ${status}`)
+    }
+  }
+  await admin('DELETE', '/users/alice')
+  await untilStatus(401)
+  assert.equal(await readyAfter(HOUR_MS), 9)
+  await admin('PUT', '/users/alice', { password: PASSWORD })
+  await untilStatus(200)
+  assert.equal(await readyAfter(HOUR_MS), 12)
 
   assert.deepEqual(
     (await exported(ALICE)).map(({ owner }) => owner ?? null),
@@ -286,8 +297,8 @@ test('schedules run only while their owner may write, and backups keep the owner
   await client.call(BackupService.importDelayedJobs, { queue: 'own', importId: 'i', jobs: await exported() }, ADMIN)
   const { jobs } = await client.call(BackupService.exportDelayedJobs, { queue: 'own' }, ADMIN)
   assert.deepEqual(
-    jobs.map(({ owner }) => owner?.user),
-    ['alice', 'alice', 'alice'],
+    jobs.map(({ owner }) => [owner?.user, owner?.isStoredUser]),
+    Array(3).fill(['alice', true]),
   )
 })
 

@@ -74,7 +74,12 @@ export interface BackupJob {
   readonly keepsId: boolean
   readonly isPut: boolean
   /** Schedules only. */
-  readonly owner?: { readonly user: string; readonly clientId: string; readonly address: string }
+  readonly owner?: {
+    readonly user: string
+    readonly clientId: string
+    readonly address: string
+    readonly isStoredUser: boolean
+  }
   readonly key: string | null
   readonly value: string | null
   readonly headers: readonly { readonly key: string; readonly value: string | null }[]

@@ -94,3 +94,13 @@ test('a request whose token expires while it waits is not put a second time', TI
   assert.equal(await outcome, 'SESSION_ENDED')
   assert.equal((await queue.stats()).ready, 2)
 })
+
+test('the schedule of a token owner runs without a stored user', TIMEOUT, async (t) => {
+  const { broker, admin, client } = await start(t, () => ({ token: issuer.tokenFor(ALICE.user, 600_000) }))
+  await using queue = createQueue<string>(client, 'reports')
+  await queue.put('report', { everyMs: 60_000 })
+  await admin.admin.security.removeUser(ALICE.user)
+  const { ready } = await queue.stats()
+  broker.passTime(60_000)
+  while ((await queue.stats()).ready < Math.max(ready, 1) + 1) await pause(5, null, { signal: t.signal })
+})

@@ -218,14 +218,18 @@ export interface ScheduleOwner {
   readonly user: string
   readonly clientId: string
   readonly address: string
+  readonly isStoredUser: boolean
 }
 
 /** The `owner` property of a job that is decoded from a message. */
 export function ownerField(
-  message: { readonly [Field in keyof ScheduleOwner]?: string | null } | null | undefined,
+  message: { readonly [Field in keyof ScheduleOwner]?: ScheduleOwner[Field] | null } | null | undefined,
 ): Pick<DelayedJob, 'owner'> {
   if (!message) return {}
-  return { owner: { user: message.user ?? '', clientId: message.clientId ?? '', address: message.address ?? '' } }
+  const { user, clientId, address, isStoredUser } = message
+  return {
+    owner: { user: user ?? '', clientId: clientId ?? '', address: address ?? '', isStoredUser: isStoredUser ?? false },
+  }
 }
 
 /** Jobs that are being put into their queue as one batch of a producer, which can be repeated. */

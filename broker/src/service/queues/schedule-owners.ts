@@ -4,15 +4,21 @@
  * Schedules that were created below feature level 3 have no owner, and run without either check.
  */
 import { featureGate } from '../../config/feature-levels.ts'
+import { hostOf } from '../../config/host-port.ts'
 import type { DelayedJob, ScheduleOwner } from '../../coordinator/consumer-groups/group-records.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessCaller, AccessControl } from '../../security/access-control.ts'
+import type { AuditLog } from '../../security/audit-log.ts'
+import { principalText } from '../../security/principal.ts'
+import type { LoginApi } from '../login-api.ts'
 import type { Quotas } from '../quotas.ts'
 import { recordBytes } from '../record-bytes.ts'
 import { isSchedule, type RunTimes } from './job-times.ts'
 
 export interface ScheduleOwnersOptions {
   readonly access: Pick<AccessControl, 'refusal' | 'isEnforced'>
+  readonly login: Pick<LoginApi, 'isOff' | 'hasUser'>
+  readonly audit: Pick<AuditLog, 'write'>
   readonly quotas: Pick<Quotas, 'written'>
   readonly image: () => Pick<MetadataImage, 'featureLevel'>
 }
@@ -38,13 +44,27 @@ export class ScheduleOwners {
     // Turning authorization on must not stop the schedules that anonymous clients created before.
     const address = this.#options.access.isEnforced ? caller.connection.clientAddress : ''
     const clientId = caller.clientId.slice(0, CLIENT_ID_LENGTH_MAX)
-    return { ...job, owner: { user: caller.principal.name, clientId, address } }
+    const { name: user, isStoredUser = false } = caller.principal
+    return { ...job, owner: { user, clientId, address, isStoredUser } }
   }
 
   /** Whether the job may be written to its queue now. A denial is written to the audit log. */
   mayRun(queue: string, { owner }: DelayedJob): boolean {
-    if (owner === undefined || owner.address === '') return true
-    return this.#options.access.refusal(callerOf(owner), 'write', 'topic', queue) === null
+    if (owner === undefined) return true
+    const { access, login, audit } = this.#options
+    const caller = callerOf(owner)
+    // ACLs outlive a removed user, so they alone would let its schedules run.
+    if (owner.isStoredUser && !login.isOff && !login.hasUser(owner.user)) {
+      audit.write({
+        event: 'refused',
+        principal: principalText(caller.principal),
+        address: hostOf(owner.address),
+        clientId: owner.clientId,
+        details: { operation: 'write', topic: queue, reason: 'the owner of the schedule does not exist' },
+      })
+      return false
+    }
+    return owner.address === '' || access.refusal(caller, 'write', 'topic', queue) === null
   }
 
   /** Counts one run. @returns the time until its owner is within the quota again, ms. */

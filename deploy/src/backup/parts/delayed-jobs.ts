@@ -135,11 +135,16 @@ function savedJob(message: JobMessage): BackupJob {
     priority,
     keepsId,
     isPut,
-    ...(owner && { owner: { user: owner.user ?? '', clientId: owner.clientId ?? '', address: owner.address ?? '' } }),
+    ...(owner && { owner: savedOwner(owner) }),
     key: text(key),
     value: text(value),
     headers: headers.map((header) => ({ key: header.key ?? '', value: text(header.value) })),
   }
+}
+
+function savedOwner(message: NonNullable<JobMessage['owner']>): NonNullable<BackupJob['owner']> {
+  const { user, clientId, address, isStoredUser } = message
+  return { user: user ?? '', clientId: clientId ?? '', address: address ?? '', isStoredUser: isStoredUser ?? false }
 }
 
 function jobMessage({ key, value, headers, ...job }: BackupJob): JobMessage {
