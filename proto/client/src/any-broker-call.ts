@@ -8,7 +8,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { onAbort } from './abort.ts'
 import { type BrokerAddress, formatAddress } from './address.ts'
-import { UNREACHABLE_HINT } from './call-error.ts'
+import { unreachableHint } from './call-error.ts'
 import type { CallFailure } from './unary-call.ts'
 
 export type CallOutcome<T> = { readonly response: T } | CallFailure
@@ -106,8 +106,9 @@ function noneReached(errors: ReadonlyMap<BrokerAddress, StratalogError>, last: C
   const text = `none of ${errors.size} brokers can be reached: ${reasons.join(', ')}`
   // If one of them may only be down, trying again makes sense.
   const isTrustMissing = [...errors.values()].every(({ code }) => code === 'BROKER_NOT_TRUSTED')
+  const hint = unreachableHint(Array.from(errors.values(), ({ cause }) => cause))
   const error = isTrustMissing
     ? new StratalogError('BROKER_NOT_TRUSTED', text, { cause: last.error, hint: last.error.hint })
-    : new StratalogError('BROKER_NOT_AVAILABLE', text, { cause: last.error, hint: UNREACHABLE_HINT })
+    : new StratalogError('BROKER_NOT_AVAILABLE', text, { cause: last.error, hint })
   return { error, sent: false }
 }

@@ -10,8 +10,9 @@ import { connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp } from 'node:net'
 import { onAbort } from './abort.ts'
 import type { BrokerAddress } from './address.ts'
+import { ClosedAfterHandshakeError } from './call-error.ts'
 import { startDeadline } from './deadline.ts'
-import type { ClientTls } from './tls.ts'
+import { type ClientTls, certificateError } from './tls.ts'
 
 /** Resolves with the peer's HTTP/2 settings. Rejects with the system's error, a timeout, or the abort. */
 export function probeBroker(
@@ -36,17 +37,25 @@ export function probeBroker(
       finish(new Error(`${reason} within ${timeoutMs} ms`))
     })
     const stop = onAbort(signal, finish)
-    socket.on('error', finish)
+    let isSecured = false
+    const fail = (error: Error): void => {
+      const isUnexplained = isSecured && certificateError(address, error) === null
+      finish(isUnexplained ? new ClosedAfterHandshakeError(error) : error)
+    }
+    socket.on('error', fail)
     // Not earlier: a socket that tries several addresses changes its handle until then, which TLS would not notice.
     socket.once('connect', () => {
       const carrier = tls === null ? socket : tls.start(socket, address.host)
-      if (carrier !== socket) carrier.on('error', finish)
+      if (carrier !== socket) carrier.on('error', fail)
+      carrier.once('secureConnect', () => {
+        isSecured = true
+      })
       const scheme = tls === null ? 'http' : 'https'
       const session = connectHttp2(`${scheme}://probe`, { createConnection: () => carrier })
       opened.push(carrier, session)
-      session.on('error', finish)
+      session.on('error', fail)
       session.once('remoteSettings', () => finish(null))
-      session.once('close', () => finish(new Error('the peer closed the connection')))
+      session.once('close', () => fail(new Error('the peer closed the connection')))
     })
   })
 }

@@ -33,14 +33,29 @@ export function fromCallError(error: ServiceError, address: BrokerAddress): Stra
   }
 }
 
-export const UNREACHABLE_HINT =
+const CLOSED_AFTER_HANDSHAKE_HINT =
+  "The broker may have rejected the client certificate, for example because it is revoked. See the broker's log."
+const UNREACHABLE_HINT =
   'Check that brokers run, that the addresses are right (option bootstrap, or STRATALOG_BOOTSTRAP), and whether they want TLS (option tls).'
+
+/** A broker gives no reason when it refuses a client certificate that TLS itself has accepted. */
+export class ClosedAfterHandshakeError extends Error {
+  constructor(cause: Error) {
+    super(`the connection ended after the TLS handshake: ${cause.message}`, { cause })
+  }
+}
+
+/** @param causes why each broker was not reached. */
+export function unreachableHint(causes: readonly unknown[]): string {
+  const isRejected = causes.some((cause) => cause instanceof ClosedAfterHandshakeError)
+  return isRejected ? CLOSED_AFTER_HANDSHAKE_HINT : UNREACHABLE_HINT
+}
 
 export function unreachable(address: BrokerAddress, cause: unknown): StratalogError {
   const why = cause instanceof Error ? cause.message || String((cause as NodeJS.ErrnoException).code) : String(cause)
   return new StratalogError('BROKER_NOT_AVAILABLE', `broker ${formatAddress(address)} cannot be reached: ${why}`, {
     cause,
-    hint: UNREACHABLE_HINT,
+    hint: unreachableHint([cause]),
   })
 }
 
