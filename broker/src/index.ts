@@ -40,6 +40,7 @@ export {
   identityOf as certificateIdentityOf,
   normalizeSerial,
 } from './runtime/certificate-identity.ts'
+export { authorityIdOf } from './runtime/certificate-issuer.ts'
 export { FAIL_STOP_EXIT_STATUS, installFailStop } from './runtime/fail-stop.ts'
 export type { Logger } from './runtime/logger.ts'
 export { STARTUP_ERRORS, StartupError, type StartupErrorCode } from './runtime/startup-error.ts'

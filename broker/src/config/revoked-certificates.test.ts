@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
+import { identityOf } from '../runtime/certificate-identity.ts'
+import { authorityIdOf } from '../runtime/certificate-issuer.ts'
+import { newAuthority, newClientCertificate } from '../testing/certificates.ts'
 import {
   applyRevocationText,
   formatRevocation,
@@ -12,7 +16,7 @@ import {
 } from './revoked-certificates.ts'
 
 const KEY = 'ab'.repeat(32)
-const CERTIFICATE = { serial: 'a01', keyHash: KEY, commonName: 'orders, eu', notBeforeS: 100 }
+const CERTIFICATE = { serial: 'a01', keyHash: KEY, commonName: 'orders, eu', notBeforeS: 100, issuer: '1'.repeat(24) }
 
 test('an entry matches by key, by serial number, or by name up to a time', () => {
   const revokes = (text: string, changes = {}): boolean =>
@@ -24,12 +28,36 @@ test('an entry matches by key, by serial number, or by name up to a time', () =>
   assert.ok(!revokes(`serial:a010,key:${'cd'.repeat(32)},name:orders:100`))
 })
 
+test('an entry with an issuer does not match under another CA, even one of the same name', () => {
+  const authorities = [newAuthority('ours'), newAuthority('ours'), newAuthority('theirs')]
+  const certificates = authorities.map((authority) => {
+    return { ...identityOf(new X509Certificate(newClientCertificate(authority, 'alice').certificate)), serial: '1' }
+  })
+  const issuer = authorityIdOf(new X509Certificate(authorities[0]!.certificate))
+  assert.equal(certificates[0]!.issuer, issuer)
+  const withoutKeyIds = certificates.map((each) => ({ ...each, issuer: each.issuer.slice(0, 12) }))
+  for (const entry of [`name:alice@${issuer}:99999999999`, `serial:1@${issuer}:note`]) {
+    const list = new RevocationList(entry)
+    assert.deepEqual(
+      certificates.map((each) => list.revokes(each)),
+      [true, false, false],
+    )
+    assert.deepEqual(
+      withoutKeyIds.map((each) => list.revokes(each)),
+      [true, true, false],
+    )
+  }
+})
+
 test('malformed values are rejected', () => {
   const malformed = [
     'serial:',
     'serial:xy',
     'key:ab',
     'name:a',
+    'name:a@:1',
+    'serial:1@abc',
+    `key:${KEY}@${CERTIFICATE.issuer}`,
     'name:%zz:1',
     'serial:1,',
     'serial:1,+serial:2',
@@ -52,7 +80,7 @@ test('a change is applied to the present list, and a list replaces it', () => {
 test('any common name survives formatting and parsing', () => {
   fc.assert(
     fc.property(fc.string({ minLength: 1, unit: 'grapheme' }), fc.nat(), (commonName, notBeforeS) => {
-      const revocation = { kind: 'name', commonName, notBeforeS } as const
+      const revocation = { kind: 'name', commonName, issuer: CERTIFICATE.issuer, notBeforeS } as const
       assert.deepEqual(parseRevocation(formatRevocation(revocation)), revocation)
     }),
   )

@@ -2,32 +2,38 @@
  * The value of the setting `tls.revoked.certificates`: entries separated by commas.
  *
  * ```
- *  key:SHA256[:NOTE]   every certificate with this public key, also a renewed one
- *  serial:HEX[:NOTE]   the certificate with this serial number
- *  name:CN:SECONDS     every certificate with this common name whose validity began at or before this time
+ *  key:SHA256[:NOTE]          every certificate with this public key, also a renewed one
+ *  serial:HEX[@ISSUER][:NOTE] the certificate with this serial number
+ *  name:CN[@ISSUER]:SECONDS   every certificate with this common name whose validity began at or before this time
  * ```
- * CN and NOTE are percent-encoded. A note is only displayed.
+ * CN and NOTE are percent-encoded. A note is only displayed. Names and serial numbers are unique only within one CA, so ISSUER limits
+ * an entry to that CA; without it the entry applies to all.
  */
 import { type CertificateIdentity, normalizeSerial } from '../runtime/certificate-identity.ts'
+import { isSameIssuer } from '../runtime/certificate-issuer.ts'
 
 export const REVOKED_CERTIFICATES = 'tls.revoked.certificates'
 
 /** Older versions of Kafka's DescribeConfigs cannot carry a longer value. */
 export const REVOKED_CHARS_MAX = 32_000
 
+/** `issuer` is empty for any CA. */
 export type Revocation =
   | { readonly kind: 'key'; readonly keyHash: string; readonly note: string }
-  | { readonly kind: 'serial'; readonly serial: string; readonly note: string }
-  | { readonly kind: 'name'; readonly commonName: string; readonly notBeforeS: number }
+  | { readonly kind: 'serial'; readonly serial: string; readonly issuer: string; readonly note: string }
+  | { readonly kind: 'name'; readonly commonName: string; readonly issuer: string; readonly notBeforeS: number }
+
+const ENTRY = /^(key|serial|name):([\w.~%!*'()-]+)(?:@((?:[\da-f]{12}){1,2}))?(?::([\w.~%!*'()-]+))?$/
 
 /** Null for a malformed entry. */
 export function parseRevocation(entry: string): Revocation | null {
-  const [, kind, value = '', rest = ''] = /^(key|serial|name):([\w.~%!*'()-]+)(?::([\w.~%!*'()-]+))?$/.exec(entry) ?? []
+  const [, kind, value = '', issuer = '', rest = ''] = ENTRY.exec(entry) ?? []
   const [name, note] = [percentDecoded(value), percentDecoded(rest)]
   if (name === null || note === null) return null
-  if (kind === 'key' && /^[\da-f]{64}$/i.test(value)) return { kind, keyHash: value.toLowerCase(), note }
-  if (kind === 'serial' && /^[\da-f]{1,64}$/i.test(value)) return { kind, serial: normalizeSerial(value), note }
-  if (kind === 'name' && /^\d{1,11}$/.test(rest)) return { kind, commonName: name, notBeforeS: Number(rest) }
+  if (kind === 'key' && issuer === '' && /^[\da-f]{64}$/i.test(value))
+    return { kind, keyHash: value.toLowerCase(), note }
+  if (kind === 'serial' && /^[\da-f]{1,64}$/i.test(value)) return { kind, serial: normalizeSerial(value), issuer, note }
+  if (kind === 'name' && /^\d{1,11}$/.test(rest)) return { kind, commonName: name, issuer, notBeforeS: Number(rest) }
   return null
 }
 
@@ -42,9 +48,9 @@ export function revocationId(revocation: Revocation): string {
     case 'key':
       return `key:${revocation.keyHash}`
     case 'serial':
-      return `serial:${revocation.serial}`
+      return `serial:${revocation.serial}${issuerSuffix(revocation)}`
     case 'name':
-      return `name:${encodeURIComponent(revocation.commonName)}:${revocation.notBeforeS}`
+      return `name:${encodeURIComponent(revocation.commonName)}${issuerSuffix(revocation)}:${revocation.notBeforeS}`
   }
 }
 
@@ -79,23 +85,27 @@ export function applyRevocationText(present: string, text: string): string {
 /** A parsed list. Immutable. */
 export class RevocationList {
   readonly entries: readonly Revocation[]
-  readonly #ids: ReadonlySet<string>
-  /** By common name, the latest start of validity that is revoked. */
-  readonly #names = new Map<string, number>()
+  /** By the key hash, serial number or common name that they match. */
+  readonly #candidates: ReadonlyMap<string, readonly Revocation[]>
 
   constructor(text: string) {
     this.entries = entriesOf(applyRevocationText('', text)).flatMap((entry) => parseRevocation(entry) ?? [])
-    this.#ids = new Set(this.entries.map(revocationId))
+    const candidates = new Map<string, Revocation[]>()
     for (const entry of this.entries) {
-      if (entry.kind !== 'name') continue
-      this.#names.set(entry.commonName, Math.max(entry.notBeforeS, this.#names.get(entry.commonName) ?? 0))
+      const key = lookupKeyOf(entry)
+      candidates.set(key, [...(candidates.get(key) ?? []), entry])
     }
+    this.#candidates = candidates
   }
 
-  revokes({ serial, keyHash, commonName, notBeforeS }: CertificateIdentity): boolean {
-    if (this.#ids.size === 0) return false
-    if (this.#ids.has(`key:${keyHash}`) || this.#ids.has(`serial:${serial}`)) return true
-    return notBeforeS <= (this.#names.get(commonName) ?? Number.NEGATIVE_INFINITY)
+  revokes({ serial, keyHash, commonName, notBeforeS, issuer }: CertificateIdentity): boolean {
+    if (this.entries.length === 0) return false
+    const applies = (entry: Revocation): boolean => {
+      if (entry.kind === 'key') return true
+      return isSameIssuer(entry.issuer, issuer) && (entry.kind === 'serial' || notBeforeS <= entry.notBeforeS)
+    }
+    const keys = [`key:${keyHash}`, `serial:${serial}`, `name:${commonName}`]
+    return keys.some((key) => this.#candidates.get(key)?.some(applies))
   }
 }
 
@@ -121,6 +131,21 @@ export class RevokedCertificates {
     }
     return this.#current.revokes(certificate) || this.#configured.revokes(certificate)
   }
+}
+
+function lookupKeyOf(revocation: Revocation): string {
+  switch (revocation.kind) {
+    case 'key':
+      return `key:${revocation.keyHash}`
+    case 'serial':
+      return `serial:${revocation.serial}`
+    case 'name':
+      return `name:${revocation.commonName}`
+  }
+}
+
+function issuerSuffix({ issuer }: { readonly issuer: string }): string {
+  return issuer === '' ? '' : `@${issuer}`
 }
 
 function entriesOf(text: string): string[] {

@@ -31,7 +31,7 @@ export const TLS_SETTINGS: { readonly [Name in keyof TlsSettings]: Setting<TlsSe
   'tls.revoked.certificates': text({
     default: '',
     pattern: { test: isRevocationText },
-    allowed: `entries key:SHA256, serial:HEX or name:CN:SECONDS, separated by commas; at most ${REVOKED_CHARS_MAX} characters`,
+    allowed: `entries key:SHA256, serial:HEX[@ISSUER] or name:CN[@ISSUER]:SECONDS, separated by commas; at most ${REVOKED_CHARS_MAX} characters`,
   }).changeable(
     'Client and broker certificates that are refused on the client and peer ports, also on open connections. Manage it with stratalog security revoke. It can only be changed for all brokers together; entries in the configuration of a broker apply in addition.',
   ),

@@ -1,5 +1,6 @@
 /** The properties by which a certificate can be revoked. */
 import { createHash, type X509Certificate } from 'node:crypto'
+import { issuerIdOf } from './certificate-issuer.ts'
 
 /** Has no fingerprint of the whole certificate: its holder can change that by re-encoding an ECDSA signature. */
 export interface CertificateIdentity {
@@ -11,6 +12,8 @@ export interface CertificateIdentity {
   readonly commonName: string
   /** Start of the validity period, in seconds since 1970. */
   readonly notBeforeS: number
+  /** See {@link issuerIdOf}. */
+  readonly issuer: string
 }
 
 export function identityOf(certificate: X509Certificate): CertificateIdentity {
@@ -22,6 +25,7 @@ export function identityOf(certificate: X509Certificate): CertificateIdentity {
     keyHash: createHash('sha256').update(key).digest('hex'),
     commonName: names.at(-1)?.slice('CN='.length) ?? '',
     notBeforeS: Math.floor(Date.parse(certificate.validFrom) / 1000),
+    issuer: issuerIdOf(certificate),
   }
 }
 

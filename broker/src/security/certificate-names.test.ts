@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
+import { element, explicit, objectId, sequence, TAG } from '../runtime/der.ts'
 import { newAuthority, newClientCertificate } from '../testing/certificates.ts'
 import { CertificateNames, subjectName } from './certificate-names.ts'
-import { element, explicit, objectId, sequence, TAG } from './certificates/der.ts'
 
 const CN = '2.5.4.3'
 const OU = '2.5.4.11'

@@ -5,7 +5,7 @@
  * The name is read from the certificate's bytes. In a text a comma within a part cannot be told from one between parts.
  */
 import { type NameRule, parseNameRules } from '../config/name-rules.ts'
-import { readElements, TAG } from './certificates/der.ts'
+import { readElements, TAG } from '../runtime/der.ts'
 import type { Principal } from './principal.ts'
 
 export class CertificateNames {

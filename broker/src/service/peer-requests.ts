@@ -79,7 +79,13 @@ export const PEER_CERTIFICATE: PeerRequestType<null, { readonly certificate: Cer
   answer: jsonBody(
     v.object({
       certificate: v
-        .object({ serial: v.string(), keyHash: v.string(), commonName: v.string(), notBeforeS: v.number() })
+        .object({
+          serial: v.string(),
+          keyHash: v.string(),
+          commonName: v.string(),
+          notBeforeS: v.number(),
+          issuer: v.string(),
+        })
         .nullable(),
     }),
   ),

@@ -17,6 +17,9 @@ export function addRevocationCommands(security: Command): void {
     .action(run('revokeCertificates'))
   withSelection(security.command('unrevoke').description('undo a revocation'))
     .argument('[id...]', 'as shown by `security revocations`')
+    .option('--dir <directory>', 'accepted as for `security revoke`; the directory is not read')
+    .option('--dry-run', 'only show which revocations would be removed')
+    .option('--yes', 'accepted as for `security revoke`; no confirmation is asked for')
     .action(run('unrevokeCertificates'))
   withClusterOptions(security.command('revocations').description('list the revoked certificates')).action(
     run('listRevocations'),
@@ -27,6 +30,7 @@ function withSelection(command: Command): Command {
   return withClusterOptions(command)
     .option('--cert <file>', 'this certificate and all with the same key; repeat for more', listArgument)
     .option('--serial <hex>', 'the certificate with this serial number; repeat for more', listArgument)
+    .option('--issuer <file>', 'the certificate of the CA that assigned the serial numbers; default: any CA')
     .option('--broker <id>', 'all certificates issued to this broker so far', integerListArgument(0, BROKER_ID_MAX))
     .option('--client <name>', 'all certificates issued to this client so far; repeat for more', listArgument)
 }

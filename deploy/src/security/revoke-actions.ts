@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
+  authorityIdOf,
   type CertificateIdentity,
   certificateIdentityOf,
   formatRevocation,
@@ -25,13 +26,14 @@ import { type Column, left } from '../output/table.ts'
 interface SelectionOptions extends ClusterOptions {
   readonly cert?: readonly string[]
   readonly serial?: readonly string[]
+  readonly issuer?: string
   readonly broker?: readonly number[]
   readonly client?: readonly string[]
+  readonly dryRun?: true
 }
 
 interface RevokeOptions extends SelectionOptions {
   readonly dir: string
-  readonly dryRun?: true
   readonly yes?: true
 }
 
@@ -67,25 +69,26 @@ export async function revokeCertificates(options: RevokeOptions): Promise<void> 
 }
 
 export async function unrevokeCertificates(ids: readonly string[], options: SelectionOptions): Promise<void> {
-  const wantedIds = [...ids.map(parseId), ...(await singleRevocations(options))].map(revocationId)
+  const { dryRun: validateOnly, output } = options
+  const wantedIds = ids.map(parseId).map(revocationId)
+  const selected = await singleRevocations(options)
   const names = ownersOf(options).map(({ commonName }) => commonName)
-  if (wantedIds.length + names.length === 0) {
+  if (wantedIds.length + selected.length + names.length === 0) {
     throw usageError('no revocation given', `${SELECTION_HINT}, or an id from \`stratalog security revocations\``)
   }
   const removed = await withClient(options, async ({ admin }) => {
     const present = await readRevocations(admin)
     const found = [
       ...wantedIds.flatMap((id) => matching(present, id, (entry) => revocationId(entry) === id)),
+      ...selected.flatMap((each) => matching(present, revocationId(each), (entry) => selects(each, entry))),
       ...names.flatMap((name) => matching(present, name, (entry) => ownerOf(entry) === name)),
     ]
-    await admin.alterBrokerConfig(null, { set: changeOf('-', found) })
+    await admin.alterBrokerConfig(null, { set: changeOf('-', found), validateOnly })
     return found.map(rowOf)
   })
-  printDone(
-    `removed the revocation of ${removed.map(({ revokes }) => revokes).join('; ')}`,
-    { removed },
-    options.output,
-  )
+  const summary = removed.map(({ revokes }) => revokes).join('; ')
+  const sentence = `${validateOnly ? 'would remove' : 'removed'} the revocation of ${summary}`
+  printDone(sentence, { unrevoked: !validateOnly, revocations: removed }, output)
 }
 
 export async function listRevocations(options: ClusterOptions): Promise<void> {
@@ -95,9 +98,12 @@ export async function listRevocations(options: ClusterOptions): Promise<void> {
 }
 
 /** Those of `--cert` and `--serial`. A file is revoked by its key, so that a renewal with the same key does not escape. */
-async function singleRevocations({ cert = [], serial = [] }: SelectionOptions): Promise<Revocation[]> {
+async function singleRevocations({ cert = [], serial = [], issuer }: SelectionOptions): Promise<Revocation[]> {
+  if (issuer !== undefined && serial.length === 0)
+    throw usageError('--issuer applies only to --serial', 'add --serial HEX, or omit --issuer')
+  const issuerId = issuer === undefined ? '' : await readAuthorityId(issuer)
   const certificates = await Promise.all(cert.map((path) => readIdentity(path)))
-  return [...certificates.map(keyRevocation), ...serial.map(serialRevocation)]
+  return [...certificates.map(keyRevocation), ...serial.map((text) => serialRevocation(text, issuerId))]
 }
 
 /** Those of `--broker` and `--client`: the certificate in the security directory, and all that it has replaced. */
@@ -106,7 +112,12 @@ async function ownerRevocations(options: RevokeOptions): Promise<Revocation[]> {
   const revocations: Revocation[] = []
   for (const { commonName, file } of ownersOf(options)) {
     const latest = await readIdentity(join(options.dir, commonName, file), hint)
-    revocations.push({ kind: 'name', commonName: latest.commonName, notBeforeS: latest.notBeforeS })
+    revocations.push({
+      kind: 'name',
+      commonName: latest.commonName,
+      issuer: latest.issuer,
+      notBeforeS: latest.notBeforeS,
+    })
   }
   return revocations
 }
@@ -123,9 +134,9 @@ function keyRevocation({ keyHash, commonName }: CertificateIdentity): Revocation
   return { kind: 'key', keyHash, note: commonName }
 }
 
-function serialRevocation(text: string): Revocation {
+function serialRevocation(text: string, issuer: string): Revocation {
   const revocation = text.startsWith('-') ? null : parseRevocation(`serial:${normalizeSerial(text)}`)
-  if (revocation !== null) return revocation
+  if (revocation?.kind === 'serial' && revocation.issuer === '') return { ...revocation, issuer }
   throw usageError(`invalid value ${JSON.stringify(text)} for --serial`, 'give 1 to 64 hexadecimal digits')
 }
 
@@ -136,17 +147,27 @@ function parseId(id: string): Revocation {
 }
 
 /** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID`. @param hint for a file that cannot be read. */
-async function readIdentity(path: string, hint?: string): Promise<CertificateIdentity> {
+async function readCertificate(path: string, hint?: string): Promise<X509Certificate> {
   const bytes = await readFile(path).catch((cause: unknown) => {
     const error = fileError(path, cause)
     throw new CommandError(error.code, error.message, hint ?? error.hint, error.exitStatus)
   })
-  let certificate: X509Certificate
   try {
-    certificate = new X509Certificate(bytes)
+    return new X509Certificate(bytes)
   } catch {
     throw new CommandError('INPUT_INVALID', `${path} is not a certificate`, 'give a PEM or DER certificate, not a key')
   }
+}
+
+async function readAuthorityId(path: string): Promise<string> {
+  const certificate = await readCertificate(path)
+  if (certificate.ca) return authorityIdOf(certificate)
+  const hint = 'give --issuer the certificate of the CA that assigned the serial numbers'
+  throw new CommandError('INPUT_INVALID', `${path} is not a CA certificate`, hint)
+}
+
+async function readIdentity(path: string, hint?: string): Promise<CertificateIdentity> {
+  const certificate = await readCertificate(path, hint)
   if (!certificate.ca) return certificateIdentityOf(certificate)
   const text = `${path} is a CA certificate; only client and broker certificates can be revoked`
   throw new CommandError('INPUT_INVALID', text, 'to distrust a CA, remove it from tls.ca.file and peer.tls.ca.file')
@@ -167,6 +188,13 @@ function matching(entries: readonly Revocation[], what: string, isMatch: (entry:
   if (found.length > 0) return found
   const hint = 'see `stratalog security revocations`'
   throw new CommandError('NOT_FOUND', `there is no revocation of ${what}`, hint, EXIT_STATUS.notFound)
+}
+
+/** `--serial` without `--issuer` selects that serial number under every CA. */
+function selects(selection: Revocation, entry: Revocation): boolean {
+  const isAnyIssuer = selection.kind === 'serial' && selection.issuer === ''
+  if (isAnyIssuer && entry.kind === 'serial') return entry.serial === selection.serial
+  return revocationId(entry) === revocationId(selection)
 }
 
 function ownerOf(revocation: Revocation): string {

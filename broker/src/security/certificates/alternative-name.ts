@@ -2,7 +2,7 @@
 import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
 import { StratalogError } from '@stratalog/proto'
-import { implicit } from './der.ts'
+import { implicit } from '../../runtime/der.ts'
 
 /** Choices of GeneralName (RFC 5280, 4.2.1.6). */
 const DNS_NAME = 2

@@ -14,7 +14,6 @@ import {
   X509Certificate,
 } from 'node:crypto'
 import { StratalogError } from '@stratalog/proto'
-import { alternativeName } from './alternative-name.ts'
 import {
   bitString,
   element,
@@ -26,7 +25,8 @@ import {
   TAG,
   time,
   unsignedInteger,
-} from './der.ts'
+} from '../../runtime/der.ts'
+import { alternativeName } from './alternative-name.ts'
 
 /** Both PEM; the key is PKCS#8 without a password. */
 export interface KeyedCertificate {

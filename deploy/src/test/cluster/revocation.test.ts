@@ -116,6 +116,15 @@ test('a revoked client is refused on open, new and resumed connections, until th
   await succeeds(...revoke('--cert', `${dir}/alice/client.pem`))
   await Promise.all(closed)
   assert.equal(await isServed(2, `${dir}/alice`), false)
+  const asAlice = ['--tls-cert', `${dir}/alice/client.pem`, '--tls-key', `${dir}/alice/client.key`]
+  await fails(
+    /BROKER_NOT_AVAILABLE[\s\S]*because it is revoked/,
+    'topic',
+    'list',
+    '--tls-ca',
+    `${dir}/ca.pem`,
+    ...asAlice,
+  )
   const resumed = await visit(1, `${dir}/alice`, open[0]!.session)
   assert.deepEqual([resumed.isResumed, resumed.isServed], [true, false])
   assert.equal(other.socket.destroyed, false)
@@ -125,7 +134,9 @@ test('a revoked client is refused on open, new and resumed connections, until th
   await start(3)
   assert.equal(await isServed(3, `${dir}/alice`), false)
 
-  await succeeds('security', 'unrevoke', '--client', 'alice')
+  const unrevoke = ['security', 'unrevoke', '--client', 'alice', '--dir', dir, '--yes']
+  assert.match(await succeeds(...unrevoke, '--dry-run'), /would remove/)
+  await succeeds(...unrevoke)
   await until(() => isServed(3, `${dir}/alice`), t.signal)
   assert.match(await succeeds('security', 'revocations'), /no certificate is revoked/)
 })
@@ -155,12 +166,33 @@ test('concurrent revocations are all kept, and a restore adds those of a backup'
   assert.equal(await isServed(1, `${dir}/dave`), false)
 })
 
+test('restored revocations of another CA do not affect the same names and serial numbers', LIMIT, async () => {
+  const otherDir = folder.join('other-security')
+  await issue('--client', 'erin')
+  assert.equal((await runCommand(['security', 'init', '--dir', otherDir, '--broker', '3=127.0.0.1:9092'])).status, 0)
+  await succeeds('security', 'issue', '--dir', otherDir, '--client', 'erin')
+  const { serialNumber } = new X509Certificate(readFileSync(`${dir}/erin/client.pem`))
+  const selection = ['--broker', '3', '--client', 'erin', '--serial', serialNumber]
+  await succeeds('security', 'revoke', '--yes', '--dir', otherDir, ...selection, '--issuer', `${otherDir}/ca.pem`)
+  await succeeds('backup', folder.join('other-backup'))
+  await succeeds('security', 'unrevoke', ...selection)
+  await succeeds('restore', folder.join('other-backup'), '--bootstrap', addressOf(3))
+  assert.match(await succeeds('security', 'revocations', '--bootstrap', addressOf(3)), /name:broker-3@[\da-f]{24}:/)
+  assert.equal(await isServed(3, `${dir}/erin`), true)
+  assert.doesNotMatch(await succeeds('cluster', 'health', '--bootstrap', addressOf(3)), /revoked/)
+
+  await succeeds(...revoke('--serial', serialNumber, '--issuer', `${dir}/ca.pem`, '--bootstrap', addressOf(3)))
+  assert.equal(await isServed(3, `${dir}/erin`), false)
+})
+
 test('bad input, a lockout and the loss of a quorum are refused', LIMIT, async () => {
   const listing = await succeeds('security', 'revocations')
   await fails(/no certificate given/, ...revoke())
   await fails(/add --yes/, 'security', 'revoke', '--serial', 'ff')
   await fails(/invalid value "xyz" for --serial/, ...revoke('--serial', 'xyz'))
   await fails(/is not a certificate/, ...revoke('--cert', `${dir}/admin/client.key`))
+  await fails(/is not a CA certificate/, ...revoke('--serial', 'ff', '--issuer', `${dir}/admin/client.pem`))
+  await fails(/applies only to --serial/, ...revoke('--client', 'admin', '--issuer', `${dir}/ca.pem`))
   await fails(/is a CA certificate/, ...revoke('--cert', `${dir}/ca.pem`))
   await fails(/FILE_NOT_FOUND[\s\S]*--serial/, ...revoke('--client', 'unknown'))
   await fails(/no revocation of serial:ff/, 'security', 'unrevoke', '--serial', 'ff')

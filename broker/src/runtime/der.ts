@@ -1,4 +1,4 @@
-/** DER, the encoding of X.509 certificates (ITU-T X.690): as much as making them needs. */
+/** DER, the encoding of X.509 certificates (ITU-T X.690): as much as issuing and identifying them needs. */
 
 export const TAG = {
   boolean: 0x01,
