@@ -309,8 +309,9 @@ export const ERRORS = {
     text: 'The member commits for a partition that it does not own.',
     whatToDo: 'The partition has moved on; its new owner begins at the last committed offset.' },
   SESSION_ENDED: { code: 1009, scope: 'any', grpcStatus: 'UNAUTHENTICATED', retriable: true,
-    text: "The login was valid for a limited time, which is over, or the user's password was changed.",
-    whatToDo: 'Clients log in again by themselves, with a new token where they use one.' },
+    text: 'The session has ended: it expired, the password was changed, the user was removed, or the user logged out.',
+    whatToDo:
+      'Authenticate again; the Node clients do so automatically. That needs a new token after an expiry, the new password after a change, and a new login after a logout. A removed user must be created again.' },
   QUEUE_FULL: { code: 1010, scope: 'partition', grpcStatus: 'RESOURCE_EXHAUSTED', retriable: true,
     text: 'The partition holds as many records as queue.max.records allows.',
     whatToDo:

@@ -13,13 +13,21 @@ import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { CallAuthorization } from '../security/call-authorization.ts'
-import type { RequestContext } from './request-context.ts'
+import type { ClientConnection, RequestContext } from './request-context.ts'
 import type { Session } from './session.ts'
 
 export type Identity = Pick<RequestContext, 'principal' | 'connection'>
 
 /** Returns the error that this client must get, or null. Called for every call, so it must be cheap. */
 export type Veto = (identity: Identity) => StratalogError | null
+
+type WatchedSession = Pick<Session, 'isOver' | 'endsAtMs'>
+
+interface OpenCall {
+  session: WatchedSession
+  readonly connection: ClientConnection
+  readonly renewalKey: string | null
+}
 
 export interface ReauthorizerOptions {
   readonly image: () => Pick<MetadataImage, 'security'>
@@ -32,10 +40,16 @@ const EXPIRY_CHECK_MS_MAX = 1_000
 
 export class Reauthorizer {
   readonly #options: ReauthorizerOptions
-  /** With the expiry of each session, in ms since 1970; Infinity for none. */
-  readonly #open = new Map<CallAuthorization, number>()
+  readonly #open = new Map<CallAuthorization, OpenCall>()
+  /** The open calls that have an expiry and a renewal key. */
+  readonly #renewable = new WeakMap<ClientConnection, Set<OpenCall>>()
   readonly #vetoes: Veto[] = []
-  readonly #release = (authorization: CallAuthorization): void => void this.#open.delete(authorization)
+  readonly #release = (authorization: CallAuthorization): void => {
+    const call = this.#open.get(authorization)
+    if (call === undefined) return
+    this.#open.delete(authorization)
+    this.#renewable.get(call.connection)?.delete(call)
+  }
   #checkedSecurity: object | null = null
   #timerAtMs = Number.POSITIVE_INFINITY
   #cancelTimer: (() => void) | null = null
@@ -49,15 +63,36 @@ export class Reauthorizer {
     return this.#open.size
   }
 
-  /** Watches a call until its authorization is released. The caller checks `revocation` before it serves the call. */
-  watch(identity: Identity, session: Pick<Session, 'isOver' | 'endsAtMs'>): CallAuthorization {
+  /**
+   * Watches a call until its authorization is released. The caller checks `revocation` before it serves the call.
+   *
+   * @param renewalKey lets {@link renew} extend the call. It must identify the principal and the client.
+   */
+  watch(identity: Identity, session: WatchedSession, renewalKey: string | null = null): CallAuthorization {
+    const { connection } = identity
+    const call: OpenCall = { session, connection, renewalKey }
     const checkIdentity = (): StratalogError | null =>
-      this.#vetoOf(identity) ?? (session.isOver ? new StratalogError('SESSION_ENDED') : null)
+      this.#vetoOf(identity) ?? (call.session.isOver ? new StratalogError('SESSION_ENDED') : null)
     const authorization = new CallAuthorization(checkIdentity, this.#release)
-    const endsAtMs = session.endsAtMs ?? Number.POSITIVE_INFINITY
-    this.#open.set(authorization, endsAtMs)
-    this.#checkExpiryAt(endsAtMs)
+    this.#open.set(authorization, call)
+    if (renewalKey !== null && session.endsAtMs !== null) {
+      this.#renewable.set(connection, (this.#renewable.get(connection) ?? new Set<OpenCall>()).add(call))
+    }
+    this.#checkExpiryAt(expiryOf(session))
     return authorization
+  }
+
+  hasRenewableCalls(connection: ClientConnection): boolean {
+    return (this.#renewable.get(connection)?.size ?? 0) > 0
+  }
+
+  /** Moves the connection's open calls with this key to a session that lasts longer. A call whose session is over stays revoked. */
+  renew(connection: ClientConnection, renewalKey: string, session: WatchedSession): void {
+    if (session.isOver) return
+    for (const call of this.#renewable.get(connection) ?? []) {
+      if (call.renewalKey !== renewalKey || call.session.isOver) continue
+      if (expiryOf(session) > expiryOf(call.session)) call.session = session
+    }
   }
 
   /** Lets another component refuse clients. It applies to new calls immediately, and to open ones at the next {@link recheck}. */
@@ -113,10 +148,15 @@ export class Reauthorizer {
     this.#timerAtMs = Number.POSITIVE_INFINITY
     const nowMs = this.#options.clock.nowMs()
     let nextMs = Number.POSITIVE_INFINITY
-    for (const [authorization, endsAtMs] of this.#open) {
+    for (const [authorization, { session }] of this.#open) {
+      const endsAtMs = expiryOf(session)
       if (endsAtMs <= nowMs) this.#recheck(authorization)
       else nextMs = Math.min(nextMs, endsAtMs)
     }
     this.#checkExpiryAt(nextMs)
   }
+}
+
+function expiryOf({ endsAtMs }: WatchedSession): number {
+  return endsAtMs ?? Number.POSITIVE_INFINITY
 }

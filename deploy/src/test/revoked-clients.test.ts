@@ -82,6 +82,33 @@ test('removing the user ends them with the authentication error', TIMEOUT, async
   assert.deepEqual(await errorsAfter(client, remove), Array(4).fill('SASL_AUTHENTICATION_FAILED'))
 })
 
+test('a job and a request outlive the tokens that the client renews in time', TIMEOUT, async (t) => {
+  const lifetimeMs = 4_000
+  const thirdToken = withResolvers<void>()
+  let tokenCount = 0
+  const { client } = await start(t, () => {
+    if (++tokenCount === 3) thirdToken.resolve()
+    return { token: issuer.tokenFor(ALICE.user, tokenCount < 3 ? lifetimeMs : 600_000) }
+  })
+  await using queue = createQueue<string>(client, 'requests')
+  const stop = new AbortController()
+  const working = queue.run({
+    signal: stop.signal,
+    handler: async (job) => {
+      // The first token has expired by then.
+      await thirdToken.promise
+      return { attempt: job.attempt, isAborted: job.signal.aborted }
+    },
+  })
+  try {
+    assert.deepEqual(await queue.request('long'), { attempt: 1, isAborted: false })
+  } finally {
+    stop.abort()
+    thirdToken.resolve()
+    await working
+  }
+})
+
 test('a request whose token expires while it waits is not put a second time', TIMEOUT, async (t) => {
   let lifetimeMs = 600_000
   const { broker, client } = await start(t, () => ({ token: issuer.tokenFor(ALICE.user, lifetimeMs) }))

@@ -65,6 +65,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   #channel: CallChannel | null = null
   /** Messages written before the connection was ready; bounded by callers that heed `write`. */
   #early: GivenMessage<RequestIn>[] = []
+  #stopRenewing: (() => void) | null = null
   #unwrittenBytes = 0
   #full = false
   #halfClosed = false
@@ -174,6 +175,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
     }
     const call = channel.makeBidiStreamRequest(path, serialize, responseDeserialize, metadata)
     this.#call = call
+    this.#stopRenewing = this.#connection.keepAuthenticated(metadata)
     call.on('data', (message: ResponseOut) => {
       if (!this.#over) this.#handlers.onMessage(message)
     })
@@ -208,6 +210,8 @@ export class BrokerStream<RequestIn, ResponseOut> {
 
   #end(): void {
     this.#over = true
+    this.#stopRenewing?.()
+    this.#stopRenewing = null
     this.#early = []
     this.#wakeWaiters()
   }

@@ -18,6 +18,7 @@ import type { ConnectionWatch } from './connection-watch.ts'
 import { startDeadline } from './deadline.ts'
 import type { CallChannel } from './local-transport.ts'
 import type { ResolvedClientOptions } from './options.ts'
+import { Reauthentication } from './reauthentication.ts'
 import { certificateError } from './tls.ts'
 import { watchedCredentials } from './watched-credentials.ts'
 
@@ -27,12 +28,15 @@ export type Purpose = 'call' | 'produce' | 'fetch' | 'watch'
 /** Purposes with small messages, apart from rare exceptions. */
 const SMALL_PURPOSES: ReadonlySet<Purpose> = new Set(['call', 'watch'] as const)
 
+const NOTHING = (): void => undefined
+
 export class BrokerConnection {
   readonly address: BrokerAddress
   readonly purpose: Purpose
   readonly #options: ResolvedClientOptions
   readonly #watch: ConnectionWatch
   readonly #closing = new AbortController()
+  readonly #reauthentication: Reauthentication | null
   #socket: Socket | null = null
   #channel: CallChannel | null = null
   #attempt: Promise<CallChannel> | null = null
@@ -42,6 +46,7 @@ export class BrokerConnection {
     this.purpose = purpose
     this.#options = options
     this.#watch = watch
+    this.#reauthentication = options.login === null ? null : new Reauthentication(options.login, () => this.#channel)
   }
 
   get isConnected(): boolean {
@@ -67,6 +72,11 @@ export class BrokerConnection {
     // First, as the channel may close while a token is fetched.
     const metadata = login === null ? new Metadata() : await login.metadata()
     return { client: await this.ready(), metadata }
+  }
+
+  /** Renews the session of a call until the returned function is called, once. */
+  keepAuthenticated(metadata: Metadata): () => void {
+    return this.#reauthentication?.track(metadata) ?? NOTHING
   }
 
   /** Bytes received on the present channel, pings and unfinished messages included. */
@@ -99,6 +109,7 @@ export class BrokerConnection {
   /** An attempt that is running ends with CLIENT_CLOSED. */
   close(): void {
     this.#closing.abort(new StratalogError('CLIENT_CLOSED'))
+    this.#reauthentication?.close()
     if (this.#channel !== null) this.discard(this.#channel)
   }
 

@@ -4,6 +4,7 @@
  * A function that gives tokens is asked when the first call begins, and again once most of a token's time is over or a
  * broker refuses it. Calls that begin meanwhile share the answer.
  */
+import { randomUUID } from 'node:crypto'
 import { Metadata } from '@grpc/grpc-js'
 import { checkOptions, messageOf, type OptionNames, StratalogError } from '@stratalog/proto'
 
@@ -36,18 +37,22 @@ const RENEWAL_PART = 0.8
 const USE_MS_MIN = 1_000
 /** After a renewal that failed while the old token is good. */
 const RENEWAL_PAUSE_MS = 1_000
+/** On every call. A re-authentication extends only the calls that carried its id. */
+const SESSION_HEADER = 'stratalog-session-id'
+const REAUTHENTICATE_HEADER = 'stratalog-reauthenticate'
 
 export class ClientLogin {
   readonly #auth: Credentials | CredentialsProvider
   /** Metadata that a broker has taken. */
   readonly #accepted = new WeakSet<Metadata>()
+  readonly #sessionId: string = randomUUID()
   #header: Header | null = null
   #asking: Promise<Header> | null = null
 
   /** Errors: INVALID_CONFIG naming the option, without its value. */
   constructor(auth: Credentials | CredentialsProvider) {
     this.#auth = auth
-    if (typeof auth !== 'function') this.#header = { ...toHeader(auth), renewAtMs: Infinity }
+    if (typeof auth !== 'function') this.#header = { ...toHeader(auth, this.#sessionId), renewAtMs: Infinity }
   }
 
   /** Undefined if a function gives them. */
@@ -71,6 +76,24 @@ export class ClientLogin {
       header.renewAtMs = performance.now() + RENEWAL_PAUSE_MS
     })
     return header.metadata
+  }
+
+  /** Like {@link metadata}, but waits for a renewal that is due. */
+  async renewedMetadata(): Promise<Metadata> {
+    const header = this.#header
+    return (header !== null && performance.now() < header.renewAtMs ? header : await this.#ask()).metadata
+  }
+
+  /** When calls with this metadata need newer credentials, by `performance.now()`; 0 if it has been replaced already. */
+  renewalTimeOf(metadata: Metadata): number {
+    return this.#header?.metadata === metadata ? this.#header.renewAtMs : 0
+  }
+
+  /** Metadata of a health check that extends this client's open calls on its connection. */
+  reauthenticationOf(metadata: Metadata): Metadata {
+    const marked = metadata.clone()
+    marked.set(REAUTHENTICATE_HEADER, 'true')
+    return marked
   }
 
   /** A broker has taken a call with this metadata. */
@@ -100,7 +123,7 @@ export class ClientLogin {
 
   async #provide(): Promise<Header> {
     try {
-      this.#header = toHeader(await this.credentials())
+      this.#header = toHeader(await this.credentials(), this.#sessionId)
       return this.#header
     } catch (cause) {
       const text = `option auth is a function that gave no credentials: ${messageOf(cause)}`
@@ -109,7 +132,7 @@ export class ClientLogin {
   }
 }
 
-function toHeader(credentials: Credentials): Header {
+function toHeader(credentials: Credentials, sessionId: string): Header {
   // A text could be the password.
   checkOptions('auth', typeof credentials === 'object' ? credentials : {}, OPTIONS)
   const { user, password, token } = (credentials ?? {}) as Partial<PasswordLogin & TokenLogin>
@@ -125,6 +148,7 @@ function toHeader(credentials: Credentials): Header {
     'authorization',
     isToken ? `Bearer ${token}` : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`,
   )
+  metadata.set(SESSION_HEADER, sessionId)
   const lifetimeMs = isToken ? Math.max(USE_MS_MIN, lifetimeOf(token)) : Infinity
   const nowMs = performance.now()
   return { metadata, renewAtMs: nowMs + lifetimeMs * RENEWAL_PART, endsAtMs: nowMs + lifetimeMs }

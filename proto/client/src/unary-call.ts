@@ -33,10 +33,12 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     const text = `broker ${formatAddress(connection.address)} ${problem} (${Math.round(timeoutMs)} ms)`
     ending.abort(new StratalogError('REQUEST_TIMED_OUT', text))
   })
+  let stopRenewing: (() => void) | undefined
   try {
     const { client, metadata } = await withAbort(connection.forCall(), ending.signal)
     if (!mayBegin()) return { error: new StratalogError('CANCELLED'), sent: false }
     problem = 'did not answer in time'
+    stopRenewing = connection.keepAuthenticated(metadata)
     const outcome = await send(client, metadata, connection.address, method, request, ending.signal)
     if ('error' in outcome) return { ...outcome, error: connection.judge(metadata, outcome.error) }
     connection.accepted(metadata)
@@ -44,6 +46,7 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   } catch (error) {
     return { error: error as StratalogError, sent: false }
   } finally {
+    stopRenewing?.()
     cancelDeadline()
     stopListening()
   }

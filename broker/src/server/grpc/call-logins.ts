@@ -19,8 +19,12 @@ type IdentifiedStream = Pick<OutboundStream<never>, 'fail' | 'onClose'> & { read
 /** The only service that answers everybody: load balancers ask it. */
 const OPEN_SERVICE = '/grpc.health.v1.Health/'
 const HEADER = 'authorization'
-/** In the first metadata of a stream: how long it may last, so that its client opens another in time. */
+/** In the first metadata of a stream: how long it may last, so that its client re-authenticates or opens another in time. */
 const LIFETIME_HEADER = 'stratalog-session-lifetime-ms'
+/** Chosen at random by a client. It separates the clients of one user that share a connection through a proxy. */
+const SESSION_HEADER = 'stratalog-session-id'
+/** Makes a health check a re-authentication. */
+const REAUTHENTICATE_HEADER = 'stratalog-reauthenticate'
 
 export function isOpenToAll(path: string): boolean {
   return path.startsWith(OPEN_SERVICE)
@@ -40,10 +44,10 @@ export class CallLogins {
    * @returns null when that is done already. Errors: SASL_AUTHENTICATION_FAILED, that of a veto.
    */
   identify(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
-    if (isOpenToAll(path)) return this.#greet(context, metadata)
+    if (isOpenToAll(path)) return this.#reauthenticate(path, context, metadata) ?? this.#greet(context, metadata)
     const session = this.#admittedSession(path, context, metadata)
-    if (session instanceof Promise) return session.then((known) => this.#admit(context, known))
-    this.#admit(context, session)
+    if (session instanceof Promise) return session.then((known) => this.#admit(context, known, metadata))
+    this.#admit(context, session, metadata)
     return null
   }
 
@@ -61,8 +65,9 @@ export class CallLogins {
       work()
       return
     }
-    const begin = (session: Session): void => {
-      const authorization = this.#watch(stream.context, session)
+    const begin = (authenticated: Session): void => {
+      const session = authenticated.forRequest()
+      const authorization = this.#watch(stream.context, session, call.metadata)
       stream.onClose(() => authorization.release())
       authorization.onRevoked((error) => stream.fail(error))
       const { revocation } = authorization
@@ -86,6 +91,17 @@ export class CallLogins {
     )
   }
 
+  /** Extends the client's open calls on this connection, like Kafka's re-authentication (KIP-368). @returns null if there is nothing to do. */
+  #reauthenticate(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
+    const { reauthorizer } = this.#logins
+    if (metadata.get(REAUTHENTICATE_HEADER).length === 0 || !reauthorizer.hasRenewableCalls(context.connection))
+      return null
+    return Promise.resolve(this.#admittedSession(path, context, metadata)).then((session) => {
+      const key = renewalKeyOf(session, metadata)
+      if (key !== null) reauthorizer.renew(context.connection, key, session.forRequest())
+    })
+  }
+
   /** Who asks for what is open to all is never refused; a client that says who it is logs in by it. */
   #greet(context: CallContext, metadata: Metadata): Promise<void> | null {
     const { newcomer } = context.connection
@@ -105,16 +121,22 @@ export class CallLogins {
     return this.#headers.sessionOf(context, header === undefined ? null : String(header))
   }
 
-  #admit(context: CallContext, session: Session): void {
-    this.#watch(context, session.forRequest())
+  #admit(context: CallContext, session: Session, metadata: Metadata): void {
+    this.#watch(context, session.forRequest(), metadata)
     assertAuthorized(context)
   }
 
-  #watch(context: CallContext, session: Session): CallAuthorization {
+  #watch(context: CallContext, session: Session, metadata: Metadata): CallAuthorization {
     context.principal = session.principal
-    context.authorization = this.#logins.reauthorizer.watch(context, session)
+    context.authorization = this.#logins.reauthorizer.watch(context, session, renewalKeyOf(session, metadata))
     return context.authorization
   }
+}
+
+/** Null: the session does not expire, or its client does not re-authenticate. */
+function renewalKeyOf({ principal, mechanism, endsAtMs }: Session, metadata: Metadata): string | null {
+  const sessionId = endsAtMs === null ? undefined : metadata.get(SESSION_HEADER)[0]
+  return sessionId === undefined ? null : JSON.stringify([sessionId, mechanism, principal.kind, principal.name])
 }
 
 function announceLifetime({ remainingMs }: Session, call: IncomingCall): void {

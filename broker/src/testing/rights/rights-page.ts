@@ -43,8 +43,20 @@ already accepted is completed. \`super.users\` changes only with a restart, whic
 
 - After \`SESSION_ENDED\` the Node clients authenticate again. If that fails, they report \`SASL_AUTHENTICATION_FAILED\` and stop.
 - Jobs that a revoked worker had received are redelivered and have used an attempt. Jobs that it had not received do not count against \`queue.attempts\`.
-- A request to a queue whose caller is revoked stays in the queue; only its response is lost. The client does not repeat it. Use tokens that
-  outlive the longest request.
+- A request to a queue whose caller is revoked stays in the queue; only its response is lost. The client does not repeat it.
+
+## Re-authentication
+
+A gRPC call expires with its token, or \`connections.max.reauth.ms\` after it began, unless its client re-authenticates first. The Node clients
+do so on each connection with open calls: after they renew a token, and every 20 seconds. Other gRPC clients can do the same:
+
+1. Send a random \`stratalog-session-id\` in the metadata of every call.
+2. Before the expiry, call \`grpc.health.v1.Health/Check\` on the same connection with that id, valid credentials and \`stratalog-reauthenticate: true\`.
+
+The broker extends the open calls that have the same connection, session id, user and mechanism. So clients that share a connection through
+a proxy do not extend each other's calls; a proxy that sends the health check over another connection prevents the extension. Invalid credentials
+extend nothing, and a call that has expired or was revoked stays ended. HTTP requests and calls to 0.2.0 brokers are not extended.
+The health check counts against \`limits.connection.streams.max\`: on a connection at that limit, it waits for another call to end.
 
 ## What each request needs
 
