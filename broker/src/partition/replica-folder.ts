@@ -135,10 +135,11 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
     await setAside(fileSystem, directory, topicId, stored?.generation ?? null, generation)
     if (stored !== null) await groupStates.put(key, null)
   }
-  const isNew = isUnwritten(groupStates.get(key))
-  const mayLackFolder = isNew && context.features.allows('late-folders')
+  const row = groupStates.get(key)
+  const mayLackFolder = isUnwritten(row) && context.features.allows('late-folders')
   if (mayLackFolder && !(spec.hasFolder ?? (await fileSystem.exists(directory)))) return false
-  await claimFolder(fileSystem, spec, isNew)
+  // If the first write was a snapshot, a crash may have come between storing its position and creating the directory.
+  await claimFolder(fileSystem, spec, row === null || row.isUnwritten === true)
   return true
 }
 
