@@ -149,8 +149,8 @@ export class SimClassicMember {
   #joined(answer: JoinAnswer, number: number): void {
     const { memberId, generation, leaderId, skipsAssignment, members } = answer
     this.memberId = memberId
-    // In a group that the coordinator assigns each member has an epoch of its own.
-    this.hasMissedGeneration = leaderId !== '' && generation > this.generation + 1
+    // In a group that the coordinator assigns each member has an epoch of its own. Only a sync clears the flag, and its response may be lost.
+    this.hasMissedGeneration ||= leaderId !== '' && generation > this.generation + 1
     this.generation = generation
     const { topics } = this.#world
     const isLeader = leaderId === memberId
