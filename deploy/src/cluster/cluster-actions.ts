@@ -52,8 +52,8 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
     ...notices,
   ]
   const counts = `${counted(brokers.length, 'broker')} up, ${counted(partitions.total, 'partition')}`
-  const consumers = causes.length === 0 ? '' : `\n\n${renderProblems(causes, Date.now()).trimEnd()}`
-  printDone(`healthy: ${[counts, ...asides].join('; ')}${consumers}`, summary, options.output)
+  printDone(`healthy: ${[counts, ...asides].join('; ')}`, summary, options.output)
+  if (options.output === 'table' && causes.length > 0) writeOutput(`\n${renderProblems(causes, Date.now())}`)
 }
 
 function unhealthy(cluster: ClusterDescription, unreachable: readonly number[]): CommandError {
