@@ -71,6 +71,8 @@ export interface ActiveCoordinatorOptions {
   readonly store: GroupRecordStore
   readonly clock: Clock
   readonly topics: TopicCatalog
+  /** Resolves when {@link ActiveCoordinator.topicsChanged} has had all metadata that was committed before the call. */
+  readonly catchUpMetadata: () => Promise<void>
   /** See CheckpointWriter. */
   readonly checkpointBytesMin: number
   /** A batch was not committed, so the state in memory is invalid. Called once. */
@@ -88,6 +90,8 @@ const TICK_MS = 100
 const CLOCK_GAP_MS = 200
 /** Of records that are not committed yet; beyond it requests get OVERLOADED. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024
+/** Pause before a metadata barrier or a leadership confirmation is repeated. */
+const RETRY_MS = 500
 /** After these, members join again by themselves. */
 const ROUTINE_REFUSALS: ReadonlySet<ErrorName> = new Set([
   'ILLEGAL_GENERATION',
@@ -108,6 +112,7 @@ export class ActiveCoordinator {
   readonly #appliedWaits: Array<{ readonly endOffset: number; readonly resolve: () => void }> = []
   #appliedEnd: number
   #isOver = false
+  #cancelRetry: (() => void) | null = null
   readonly #endListeners = new Set<(error: StratalogError) => void>()
   /** Of the term that it leads. */
   readonly epoch: number
@@ -129,6 +134,7 @@ export class ActiveCoordinator {
     this.#tickDueMs = this.#time.nowMs() + TICK_MS
     this.#stopTicking = clock.every(TICK_MS, () => this.#tick())
     this.#apply(shard.takeLead(topics, this.#time.nowMs()))
+    if (shard.hasUnknownTopics()) this.#dropDeletedTopics()
   }
 
   /**
@@ -273,7 +279,12 @@ export class ActiveCoordinator {
     const { promise, resolve, reject } = withResolvers<void>()
     this.#endListeners.add(reject)
     this.confirmLeadership(resolve)
-    await promise.finally(() => this.#endListeners.delete(reject))
+    // Raft drops a confirmation while too many are pending.
+    const stopRetrying = this.#options.clock.every(RETRY_MS, () => this.confirmLeadership(resolve))
+    await promise.finally(() => {
+      stopRetrying()
+      this.#endListeners.delete(reject)
+    })
   }
 
   /** Whether the term is over, or the state in memory is dropped. */
@@ -284,6 +295,7 @@ export class ActiveCoordinator {
   /** All waiting requests get `error`. */
   end(error: StratalogError): void {
     this.#stopTicking()
+    this.#cancelRetry?.()
     this.#appender.end(error)
     this.endParking(error)
     this.#isOver = true
@@ -294,6 +306,20 @@ export class ActiveCoordinator {
   /** Calls `listener` when the term is over, or the state in memory is dropped. */
   onEnd(listener: (error: StratalogError) => void): void {
     this.#endListeners.add(listener)
+  }
+
+  /** A topic may have been deleted while no broker coordinated the groups. Only current metadata tells it from one that is new. */
+  #dropDeletedTopics(): void {
+    if (this.#isOver) return
+    const { shard, clock, catchUpMetadata } = this.#options
+    void catchUpMetadata().then(
+      () => {
+        if (!this.#isOver) this.#apply(shard.dropUnknownTopics(this.#time.nowMs()))
+      },
+      () => {
+        if (!this.#isOver) this.#cancelRetry = clock.schedule(RETRY_MS, () => this.#dropDeletedTopics())
+      },
+    )
   }
 
   #tick(): void {

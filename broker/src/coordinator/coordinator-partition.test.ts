@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, withResolvers } from '@stratalog/proto'
 import { RecordBatchBuilder, readBatchHeader, recordCountOf } from '@stratalog/proto/records'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../testing/memory-replicated-log.ts'
@@ -15,7 +15,9 @@ import {
   openReplica,
   rowsOf,
   TOPIC_ID,
+  TOPICS,
 } from '../testing/offsets-partition.ts'
+import { NO_TOPICS, topicsDelta } from './consumer-groups/topic-catalog.ts'
 import { GroupRecordStore, resetAppliedPositions } from './group-record-store.ts'
 
 test('a follower answers nothing; the leader answers once records are committed, reads included', async () => {
@@ -42,6 +44,33 @@ test('a follower answers nothing; the leader answers once records are committed,
   assert.deepEqual(await fetched(leader.partition), [5])
   assert.equal(await codeOf(fetched(follower.partition)), 'NOT_COORDINATOR')
 })
+
+for (const isDeleted of [true, false]) {
+  const outcome = isDeleted ? 'removes the offsets of a deleted topic' : 'keeps the offsets of a new topic'
+  test(`a new coordinator waits for current metadata, then ${outcome}`, async () => {
+    const cluster = new MemoryLogCluster()
+    const clock = new ManualClock()
+    const barrier = withResolvers<void>()
+    const attempts = [() => Promise.reject(new StratalogError('REQUEST_TIMED_OUT')), () => barrier.promise]
+    const first = await openReplica(cluster, 1, clock)
+    const second = await openReplica(cluster, 2, clock, {
+      topics: NO_TOPICS,
+      catchUpMetadata: () => attempts.shift()!(),
+    })
+    cluster.elect(1)
+    await settled()
+    await commit(first.partition, 5)
+    cluster.elect(2)
+    await settled()
+    await clock.advance(1000)
+    assert.equal(attempts.length, 0)
+    assert.deepEqual(await fetched(second.partition), [5])
+    if (!isDeleted) active(second.partition).topicsChanged(topicsDelta(NO_TOPICS, TOPICS))
+    barrier.resolve()
+    await settled()
+    assert.deepEqual(await fetched(second.partition), isDeleted ? [] : [5])
+  })
+}
 
 test('what was not committed is gone with its leader; what was is at the next one', async () => {
   const cluster = new MemoryLogCluster()

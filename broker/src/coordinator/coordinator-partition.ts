@@ -38,6 +38,8 @@ export interface CoordinatorPartitionOptions {
   /** Records of so many ms are applied to the rows together, unless somebody waits for these. Default 500. */
   readonly applyMs?: number
   readonly topics: () => TopicCatalog
+  /** See ActiveCoordinator. */
+  readonly catchUpMetadata: () => Promise<void>
   /** An invariant is broken: the broker must stop. */
   readonly onFatal: (error: unknown) => void
   /** See ActiveCoordinator. */
@@ -170,6 +172,7 @@ export class CoordinatorPartition {
     const onFailed = (error: StratalogError): void => this.#onAppendFailed(active, error)
     const active = new ActiveCoordinator({
       ...{ shard, log, store, clock, topics: topics(), checkpointBytesMin, onFailed, onRebalance, logger },
+      catchUpMetadata: this.#options.catchUpMetadata,
       applyUpTo: (offset) => void this.#follower.reached(offset).catch(() => undefined),
     })
     if (this.#state !== loading) {

@@ -6,7 +6,7 @@ import { GroupCoordinator, type GroupCoordinatorOptions } from './group-coordina
 import { TransactionCoordinator } from './transaction-coordinator.ts'
 import type { TransactionConfig } from './transactions/transaction-requests.ts'
 
-export interface CoordinatorsOptions extends GroupCoordinatorOptions {
+export interface CoordinatorsOptions extends Omit<GroupCoordinatorOptions, 'catchUpMetadata'> {
   /** Known once the broker has its replica of the metadata. */
   readonly controller: () => ControllerClient
 }
@@ -26,7 +26,7 @@ export class Coordinators {
 
   constructor(options: CoordinatorsOptions) {
     const { controller, checkpointBytesMin } = options
-    this.groups = new GroupCoordinator(options)
+    this.groups = new GroupCoordinator({ ...options, catchUpMetadata: async () => await controller().catchUp() })
     this.transactions = new TransactionCoordinator({
       ...options,
       config: TRANSACTIONS,

@@ -27,6 +27,8 @@ export interface GroupCoordinatorOptions {
   readonly clock: Clock
   /** Says which records older releases can read. */
   readonly features: FeatureGate
+  /** See ActiveCoordinator. */
+  readonly catchUpMetadata: () => Promise<void>
   readonly logger: EventLog
   /** The stored state cannot be read, or an invariant is broken: the broker must stop. */
   readonly onFatal: (error: unknown) => void
@@ -216,6 +218,7 @@ export class GroupCoordinator {
       checkpointBytesMin,
       clock,
       topics: () => this.#topics,
+      catchUpMetadata: this.#options.catchUpMetadata,
       onFatal,
       onRebalance: () => this.rebalanceCount++,
       logger,

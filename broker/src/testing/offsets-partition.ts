@@ -26,11 +26,20 @@ export interface Replica {
   readonly warnings: string[]
 }
 
+interface ReplicaOptions {
+  readonly store?: MemoryStore
+  readonly log?: MemoryReplicatedLog
+  readonly checkpointBytesMin?: number
+  readonly applyMs?: number
+  readonly topics?: TopicCatalog
+  readonly catchUpMetadata?: () => Promise<void>
+}
+
 export async function openReplica(
   cluster: MemoryLogCluster,
   brokerId: number,
   clock: ManualClock,
-  options: { store?: MemoryStore; log?: MemoryReplicatedLog; checkpointBytesMin?: number; applyMs?: number } = {},
+  options: ReplicaOptions = {},
 ): Promise<Replica> {
   const { log = cluster.replica(brokerId), store = new MemoryStore(), checkpointBytesMin = 1e9, applyMs = 0 } = options
   const warnings: string[] = []
@@ -44,7 +53,8 @@ export async function openReplica(
     features: { allows: () => true },
     ...{ checkpointBytesMin, applyMs },
     clock,
-    topics: () => TOPICS,
+    topics: () => options.topics ?? TOPICS,
+    catchUpMetadata: options.catchUpMetadata ?? (() => Promise.resolve()),
     onFatal: (error) => {
       throw error
     },

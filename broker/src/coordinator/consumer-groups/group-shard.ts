@@ -39,9 +39,6 @@ import { assignPartitions } from './targets.ts'
 import { type TopicCatalog, type TopicsDelta, topicsDelta } from './topic-catalog.ts'
 import { TopicPatterns } from './topic-patterns.ts'
 
-/** How long a new coordinator keeps the offsets of topics that it does not know: it may not have all of the metadata yet. */
-const ORPHANED_OFFSETS_MS = 600_000
-
 const ALL_FEATURES: FeatureGate = { allows: () => true }
 
 export class GroupShard {
@@ -113,7 +110,6 @@ export class GroupShard {
         if (!maybeBecomeClassic(pending)) assignPartitions(pending, isIncomplete)
       }
       group.expiryDeadlineMs = nextExpiryMs(group, this.#config.offsetsRetentionMs)
-      if (hasUnknownTopics(group, topics)) group.orphanDeadlineMs = nowMs + ORPHANED_OFFSETS_MS
       this.#table.deadlines.schedule(group)
     })
   }
@@ -202,6 +198,20 @@ export class GroupShard {
     })
   }
 
+  /** Whether a group has offsets or jobs of a topic that is not in the catalog: it was deleted, or the catalog is stale. Leader only. */
+  hasUnknownTopics(): boolean {
+    const { groups, context } = this.#table
+    return [...groups.values()].some((group) => topicIdsOf(group).some((topicId) => !context.topics.byId.has(topicId)))
+  }
+
+  /** Removes the state of topics that were deleted before this shard led. The catalog must be no older than {@link takeLead}. */
+  dropUnknownTopics(nowMs: number): GroupChange[] {
+    return this.#changeAll(nowMs, (pending) => {
+      const { group, context } = pending
+      for (const topicId of topicIdsOf(group)) if (!context.topics.byId.has(topicId)) dropTopic(pending, topicId)
+    })
+  }
+
   describe(groupId: string, nowMs: number): GroupDescription | StratalogError {
     const group = this.#table.find(groupId)
     return group instanceof StratalogError ? group : descriptionOf(group, this.#table.context.topics, nowMs)
@@ -250,11 +260,7 @@ export class GroupShard {
   }
 
   #expireOffsets(pending: PendingRecords): void {
-    const { group, context, nowMs } = pending
-    if (group.orphanDeadlineMs <= nowMs) {
-      for (const topicId of topicIdsOf(group)) if (!context.topics.byId.has(topicId)) dropTopic(pending, topicId)
-      group.orphanDeadlineMs = Number.POSITIVE_INFINITY
-    }
+    const { group, nowMs } = pending
     if (group.expiryDeadlineMs <= nowMs) {
       expire(pending)
       group.expiryDeadlineMs = nextExpiryMs(group, this.#config.offsetsRetentionMs)
@@ -266,10 +272,6 @@ export class GroupShard {
 /** Whether the last member has left, but the group's record that says so was lost with the former leader. */
 function lacksEmptySince({ hasRecord, members, value }: Group): boolean {
   return hasRecord && members.size === 0 && value.emptySinceMs === null
-}
-
-function hasUnknownTopics(group: Group, { byId }: TopicCatalog): boolean {
-  return topicIdsOf(group).some((topicId) => !byId.has(topicId))
 }
 
 /** Topics in which the group has a place. Some may be there twice. */

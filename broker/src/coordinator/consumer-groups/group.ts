@@ -43,8 +43,6 @@ export class Group {
    * from.
    */
   isRetargetDue = false
-  /** Not durable. From then on topics that are still unknown count as deleted. */
-  orphanDeadlineMs: number = Number.POSITIVE_INFINITY
   /** Not durable. No offset expires earlier. */
   expiryDeadlineMs: number = Number.POSITIVE_INFINITY
 
@@ -108,7 +106,7 @@ export class Group {
 
   /** See {@link DeadlineQueue}. */
   get deadlineMs(): number {
-    return Math.min(this.orphanDeadlineMs, this.expiryDeadlineMs, this.classic?.deadlineMs ?? Number.POSITIVE_INFINITY)
+    return Math.min(this.expiryDeadlineMs, this.classic?.deadlineMs ?? Number.POSITIVE_INFINITY)
   }
 
   nextEpoch(): number {

@@ -260,15 +260,15 @@ test('offsets of a topic that is deleted are dropped, in all groups', () => {
   assert.equal(offsetOf(fixture, 2, 0), 4)
 })
 
-test('offsets of a topic that a new coordinator does not know are kept for ten minutes', () => {
+test('offsets of a topic that a new coordinator does not know are kept until its metadata is current', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
   ok(fixture.commit(null, at(1, 0, 3), at(2, 0, 4)))
   const full = fixture.topics
   fixture.topics = { ...full, byId: new Map([...full.byId].filter(([id]) => id === topicId(2))) }
   fixture.failOver()
-  fixture.pass(599_999)
+  fixture.pass(3_600_000)
   assert.equal(offsetOf(fixture, 1, 0), 3)
-  fixture.pass(1)
+  fixture.dropUnknownTopics()
   assert.equal(offsetOf(fixture, 1, 0), -1)
   assert.equal(offsetOf(fixture, 2, 0), 4)
 })

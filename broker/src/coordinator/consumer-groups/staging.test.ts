@@ -250,15 +250,15 @@ test('a group is deleted with its staged offsets, and a topic takes its own alon
   assert.equal(offsetOf(fixture, 0, 2), -1)
 })
 
-test('those of a topic that a new coordinator does not know are kept for ten minutes', () => {
+test('those of a topic that a new coordinator does not know are kept until its metadata is current', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
   ok(fixture.stage(null, 0, at(1, 0, 10), at(2, 0, 10)))
   const { topics } = fixture
   fixture.topics = { ...topics, byId: new Map([...topics.byId].filter(([id]) => id === topicId(2))) }
   fixture.failOver()
-  fixture.pass(599_999)
+  fixture.pass(3_600_000)
   assert.equal(stable(fixture).length, 2)
-  fixture.pass(1)
+  fixture.dropUnknownTopics()
   assert.equal(stable(fixture).length, 1)
 })
 

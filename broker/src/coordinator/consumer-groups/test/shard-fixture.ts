@@ -166,6 +166,10 @@ export class ShardFixture {
     return this.#noteAll(this.shard.topicsChanged(delta, this.nowMs))
   }
 
+  dropUnknownTopics(): GroupChange[] {
+    return this.#noteAll(this.shard.dropUnknownTopics(this.nowMs))
+  }
+
   /** The coordinator is lost and another one, with the same log, takes over. */
   failOver(records: readonly GroupRecord[] = this.log): GroupChange[] {
     this.shard = new GroupShard(this.config)
