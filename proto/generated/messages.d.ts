@@ -9025,6 +9025,18 @@ export namespace stratalog {
             /** CreateQueueResponse priorities. */
             priorities: boolean;
 
+            /** CreateQueueResponse byKey. */
+            byKey: boolean;
+
+            /** CreateQueueResponse partitionCount. */
+            partitionCount: number;
+
+            /** CreateQueueResponse featureLevel. */
+            featureLevel: number;
+
+            /** CreateQueueResponse warnings. */
+            warnings: string[];
+
             /**
              * Creates a new CreateQueueResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -9062,6 +9074,18 @@ export namespace stratalog {
 
                 /** CreateQueueResponse priorities */
                 priorities?: (boolean|null);
+
+                /** CreateQueueResponse byKey */
+                byKey?: (boolean|null);
+
+                /** CreateQueueResponse partitionCount */
+                partitionCount?: (number|null);
+
+                /** CreateQueueResponse featureLevel */
+                featureLevel?: (number|null);
+
+                /** CreateQueueResponse warnings */
+                warnings?: (string[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -9640,6 +9664,9 @@ export namespace stratalog {
             /** Job lockedUntilMs. */
             lockedUntilMs: number;
 
+            /** Job countedAttempts. */
+            countedAttempts?: (number|null);
+
             /**
              * Creates a new Job instance using the specified properties.
              * @param [properties] Properties to set
@@ -9689,6 +9716,9 @@ export namespace stratalog {
 
                 /** Job lockedUntilMs */
                 lockedUntilMs?: (number|null);
+
+                /** Job countedAttempts */
+                countedAttempts?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -9809,8 +9839,14 @@ export namespace stratalog {
             /** JobResult doneWith. */
             doneWith?: (stratalog.v1.TransactionId.$Properties|null);
 
+            /** JobResult progress. */
+            progress?: (string|null);
+
+            /** JobResult error. */
+            error?: (stratalog.v1.JobError.$Properties|null);
+
             /** JobResult outcome. */
-            outcome?: ("done"|"retry"|"fail"|"extend"|"giveBack"|"doneWith");
+            outcome?: ("done"|"retry"|"fail"|"extend"|"giveBack"|"doneWith"|"progress");
 
             /**
              * Creates a new JobResult instance using the specified properties.
@@ -9865,8 +9901,14 @@ export namespace stratalog {
                 /** JobResult doneWith */
                 doneWith?: (stratalog.v1.TransactionId.$Properties|null);
 
+                /** JobResult progress */
+                progress?: (string|null);
+
+                /** JobResult error */
+                error?: (stratalog.v1.JobError.$Properties|null);
+
                 /** JobResult outcome */
-                outcome?: ("done"|"retry"|"fail"|"extend"|"giveBack"|"doneWith");
+                outcome?: ("done"|"retry"|"fail"|"extend"|"giveBack"|"doneWith"|"progress");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -9881,10 +9923,89 @@ export namespace stratalog {
               extend?: boolean|null;
               giveBack?: boolean|null;
               doneWith?: stratalog.v1.TransactionId.$Shape|null;
+              progress?: string|null;
+              error?: stratalog.v1.JobError.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ outcome?: undefined; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "done"; done: boolean; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "retry"; done?: null; retry: stratalog.v1.JobRetry.$Shape; fail?: null; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "fail"; done?: null; retry?: null; fail: string; extend?: null; giveBack?: null; doneWith?: null }|{ outcome?: "extend"; done?: null; retry?: null; fail?: null; extend: boolean; giveBack?: null; doneWith?: null }|{ outcome?: "giveBack"; done?: null; retry?: null; fail?: null; extend?: null; giveBack: boolean; doneWith?: null }|{ outcome?: "doneWith"; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith: stratalog.v1.TransactionId.$Shape })
+              ({ outcome?: undefined; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null; progress?: null }|{ outcome?: "done"; done: boolean; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null; progress?: null }|{ outcome?: "retry"; done?: null; retry: stratalog.v1.JobRetry.$Shape; fail?: null; extend?: null; giveBack?: null; doneWith?: null; progress?: null }|{ outcome?: "fail"; done?: null; retry?: null; fail: string; extend?: null; giveBack?: null; doneWith?: null; progress?: null }|{ outcome?: "extend"; done?: null; retry?: null; fail?: null; extend: boolean; giveBack?: null; doneWith?: null; progress?: null }|{ outcome?: "giveBack"; done?: null; retry?: null; fail?: null; extend?: null; giveBack: boolean; doneWith?: null; progress?: null }|{ outcome?: "doneWith"; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith: stratalog.v1.TransactionId.$Shape; progress?: null }|{ outcome?: "progress"; done?: null; retry?: null; fail?: null; extend?: null; giveBack?: null; doneWith?: null; progress: string })
             );
+        }
+
+        /**
+         * Properties of a JobError.
+         * @deprecated Use stratalog.v1.JobError.$Properties instead.
+         */
+        interface IJobError extends stratalog.v1.JobError.$Properties {
+        }
+
+        /** Represents a JobError. */
+        class JobError {
+
+            /**
+             * Constructs a new JobError.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobError.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobError name. */
+            name: string;
+
+            /** JobError message. */
+            message: string;
+
+            /** JobError stack. */
+            stack: string;
+
+            /**
+             * Creates a new JobError instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobError instance
+             */
+            static create(properties: stratalog.v1.JobError.$Shape): stratalog.v1.JobError & stratalog.v1.JobError.$Shape;
+            static create(properties?: stratalog.v1.JobError.$Properties): stratalog.v1.JobError;
+
+            /**
+             * Encodes the specified JobError message. Does not implicitly {@link stratalog.v1.JobError.verify|verify} messages.
+             * @param message JobError message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobError.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobError message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobError & stratalog.v1.JobError.$Shape} JobError
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobError & stratalog.v1.JobError.$Shape;
+        }
+
+        namespace JobError {
+
+            /** Properties of a JobError. */
+            interface $Properties {
+
+                /** JobError name */
+                name?: (string|null);
+
+                /** JobError message */
+                message?: (string|null);
+
+                /** JobError stack */
+                stack?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobError. */
+            type $Shape = stratalog.v1.JobError.$Properties;
         }
 
         /**
@@ -11125,6 +11246,9 @@ export namespace stratalog {
             /** DescribeQueueResponse scheduled. */
             scheduled: number;
 
+            /** DescribeQueueResponse controls. */
+            controls?: (stratalog.v1.QueueControls.$Properties|null);
+
             /**
              * Creates a new DescribeQueueResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -11181,12 +11305,234 @@ export namespace stratalog {
                 /** DescribeQueueResponse scheduled */
                 scheduled?: (number|null);
 
+                /** DescribeQueueResponse controls */
+                controls?: (stratalog.v1.QueueControls.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a DescribeQueueResponse. */
             type $Shape = stratalog.v1.DescribeQueueResponse.$Properties;
+        }
+
+        /**
+         * Properties of a QueueControls.
+         * @deprecated Use stratalog.v1.QueueControls.$Properties instead.
+         */
+        interface IQueueControls extends stratalog.v1.QueueControls.$Properties {
+        }
+
+        /** Represents a QueueControls. */
+        class QueueControls {
+
+            /**
+             * Constructs a new QueueControls.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.QueueControls.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** QueueControls paused. */
+            paused: boolean;
+
+            /** QueueControls rateLimit. */
+            rateLimit?: (stratalog.v1.RateLimit.$Properties|null);
+
+            /** QueueControls bindings. */
+            bindings: stratalog.v1.Binding.$Properties[];
+
+            /**
+             * Creates a new QueueControls instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns QueueControls instance
+             */
+            static create(properties: stratalog.v1.QueueControls.$Shape): stratalog.v1.QueueControls & stratalog.v1.QueueControls.$Shape;
+            static create(properties?: stratalog.v1.QueueControls.$Properties): stratalog.v1.QueueControls;
+
+            /**
+             * Encodes the specified QueueControls message. Does not implicitly {@link stratalog.v1.QueueControls.verify|verify} messages.
+             * @param message QueueControls message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.QueueControls.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a QueueControls message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.QueueControls & stratalog.v1.QueueControls.$Shape} QueueControls
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.QueueControls & stratalog.v1.QueueControls.$Shape;
+        }
+
+        namespace QueueControls {
+
+            /** Properties of a QueueControls. */
+            interface $Properties {
+
+                /** QueueControls paused */
+                paused?: (boolean|null);
+
+                /** QueueControls rateLimit */
+                rateLimit?: (stratalog.v1.RateLimit.$Properties|null);
+
+                /** QueueControls bindings */
+                bindings?: (stratalog.v1.Binding.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a QueueControls. */
+            type $Shape = stratalog.v1.QueueControls.$Properties;
+        }
+
+        /**
+         * Properties of a RateLimit.
+         * @deprecated Use stratalog.v1.RateLimit.$Properties instead.
+         */
+        interface IRateLimit extends stratalog.v1.RateLimit.$Properties {
+        }
+
+        /** Represents a RateLimit. */
+        class RateLimit {
+
+            /**
+             * Constructs a new RateLimit.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RateLimit.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RateLimit max. */
+            max: number;
+
+            /** RateLimit periodMs. */
+            periodMs: number;
+
+            /**
+             * Creates a new RateLimit instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RateLimit instance
+             */
+            static create(properties: stratalog.v1.RateLimit.$Shape): stratalog.v1.RateLimit & stratalog.v1.RateLimit.$Shape;
+            static create(properties?: stratalog.v1.RateLimit.$Properties): stratalog.v1.RateLimit;
+
+            /**
+             * Encodes the specified RateLimit message. Does not implicitly {@link stratalog.v1.RateLimit.verify|verify} messages.
+             * @param message RateLimit message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RateLimit.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RateLimit message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RateLimit & stratalog.v1.RateLimit.$Shape} RateLimit
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RateLimit & stratalog.v1.RateLimit.$Shape;
+        }
+
+        namespace RateLimit {
+
+            /** Properties of a RateLimit. */
+            interface $Properties {
+
+                /** RateLimit max */
+                max?: (number|null);
+
+                /** RateLimit periodMs */
+                periodMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RateLimit. */
+            type $Shape = stratalog.v1.RateLimit.$Properties;
+        }
+
+        /**
+         * Properties of a Binding.
+         * @deprecated Use stratalog.v1.Binding.$Properties instead.
+         */
+        interface IBinding extends stratalog.v1.Binding.$Properties {
+        }
+
+        /** Represents a Binding. */
+        class Binding {
+
+            /**
+             * Constructs a new Binding.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.Binding.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Binding keyPattern. */
+            keyPattern: string;
+
+            /** Binding headers. */
+            headers: stratalog.v1.JobHeader.$Properties[];
+
+            /**
+             * Creates a new Binding instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Binding instance
+             */
+            static create(properties: stratalog.v1.Binding.$Shape): stratalog.v1.Binding & stratalog.v1.Binding.$Shape;
+            static create(properties?: stratalog.v1.Binding.$Properties): stratalog.v1.Binding;
+
+            /**
+             * Encodes the specified Binding message. Does not implicitly {@link stratalog.v1.Binding.verify|verify} messages.
+             * @param message Binding message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.Binding.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Binding message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.Binding & stratalog.v1.Binding.$Shape} Binding
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.Binding & stratalog.v1.Binding.$Shape;
+        }
+
+        namespace Binding {
+
+            /** Properties of a Binding. */
+            interface $Properties {
+
+                /** Binding keyPattern */
+                keyPattern?: (string|null);
+
+                /** Binding headers */
+                headers?: (stratalog.v1.JobHeader.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Binding. */
+            type $Shape = stratalog.v1.Binding.$Properties;
         }
 
         /**
@@ -21242,6 +21588,1473 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a ListQueuesRequest.
+         * @deprecated Use stratalog.v1.ListQueuesRequest.$Properties instead.
+         */
+        interface IListQueuesRequest extends stratalog.v1.ListQueuesRequest.$Properties {
+        }
+
+        /** Represents a ListQueuesRequest. */
+        class ListQueuesRequest {
+
+            /**
+             * Constructs a new ListQueuesRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListQueuesRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new ListQueuesRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListQueuesRequest instance
+             */
+            static create(properties: stratalog.v1.ListQueuesRequest.$Shape): stratalog.v1.ListQueuesRequest & stratalog.v1.ListQueuesRequest.$Shape;
+            static create(properties?: stratalog.v1.ListQueuesRequest.$Properties): stratalog.v1.ListQueuesRequest;
+
+            /**
+             * Encodes the specified ListQueuesRequest message. Does not implicitly {@link stratalog.v1.ListQueuesRequest.verify|verify} messages.
+             * @param message ListQueuesRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListQueuesRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListQueuesRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListQueuesRequest & stratalog.v1.ListQueuesRequest.$Shape} ListQueuesRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListQueuesRequest & stratalog.v1.ListQueuesRequest.$Shape;
+        }
+
+        namespace ListQueuesRequest {
+
+            /** Properties of a ListQueuesRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListQueuesRequest. */
+            type $Shape = stratalog.v1.ListQueuesRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListQueuesResponse.
+         * @deprecated Use stratalog.v1.ListQueuesResponse.$Properties instead.
+         */
+        interface IListQueuesResponse extends stratalog.v1.ListQueuesResponse.$Properties {
+        }
+
+        /** Represents a ListQueuesResponse. */
+        class ListQueuesResponse {
+
+            /**
+             * Constructs a new ListQueuesResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListQueuesResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListQueuesResponse queues. */
+            queues: stratalog.v1.QueueSummary.$Properties[];
+
+            /**
+             * Creates a new ListQueuesResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListQueuesResponse instance
+             */
+            static create(properties: stratalog.v1.ListQueuesResponse.$Shape): stratalog.v1.ListQueuesResponse & stratalog.v1.ListQueuesResponse.$Shape;
+            static create(properties?: stratalog.v1.ListQueuesResponse.$Properties): stratalog.v1.ListQueuesResponse;
+
+            /**
+             * Encodes the specified ListQueuesResponse message. Does not implicitly {@link stratalog.v1.ListQueuesResponse.verify|verify} messages.
+             * @param message ListQueuesResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListQueuesResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListQueuesResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListQueuesResponse & stratalog.v1.ListQueuesResponse.$Shape} ListQueuesResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListQueuesResponse & stratalog.v1.ListQueuesResponse.$Shape;
+        }
+
+        namespace ListQueuesResponse {
+
+            /** Properties of a ListQueuesResponse. */
+            interface $Properties {
+
+                /** ListQueuesResponse queues */
+                queues?: (stratalog.v1.QueueSummary.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListQueuesResponse. */
+            type $Shape = stratalog.v1.ListQueuesResponse.$Properties;
+        }
+
+        /**
+         * Properties of a QueueSummary.
+         * @deprecated Use stratalog.v1.QueueSummary.$Properties instead.
+         */
+        interface IQueueSummary extends stratalog.v1.QueueSummary.$Properties {
+        }
+
+        /** Represents a QueueSummary. */
+        class QueueSummary {
+
+            /**
+             * Constructs a new QueueSummary.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.QueueSummary.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** QueueSummary queue. */
+            queue: string;
+
+            /** QueueSummary partitionCount. */
+            partitionCount: number;
+
+            /** QueueSummary byKey. */
+            byKey: boolean;
+
+            /** QueueSummary priorities. */
+            priorities: boolean;
+
+            /** QueueSummary scheduled. */
+            scheduled: number;
+
+            /** QueueSummary dead. */
+            dead: number;
+
+            /** QueueSummary groups. */
+            groups: stratalog.v1.QueueGroupSummary.$Properties[];
+
+            /**
+             * Creates a new QueueSummary instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns QueueSummary instance
+             */
+            static create(properties: stratalog.v1.QueueSummary.$Shape): stratalog.v1.QueueSummary & stratalog.v1.QueueSummary.$Shape;
+            static create(properties?: stratalog.v1.QueueSummary.$Properties): stratalog.v1.QueueSummary;
+
+            /**
+             * Encodes the specified QueueSummary message. Does not implicitly {@link stratalog.v1.QueueSummary.verify|verify} messages.
+             * @param message QueueSummary message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.QueueSummary.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a QueueSummary message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.QueueSummary & stratalog.v1.QueueSummary.$Shape} QueueSummary
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.QueueSummary & stratalog.v1.QueueSummary.$Shape;
+        }
+
+        namespace QueueSummary {
+
+            /** Properties of a QueueSummary. */
+            interface $Properties {
+
+                /** QueueSummary queue */
+                queue?: (string|null);
+
+                /** QueueSummary partitionCount */
+                partitionCount?: (number|null);
+
+                /** QueueSummary byKey */
+                byKey?: (boolean|null);
+
+                /** QueueSummary priorities */
+                priorities?: (boolean|null);
+
+                /** QueueSummary scheduled */
+                scheduled?: (number|null);
+
+                /** QueueSummary dead */
+                dead?: (number|null);
+
+                /** QueueSummary groups */
+                groups?: (stratalog.v1.QueueGroupSummary.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a QueueSummary. */
+            type $Shape = stratalog.v1.QueueSummary.$Properties;
+        }
+
+        /**
+         * Properties of a QueueGroupSummary.
+         * @deprecated Use stratalog.v1.QueueGroupSummary.$Properties instead.
+         */
+        interface IQueueGroupSummary extends stratalog.v1.QueueGroupSummary.$Properties {
+        }
+
+        /** Represents a QueueGroupSummary. */
+        class QueueGroupSummary {
+
+            /**
+             * Constructs a new QueueGroupSummary.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.QueueGroupSummary.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** QueueGroupSummary group. */
+            group: string;
+
+            /** QueueGroupSummary ready. */
+            ready: number;
+
+            /** QueueGroupSummary taken. */
+            taken: number;
+
+            /** QueueGroupSummary delayed. */
+            delayed: number;
+
+            /** QueueGroupSummary oldestAtMs. */
+            oldestAtMs: number;
+
+            /** QueueGroupSummary waitingWorkers. */
+            waitingWorkers: number;
+
+            /** QueueGroupSummary paused. */
+            paused: boolean;
+
+            /**
+             * Creates a new QueueGroupSummary instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns QueueGroupSummary instance
+             */
+            static create(properties: stratalog.v1.QueueGroupSummary.$Shape): stratalog.v1.QueueGroupSummary & stratalog.v1.QueueGroupSummary.$Shape;
+            static create(properties?: stratalog.v1.QueueGroupSummary.$Properties): stratalog.v1.QueueGroupSummary;
+
+            /**
+             * Encodes the specified QueueGroupSummary message. Does not implicitly {@link stratalog.v1.QueueGroupSummary.verify|verify} messages.
+             * @param message QueueGroupSummary message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.QueueGroupSummary.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a QueueGroupSummary message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.QueueGroupSummary & stratalog.v1.QueueGroupSummary.$Shape} QueueGroupSummary
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.QueueGroupSummary & stratalog.v1.QueueGroupSummary.$Shape;
+        }
+
+        namespace QueueGroupSummary {
+
+            /** Properties of a QueueGroupSummary. */
+            interface $Properties {
+
+                /** QueueGroupSummary group */
+                group?: (string|null);
+
+                /** QueueGroupSummary ready */
+                ready?: (number|null);
+
+                /** QueueGroupSummary taken */
+                taken?: (number|null);
+
+                /** QueueGroupSummary delayed */
+                delayed?: (number|null);
+
+                /** QueueGroupSummary oldestAtMs */
+                oldestAtMs?: (number|null);
+
+                /** QueueGroupSummary waitingWorkers */
+                waitingWorkers?: (number|null);
+
+                /** QueueGroupSummary paused */
+                paused?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a QueueGroupSummary. */
+            type $Shape = stratalog.v1.QueueGroupSummary.$Properties;
+        }
+
+        /**
+         * Properties of an AlterQueueRequest.
+         * @deprecated Use stratalog.v1.AlterQueueRequest.$Properties instead.
+         */
+        interface IAlterQueueRequest extends stratalog.v1.AlterQueueRequest.$Properties {
+        }
+
+        /** Represents an AlterQueueRequest. */
+        class AlterQueueRequest {
+
+            /**
+             * Constructs a new AlterQueueRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.AlterQueueRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** AlterQueueRequest queue. */
+            queue: string;
+
+            /** AlterQueueRequest group. */
+            group: string;
+
+            /** AlterQueueRequest paused. */
+            paused?: (boolean|null);
+
+            /** AlterQueueRequest rateLimit. */
+            rateLimit?: (stratalog.v1.RateLimit.$Properties|null);
+
+            /** AlterQueueRequest bindings. */
+            bindings?: (stratalog.v1.BindingList.$Properties|null);
+
+            /**
+             * Creates a new AlterQueueRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AlterQueueRequest instance
+             */
+            static create(properties: stratalog.v1.AlterQueueRequest.$Shape): stratalog.v1.AlterQueueRequest & stratalog.v1.AlterQueueRequest.$Shape;
+            static create(properties?: stratalog.v1.AlterQueueRequest.$Properties): stratalog.v1.AlterQueueRequest;
+
+            /**
+             * Encodes the specified AlterQueueRequest message. Does not implicitly {@link stratalog.v1.AlterQueueRequest.verify|verify} messages.
+             * @param message AlterQueueRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.AlterQueueRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AlterQueueRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.AlterQueueRequest & stratalog.v1.AlterQueueRequest.$Shape} AlterQueueRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.AlterQueueRequest & stratalog.v1.AlterQueueRequest.$Shape;
+        }
+
+        namespace AlterQueueRequest {
+
+            /** Properties of an AlterQueueRequest. */
+            interface $Properties {
+
+                /** AlterQueueRequest queue */
+                queue?: (string|null);
+
+                /** AlterQueueRequest group */
+                group?: (string|null);
+
+                /** AlterQueueRequest paused */
+                paused?: (boolean|null);
+
+                /** AlterQueueRequest rateLimit */
+                rateLimit?: (stratalog.v1.RateLimit.$Properties|null);
+
+                /** AlterQueueRequest bindings */
+                bindings?: (stratalog.v1.BindingList.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AlterQueueRequest. */
+            type $Shape = stratalog.v1.AlterQueueRequest.$Properties;
+        }
+
+        /**
+         * Properties of a BindingList.
+         * @deprecated Use stratalog.v1.BindingList.$Properties instead.
+         */
+        interface IBindingList extends stratalog.v1.BindingList.$Properties {
+        }
+
+        /** Represents a BindingList. */
+        class BindingList {
+
+            /**
+             * Constructs a new BindingList.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.BindingList.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** BindingList bindings. */
+            bindings: stratalog.v1.Binding.$Properties[];
+
+            /**
+             * Creates a new BindingList instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns BindingList instance
+             */
+            static create(properties: stratalog.v1.BindingList.$Shape): stratalog.v1.BindingList & stratalog.v1.BindingList.$Shape;
+            static create(properties?: stratalog.v1.BindingList.$Properties): stratalog.v1.BindingList;
+
+            /**
+             * Encodes the specified BindingList message. Does not implicitly {@link stratalog.v1.BindingList.verify|verify} messages.
+             * @param message BindingList message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.BindingList.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a BindingList message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.BindingList & stratalog.v1.BindingList.$Shape} BindingList
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.BindingList & stratalog.v1.BindingList.$Shape;
+        }
+
+        namespace BindingList {
+
+            /** Properties of a BindingList. */
+            interface $Properties {
+
+                /** BindingList bindings */
+                bindings?: (stratalog.v1.Binding.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a BindingList. */
+            type $Shape = stratalog.v1.BindingList.$Properties;
+        }
+
+        /**
+         * Properties of an AlterQueueResponse.
+         * @deprecated Use stratalog.v1.AlterQueueResponse.$Properties instead.
+         */
+        interface IAlterQueueResponse extends stratalog.v1.AlterQueueResponse.$Properties {
+        }
+
+        /** Represents an AlterQueueResponse. */
+        class AlterQueueResponse {
+
+            /**
+             * Constructs a new AlterQueueResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.AlterQueueResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** AlterQueueResponse controls. */
+            controls?: (stratalog.v1.QueueControls.$Properties|null);
+
+            /**
+             * Creates a new AlterQueueResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AlterQueueResponse instance
+             */
+            static create(properties: stratalog.v1.AlterQueueResponse.$Shape): stratalog.v1.AlterQueueResponse & stratalog.v1.AlterQueueResponse.$Shape;
+            static create(properties?: stratalog.v1.AlterQueueResponse.$Properties): stratalog.v1.AlterQueueResponse;
+
+            /**
+             * Encodes the specified AlterQueueResponse message. Does not implicitly {@link stratalog.v1.AlterQueueResponse.verify|verify} messages.
+             * @param message AlterQueueResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.AlterQueueResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AlterQueueResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.AlterQueueResponse & stratalog.v1.AlterQueueResponse.$Shape} AlterQueueResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.AlterQueueResponse & stratalog.v1.AlterQueueResponse.$Shape;
+        }
+
+        namespace AlterQueueResponse {
+
+            /** Properties of an AlterQueueResponse. */
+            interface $Properties {
+
+                /** AlterQueueResponse controls */
+                controls?: (stratalog.v1.QueueControls.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AlterQueueResponse. */
+            type $Shape = stratalog.v1.AlterQueueResponse.$Properties;
+        }
+
+        /** JobState enum. */
+        enum JobState {
+
+            /** JOB_STATE_UNSPECIFIED value */
+            JOB_STATE_UNSPECIFIED = 0,
+
+            /** JOB_STATE_READY value */
+            JOB_STATE_READY = 1,
+
+            /** JOB_STATE_TAKEN value */
+            JOB_STATE_TAKEN = 2,
+
+            /** JOB_STATE_DELAYED value */
+            JOB_STATE_DELAYED = 3
+        }
+
+        /**
+         * Properties of a JobStatus.
+         * @deprecated Use stratalog.v1.JobStatus.$Properties instead.
+         */
+        interface IJobStatus extends stratalog.v1.JobStatus.$Properties {
+        }
+
+        /** Represents a JobStatus. */
+        class JobStatus {
+
+            /**
+             * Constructs a new JobStatus.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.JobStatus.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** JobStatus job. */
+            job?: (stratalog.v1.Job.$Properties|null);
+
+            /** JobStatus state. */
+            state: stratalog.v1.JobState;
+
+            /** JobStatus retryAtMs. */
+            retryAtMs: number;
+
+            /** JobStatus progress. */
+            progress: string;
+
+            /** JobStatus lastError. */
+            lastError: string;
+
+            /**
+             * Creates a new JobStatus instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns JobStatus instance
+             */
+            static create(properties: stratalog.v1.JobStatus.$Shape): stratalog.v1.JobStatus & stratalog.v1.JobStatus.$Shape;
+            static create(properties?: stratalog.v1.JobStatus.$Properties): stratalog.v1.JobStatus;
+
+            /**
+             * Encodes the specified JobStatus message. Does not implicitly {@link stratalog.v1.JobStatus.verify|verify} messages.
+             * @param message JobStatus message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.JobStatus.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a JobStatus message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.JobStatus & stratalog.v1.JobStatus.$Shape} JobStatus
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.JobStatus & stratalog.v1.JobStatus.$Shape;
+        }
+
+        namespace JobStatus {
+
+            /** Properties of a JobStatus. */
+            interface $Properties {
+
+                /** JobStatus job */
+                job?: (stratalog.v1.Job.$Properties|null);
+
+                /** JobStatus state */
+                state?: (stratalog.v1.JobState|null);
+
+                /** JobStatus retryAtMs */
+                retryAtMs?: (number|null);
+
+                /** JobStatus progress */
+                progress?: (string|null);
+
+                /** JobStatus lastError */
+                lastError?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JobStatus. */
+            type $Shape = stratalog.v1.JobStatus.$Properties;
+        }
+
+        /**
+         * Properties of a ListJobsRequest.
+         * @deprecated Use stratalog.v1.ListJobsRequest.$Properties instead.
+         */
+        interface IListJobsRequest extends stratalog.v1.ListJobsRequest.$Properties {
+        }
+
+        /** Represents a ListJobsRequest. */
+        class ListJobsRequest {
+
+            /**
+             * Constructs a new ListJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListJobsRequest queue. */
+            queue: string;
+
+            /** ListJobsRequest group. */
+            group: string;
+
+            /** ListJobsRequest state. */
+            state: stratalog.v1.JobState;
+
+            /** ListJobsRequest count. */
+            count: number;
+
+            /** ListJobsRequest pageToken. */
+            pageToken: string;
+
+            /**
+             * Creates a new ListJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListJobsRequest instance
+             */
+            static create(properties: stratalog.v1.ListJobsRequest.$Shape): stratalog.v1.ListJobsRequest & stratalog.v1.ListJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.ListJobsRequest.$Properties): stratalog.v1.ListJobsRequest;
+
+            /**
+             * Encodes the specified ListJobsRequest message. Does not implicitly {@link stratalog.v1.ListJobsRequest.verify|verify} messages.
+             * @param message ListJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListJobsRequest & stratalog.v1.ListJobsRequest.$Shape} ListJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListJobsRequest & stratalog.v1.ListJobsRequest.$Shape;
+        }
+
+        namespace ListJobsRequest {
+
+            /** Properties of a ListJobsRequest. */
+            interface $Properties {
+
+                /** ListJobsRequest queue */
+                queue?: (string|null);
+
+                /** ListJobsRequest group */
+                group?: (string|null);
+
+                /** ListJobsRequest state */
+                state?: (stratalog.v1.JobState|null);
+
+                /** ListJobsRequest count */
+                count?: (number|null);
+
+                /** ListJobsRequest pageToken */
+                pageToken?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListJobsRequest. */
+            type $Shape = stratalog.v1.ListJobsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListJobsResponse.
+         * @deprecated Use stratalog.v1.ListJobsResponse.$Properties instead.
+         */
+        interface IListJobsResponse extends stratalog.v1.ListJobsResponse.$Properties {
+        }
+
+        /** Represents a ListJobsResponse. */
+        class ListJobsResponse {
+
+            /**
+             * Constructs a new ListJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListJobsResponse jobs. */
+            jobs: stratalog.v1.JobStatus.$Properties[];
+
+            /** ListJobsResponse nextPageToken. */
+            nextPageToken: string;
+
+            /**
+             * Creates a new ListJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListJobsResponse instance
+             */
+            static create(properties: stratalog.v1.ListJobsResponse.$Shape): stratalog.v1.ListJobsResponse & stratalog.v1.ListJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.ListJobsResponse.$Properties): stratalog.v1.ListJobsResponse;
+
+            /**
+             * Encodes the specified ListJobsResponse message. Does not implicitly {@link stratalog.v1.ListJobsResponse.verify|verify} messages.
+             * @param message ListJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListJobsResponse & stratalog.v1.ListJobsResponse.$Shape} ListJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListJobsResponse & stratalog.v1.ListJobsResponse.$Shape;
+        }
+
+        namespace ListJobsResponse {
+
+            /** Properties of a ListJobsResponse. */
+            interface $Properties {
+
+                /** ListJobsResponse jobs */
+                jobs?: (stratalog.v1.JobStatus.$Properties[]|null);
+
+                /** ListJobsResponse nextPageToken */
+                nextPageToken?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListJobsResponse. */
+            type $Shape = stratalog.v1.ListJobsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a GetJobRequest.
+         * @deprecated Use stratalog.v1.GetJobRequest.$Properties instead.
+         */
+        interface IGetJobRequest extends stratalog.v1.GetJobRequest.$Properties {
+        }
+
+        /** Represents a GetJobRequest. */
+        class GetJobRequest {
+
+            /**
+             * Constructs a new GetJobRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.GetJobRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GetJobRequest queue. */
+            queue: string;
+
+            /** GetJobRequest group. */
+            group: string;
+
+            /** GetJobRequest id. */
+            id: string;
+
+            /**
+             * Creates a new GetJobRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GetJobRequest instance
+             */
+            static create(properties: stratalog.v1.GetJobRequest.$Shape): stratalog.v1.GetJobRequest & stratalog.v1.GetJobRequest.$Shape;
+            static create(properties?: stratalog.v1.GetJobRequest.$Properties): stratalog.v1.GetJobRequest;
+
+            /**
+             * Encodes the specified GetJobRequest message. Does not implicitly {@link stratalog.v1.GetJobRequest.verify|verify} messages.
+             * @param message GetJobRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.GetJobRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GetJobRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.GetJobRequest & stratalog.v1.GetJobRequest.$Shape} GetJobRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.GetJobRequest & stratalog.v1.GetJobRequest.$Shape;
+        }
+
+        namespace GetJobRequest {
+
+            /** Properties of a GetJobRequest. */
+            interface $Properties {
+
+                /** GetJobRequest queue */
+                queue?: (string|null);
+
+                /** GetJobRequest group */
+                group?: (string|null);
+
+                /** GetJobRequest id */
+                id?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GetJobRequest. */
+            type $Shape = stratalog.v1.GetJobRequest.$Properties;
+        }
+
+        /**
+         * Properties of a GetJobResponse.
+         * @deprecated Use stratalog.v1.GetJobResponse.$Properties instead.
+         */
+        interface IGetJobResponse extends stratalog.v1.GetJobResponse.$Properties {
+        }
+
+        /** Represents a GetJobResponse. */
+        class GetJobResponse {
+
+            /**
+             * Constructs a new GetJobResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.GetJobResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GetJobResponse job. */
+            job?: (stratalog.v1.JobStatus.$Properties|null);
+
+            /** GetJobResponse delayed. */
+            delayed?: (stratalog.v1.DelayedJobStatus.$Properties|null);
+
+            /**
+             * Creates a new GetJobResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GetJobResponse instance
+             */
+            static create(properties: stratalog.v1.GetJobResponse.$Shape): stratalog.v1.GetJobResponse & stratalog.v1.GetJobResponse.$Shape;
+            static create(properties?: stratalog.v1.GetJobResponse.$Properties): stratalog.v1.GetJobResponse;
+
+            /**
+             * Encodes the specified GetJobResponse message. Does not implicitly {@link stratalog.v1.GetJobResponse.verify|verify} messages.
+             * @param message GetJobResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.GetJobResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GetJobResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.GetJobResponse & stratalog.v1.GetJobResponse.$Shape} GetJobResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.GetJobResponse & stratalog.v1.GetJobResponse.$Shape;
+        }
+
+        namespace GetJobResponse {
+
+            /** Properties of a GetJobResponse. */
+            interface $Properties {
+
+                /** GetJobResponse job */
+                job?: (stratalog.v1.JobStatus.$Properties|null);
+
+                /** GetJobResponse delayed */
+                delayed?: (stratalog.v1.DelayedJobStatus.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GetJobResponse. */
+            type $Shape = stratalog.v1.GetJobResponse.$Properties;
+        }
+
+        /**
+         * Properties of a RemoveJobRequest.
+         * @deprecated Use stratalog.v1.RemoveJobRequest.$Properties instead.
+         */
+        interface IRemoveJobRequest extends stratalog.v1.RemoveJobRequest.$Properties {
+        }
+
+        /** Represents a RemoveJobRequest. */
+        class RemoveJobRequest {
+
+            /**
+             * Constructs a new RemoveJobRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RemoveJobRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RemoveJobRequest queue. */
+            queue: string;
+
+            /** RemoveJobRequest group. */
+            group: string;
+
+            /** RemoveJobRequest id. */
+            id: string;
+
+            /**
+             * Creates a new RemoveJobRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RemoveJobRequest instance
+             */
+            static create(properties: stratalog.v1.RemoveJobRequest.$Shape): stratalog.v1.RemoveJobRequest & stratalog.v1.RemoveJobRequest.$Shape;
+            static create(properties?: stratalog.v1.RemoveJobRequest.$Properties): stratalog.v1.RemoveJobRequest;
+
+            /**
+             * Encodes the specified RemoveJobRequest message. Does not implicitly {@link stratalog.v1.RemoveJobRequest.verify|verify} messages.
+             * @param message RemoveJobRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RemoveJobRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RemoveJobRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RemoveJobRequest & stratalog.v1.RemoveJobRequest.$Shape} RemoveJobRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RemoveJobRequest & stratalog.v1.RemoveJobRequest.$Shape;
+        }
+
+        namespace RemoveJobRequest {
+
+            /** Properties of a RemoveJobRequest. */
+            interface $Properties {
+
+                /** RemoveJobRequest queue */
+                queue?: (string|null);
+
+                /** RemoveJobRequest group */
+                group?: (string|null);
+
+                /** RemoveJobRequest id */
+                id?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RemoveJobRequest. */
+            type $Shape = stratalog.v1.RemoveJobRequest.$Properties;
+        }
+
+        /**
+         * Properties of a RemoveJobResponse.
+         * @deprecated Use stratalog.v1.RemoveJobResponse.$Properties instead.
+         */
+        interface IRemoveJobResponse extends stratalog.v1.RemoveJobResponse.$Properties {
+        }
+
+        /** Represents a RemoveJobResponse. */
+        class RemoveJobResponse {
+
+            /**
+             * Constructs a new RemoveJobResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RemoveJobResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RemoveJobResponse removed. */
+            removed: boolean;
+
+            /**
+             * Creates a new RemoveJobResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RemoveJobResponse instance
+             */
+            static create(properties: stratalog.v1.RemoveJobResponse.$Shape): stratalog.v1.RemoveJobResponse & stratalog.v1.RemoveJobResponse.$Shape;
+            static create(properties?: stratalog.v1.RemoveJobResponse.$Properties): stratalog.v1.RemoveJobResponse;
+
+            /**
+             * Encodes the specified RemoveJobResponse message. Does not implicitly {@link stratalog.v1.RemoveJobResponse.verify|verify} messages.
+             * @param message RemoveJobResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RemoveJobResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RemoveJobResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RemoveJobResponse & stratalog.v1.RemoveJobResponse.$Shape} RemoveJobResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RemoveJobResponse & stratalog.v1.RemoveJobResponse.$Shape;
+        }
+
+        namespace RemoveJobResponse {
+
+            /** Properties of a RemoveJobResponse. */
+            interface $Properties {
+
+                /** RemoveJobResponse removed */
+                removed?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RemoveJobResponse. */
+            type $Shape = stratalog.v1.RemoveJobResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DelayedJobStatus.
+         * @deprecated Use stratalog.v1.DelayedJobStatus.$Properties instead.
+         */
+        interface IDelayedJobStatus extends stratalog.v1.DelayedJobStatus.$Properties {
+        }
+
+        /** Represents a DelayedJobStatus. */
+        class DelayedJobStatus {
+
+            /**
+             * Constructs a new DelayedJobStatus.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DelayedJobStatus.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DelayedJobStatus job. */
+            job?: (stratalog.v1.DelayedJob.$Properties|null);
+
+            /** DelayedJobStatus owner. */
+            owner: string;
+
+            /**
+             * Creates a new DelayedJobStatus instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DelayedJobStatus instance
+             */
+            static create(properties: stratalog.v1.DelayedJobStatus.$Shape): stratalog.v1.DelayedJobStatus & stratalog.v1.DelayedJobStatus.$Shape;
+            static create(properties?: stratalog.v1.DelayedJobStatus.$Properties): stratalog.v1.DelayedJobStatus;
+
+            /**
+             * Encodes the specified DelayedJobStatus message. Does not implicitly {@link stratalog.v1.DelayedJobStatus.verify|verify} messages.
+             * @param message DelayedJobStatus message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DelayedJobStatus.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DelayedJobStatus message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DelayedJobStatus & stratalog.v1.DelayedJobStatus.$Shape} DelayedJobStatus
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DelayedJobStatus & stratalog.v1.DelayedJobStatus.$Shape;
+        }
+
+        namespace DelayedJobStatus {
+
+            /** Properties of a DelayedJobStatus. */
+            interface $Properties {
+
+                /** DelayedJobStatus job */
+                job?: (stratalog.v1.DelayedJob.$Properties|null);
+
+                /** DelayedJobStatus owner */
+                owner?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DelayedJobStatus. */
+            type $Shape = stratalog.v1.DelayedJobStatus.$Properties;
+        }
+
+        /**
+         * Properties of a ListDelayedJobsRequest.
+         * @deprecated Use stratalog.v1.ListDelayedJobsRequest.$Properties instead.
+         */
+        interface IListDelayedJobsRequest extends stratalog.v1.ListDelayedJobsRequest.$Properties {
+        }
+
+        /** Represents a ListDelayedJobsRequest. */
+        class ListDelayedJobsRequest {
+
+            /**
+             * Constructs a new ListDelayedJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListDelayedJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListDelayedJobsRequest queue. */
+            queue: string;
+
+            /** ListDelayedJobsRequest schedules. */
+            schedules: boolean;
+
+            /** ListDelayedJobsRequest count. */
+            count: number;
+
+            /** ListDelayedJobsRequest pageToken. */
+            pageToken: string;
+
+            /**
+             * Creates a new ListDelayedJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListDelayedJobsRequest instance
+             */
+            static create(properties: stratalog.v1.ListDelayedJobsRequest.$Shape): stratalog.v1.ListDelayedJobsRequest & stratalog.v1.ListDelayedJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.ListDelayedJobsRequest.$Properties): stratalog.v1.ListDelayedJobsRequest;
+
+            /**
+             * Encodes the specified ListDelayedJobsRequest message. Does not implicitly {@link stratalog.v1.ListDelayedJobsRequest.verify|verify} messages.
+             * @param message ListDelayedJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListDelayedJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListDelayedJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListDelayedJobsRequest & stratalog.v1.ListDelayedJobsRequest.$Shape} ListDelayedJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListDelayedJobsRequest & stratalog.v1.ListDelayedJobsRequest.$Shape;
+        }
+
+        namespace ListDelayedJobsRequest {
+
+            /** Properties of a ListDelayedJobsRequest. */
+            interface $Properties {
+
+                /** ListDelayedJobsRequest queue */
+                queue?: (string|null);
+
+                /** ListDelayedJobsRequest schedules */
+                schedules?: (boolean|null);
+
+                /** ListDelayedJobsRequest count */
+                count?: (number|null);
+
+                /** ListDelayedJobsRequest pageToken */
+                pageToken?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListDelayedJobsRequest. */
+            type $Shape = stratalog.v1.ListDelayedJobsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListDelayedJobsResponse.
+         * @deprecated Use stratalog.v1.ListDelayedJobsResponse.$Properties instead.
+         */
+        interface IListDelayedJobsResponse extends stratalog.v1.ListDelayedJobsResponse.$Properties {
+        }
+
+        /** Represents a ListDelayedJobsResponse. */
+        class ListDelayedJobsResponse {
+
+            /**
+             * Constructs a new ListDelayedJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListDelayedJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListDelayedJobsResponse jobs. */
+            jobs: stratalog.v1.DelayedJobStatus.$Properties[];
+
+            /** ListDelayedJobsResponse nextPageToken. */
+            nextPageToken: string;
+
+            /**
+             * Creates a new ListDelayedJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListDelayedJobsResponse instance
+             */
+            static create(properties: stratalog.v1.ListDelayedJobsResponse.$Shape): stratalog.v1.ListDelayedJobsResponse & stratalog.v1.ListDelayedJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.ListDelayedJobsResponse.$Properties): stratalog.v1.ListDelayedJobsResponse;
+
+            /**
+             * Encodes the specified ListDelayedJobsResponse message. Does not implicitly {@link stratalog.v1.ListDelayedJobsResponse.verify|verify} messages.
+             * @param message ListDelayedJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListDelayedJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListDelayedJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListDelayedJobsResponse & stratalog.v1.ListDelayedJobsResponse.$Shape} ListDelayedJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListDelayedJobsResponse & stratalog.v1.ListDelayedJobsResponse.$Shape;
+        }
+
+        namespace ListDelayedJobsResponse {
+
+            /** Properties of a ListDelayedJobsResponse. */
+            interface $Properties {
+
+                /** ListDelayedJobsResponse jobs */
+                jobs?: (stratalog.v1.DelayedJobStatus.$Properties[]|null);
+
+                /** ListDelayedJobsResponse nextPageToken */
+                nextPageToken?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListDelayedJobsResponse. */
+            type $Shape = stratalog.v1.ListDelayedJobsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a RedriveJobsRequest.
+         * @deprecated Use stratalog.v1.RedriveJobsRequest.$Properties instead.
+         */
+        interface IRedriveJobsRequest extends stratalog.v1.RedriveJobsRequest.$Properties {
+        }
+
+        /** Represents a RedriveJobsRequest. */
+        class RedriveJobsRequest {
+
+            /**
+             * Constructs a new RedriveJobsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RedriveJobsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RedriveJobsRequest queue. */
+            queue: string;
+
+            /** RedriveJobsRequest ids. */
+            ids: string[];
+
+            /** RedriveJobsRequest count. */
+            count: number;
+
+            /**
+             * Creates a new RedriveJobsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RedriveJobsRequest instance
+             */
+            static create(properties: stratalog.v1.RedriveJobsRequest.$Shape): stratalog.v1.RedriveJobsRequest & stratalog.v1.RedriveJobsRequest.$Shape;
+            static create(properties?: stratalog.v1.RedriveJobsRequest.$Properties): stratalog.v1.RedriveJobsRequest;
+
+            /**
+             * Encodes the specified RedriveJobsRequest message. Does not implicitly {@link stratalog.v1.RedriveJobsRequest.verify|verify} messages.
+             * @param message RedriveJobsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RedriveJobsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RedriveJobsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RedriveJobsRequest & stratalog.v1.RedriveJobsRequest.$Shape} RedriveJobsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RedriveJobsRequest & stratalog.v1.RedriveJobsRequest.$Shape;
+        }
+
+        namespace RedriveJobsRequest {
+
+            /** Properties of a RedriveJobsRequest. */
+            interface $Properties {
+
+                /** RedriveJobsRequest queue */
+                queue?: (string|null);
+
+                /** RedriveJobsRequest ids */
+                ids?: (string[]|null);
+
+                /** RedriveJobsRequest count */
+                count?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RedriveJobsRequest. */
+            type $Shape = stratalog.v1.RedriveJobsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a RedriveJobsResponse.
+         * @deprecated Use stratalog.v1.RedriveJobsResponse.$Properties instead.
+         */
+        interface IRedriveJobsResponse extends stratalog.v1.RedriveJobsResponse.$Properties {
+        }
+
+        /** Represents a RedriveJobsResponse. */
+        class RedriveJobsResponse {
+
+            /**
+             * Constructs a new RedriveJobsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RedriveJobsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RedriveJobsResponse redrivenCount. */
+            redrivenCount: number;
+
+            /**
+             * Creates a new RedriveJobsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RedriveJobsResponse instance
+             */
+            static create(properties: stratalog.v1.RedriveJobsResponse.$Shape): stratalog.v1.RedriveJobsResponse & stratalog.v1.RedriveJobsResponse.$Shape;
+            static create(properties?: stratalog.v1.RedriveJobsResponse.$Properties): stratalog.v1.RedriveJobsResponse;
+
+            /**
+             * Encodes the specified RedriveJobsResponse message. Does not implicitly {@link stratalog.v1.RedriveJobsResponse.verify|verify} messages.
+             * @param message RedriveJobsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RedriveJobsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RedriveJobsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RedriveJobsResponse & stratalog.v1.RedriveJobsResponse.$Shape} RedriveJobsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RedriveJobsResponse & stratalog.v1.RedriveJobsResponse.$Shape;
+        }
+
+        namespace RedriveJobsResponse {
+
+            /** Properties of a RedriveJobsResponse. */
+            interface $Properties {
+
+                /** RedriveJobsResponse redrivenCount */
+                redrivenCount?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RedriveJobsResponse. */
+            type $Shape = stratalog.v1.RedriveJobsResponse.$Properties;
+        }
+
+        /**
          * Properties of an InitTransactionsRequest.
          * @deprecated Use stratalog.v1.InitTransactionsRequest.$Properties instead.
          */
@@ -22110,4 +23923,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 3b2ecf5d989a43e950d2302995b028edf599c39551c1c0b8778f6b8d99734754
+// Seal: 0f05c12b80b1d340ec75f890bd407d4701099cff0a12b4bd093fcb16b397353a

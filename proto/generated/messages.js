@@ -12238,6 +12238,7 @@ return CreateQueueRequest;
 })();
 v1.CreateQueueResponse = (function() {
 const CreateQueueResponse = function (properties) {
+this.warnings = [];
 if (properties)
 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -12245,6 +12246,10 @@ this[keys[i]] = properties[keys[i]];
 };
 CreateQueueResponse.prototype.created = false;
 CreateQueueResponse.prototype.priorities = false;
+CreateQueueResponse.prototype.byKey = false;
+CreateQueueResponse.prototype.partitionCount = 0;
+CreateQueueResponse.prototype.featureLevel = 0;
+CreateQueueResponse.prototype.warnings = $util.emptyArray;
 CreateQueueResponse.create = function(properties) {
 return new CreateQueueResponse(properties);
 };
@@ -12259,6 +12264,15 @@ if (message.created != null && $Object.hasOwnProperty.call(message, "created") &
 writer.uint32(/* id 1, wireType 0 =*/8).bool(message.created);
 if (message.priorities != null && $Object.hasOwnProperty.call(message, "priorities") && message.priorities !== false)
 writer.uint32(/* id 2, wireType 0 =*/16).bool(message.priorities);
+if (message.byKey != null && $Object.hasOwnProperty.call(message, "byKey") && message.byKey !== false)
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.byKey);
+if (message.partitionCount != null && $Object.hasOwnProperty.call(message, "partitionCount") && message.partitionCount !== 0)
+writer.uint32(/* id 4, wireType 0 =*/32).uint32(message.partitionCount);
+if (message.featureLevel != null && $Object.hasOwnProperty.call(message, "featureLevel") && message.featureLevel !== 0)
+writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.featureLevel);
+if (message.warnings != null && message.warnings.length)
+for (let i = 0; i < message.warnings.length; ++i)
+writer.uint32(/* id 6, wireType 2 =*/50).string(message.warnings[i]);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -12307,6 +12321,41 @@ if (value = reader.bool())
 message.priorities = value;
 else
 delete message.priorities;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.byKey = value;
+else
+delete message.byKey;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.partitionCount = value;
+else
+delete message.partitionCount;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.featureLevel = value;
+else
+delete message.featureLevel;
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if (!(message.warnings && message.warnings.length))
+message.warnings = [];
+message.warnings.push(reader.stringVerify());
 continue;
 }
 }
@@ -13089,6 +13138,7 @@ Job.prototype.key = null;
 Job.prototype.value = null;
 Job.prototype.headers = $util.emptyArray;
 Job.prototype.lockedUntilMs = 0;
+Job.prototype.countedAttempts = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 // Virtual OneOf for proto3 optional field
@@ -13099,6 +13149,11 @@ set: $util.oneOfSetter($oneOfFields)
 // Virtual OneOf for proto3 optional field
 $Object.defineProperty(Job.prototype, "_value", {
 get: $util.oneOfGetter($oneOfFields = ["value"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(Job.prototype, "_countedAttempts", {
+get: $util.oneOfGetter($oneOfFields = ["countedAttempts"]),
 set: $util.oneOfSetter($oneOfFields)
 });
 Job.create = function(properties) {
@@ -13124,6 +13179,8 @@ for (let i = 0; i < message.headers.length; ++i)
 $root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
 if (message.lockedUntilMs != null && $Object.hasOwnProperty.call(message, "lockedUntilMs") && (typeof message.lockedUntilMs === "object" ? message.lockedUntilMs.low || message.lockedUntilMs.high : message.lockedUntilMs !== 0))
 writer.uint32(/* id 6, wireType 0 =*/48).int64(message.lockedUntilMs);
+if (message.countedAttempts != null && $Object.hasOwnProperty.call(message, "countedAttempts"))
+writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.countedAttempts);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -13200,6 +13257,13 @@ if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.h
 message.lockedUntilMs = value;
 else
 delete message.lockedUntilMs;
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+message.countedAttempts = reader.uint32();
+message._countedAttempts = "countedAttempts";
 continue;
 }
 }
@@ -13330,10 +13394,12 @@ JobResult.prototype.fail = null;
 JobResult.prototype.extend = null;
 JobResult.prototype.giveBack = null;
 JobResult.prototype.doneWith = null;
+JobResult.prototype.progress = null;
+JobResult.prototype.error = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 $Object.defineProperty(JobResult.prototype, "outcome", {
-get: $util.oneOfGetter($oneOfFields = ["done", "retry", "fail", "extend", "giveBack", "doneWith"]),
+get: $util.oneOfGetter($oneOfFields = ["done", "retry", "fail", "extend", "giveBack", "doneWith", "progress"]),
 set: $util.oneOfSetter($oneOfFields)
 });
 JobResult.create = function(properties) {
@@ -13360,6 +13426,10 @@ if (message.giveBack != null && $Object.hasOwnProperty.call(message, "giveBack")
 writer.uint32(/* id 6, wireType 0 =*/48).bool(message.giveBack);
 if (message.doneWith != null && $Object.hasOwnProperty.call(message, "doneWith"))
 $root.stratalog.v1.TransactionId.encode(message.doneWith, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+if (message.progress != null && $Object.hasOwnProperty.call(message, "progress"))
+writer.uint32(/* id 8, wireType 2 =*/66).string(message.progress);
+if (message.error != null && $Object.hasOwnProperty.call(message, "error"))
+$root.stratalog.v1.JobError.encode(message.error, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -13440,6 +13510,19 @@ message.doneWith = $root.stratalog.v1.TransactionId.decode(reader, reader.size()
 message.outcome = "doneWith";
 continue;
 }
+case 8: {
+if (wireType !== 2)
+break;
+message.progress = reader.stringVerify();
+message.outcome = "progress";
+continue;
+}
+case 9: {
+if (wireType !== 2)
+break;
+message.error = $root.stratalog.v1.JobError.decode(reader, reader.size(), $undefined, _depth + 1, message.error);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -13457,6 +13540,109 @@ throw $Error("missing end group");
 return message;
 };
 return JobResult;
+})();
+v1.JobError = (function() {
+const JobError = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobError.prototype.name = "";
+JobError.prototype.message = "";
+JobError.prototype.stack = "";
+JobError.create = function(properties) {
+return new JobError(properties);
+};
+JobError.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.message);
+if (message.stack != null && $Object.hasOwnProperty.call(message, "stack") && message.stack !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.stack);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobError.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobError();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.name = value;
+else
+delete message.name;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.message = value;
+else
+delete message.message;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.stack = value;
+else
+delete message.stack;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobError;
 })();
 v1.JobRetry = (function() {
 const JobRetry = function (properties) {
@@ -15070,6 +15256,7 @@ DescribeQueueResponse.prototype.oldestAtMs = 0;
 DescribeQueueResponse.prototype.waitingWorkers = 0;
 DescribeQueueResponse.prototype.partitions = $util.emptyArray;
 DescribeQueueResponse.prototype.scheduled = 0;
+DescribeQueueResponse.prototype.controls = null;
 DescribeQueueResponse.create = function(properties) {
 return new DescribeQueueResponse(properties);
 };
@@ -15097,6 +15284,8 @@ for (let i = 0; i < message.partitions.length; ++i)
 $root.stratalog.v1.QueuePartition.encode(message.partitions[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
 if (message.scheduled != null && $Object.hasOwnProperty.call(message, "scheduled") && (typeof message.scheduled === "object" ? message.scheduled.low || message.scheduled.high : message.scheduled !== 0))
 writer.uint32(/* id 8, wireType 0 =*/64).int64(message.scheduled);
+if (message.controls != null && $Object.hasOwnProperty.call(message, "controls"))
+$root.stratalog.v1.QueueControls.encode(message.controls, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -15200,6 +15389,12 @@ else
 delete message.scheduled;
 continue;
 }
+case 9: {
+if (wireType !== 2)
+break;
+message.controls = $root.stratalog.v1.QueueControls.decode(reader, reader.size(), $undefined, _depth + 1, message.controls);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -15217,6 +15412,290 @@ throw $Error("missing end group");
 return message;
 };
 return DescribeQueueResponse;
+})();
+v1.QueueControls = (function() {
+const QueueControls = function (properties) {
+this.bindings = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+QueueControls.prototype.paused = false;
+QueueControls.prototype.rateLimit = null;
+QueueControls.prototype.bindings = $util.emptyArray;
+QueueControls.create = function(properties) {
+return new QueueControls(properties);
+};
+QueueControls.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.paused != null && $Object.hasOwnProperty.call(message, "paused") && message.paused !== false)
+writer.uint32(/* id 1, wireType 0 =*/8).bool(message.paused);
+if (message.rateLimit != null && $Object.hasOwnProperty.call(message, "rateLimit"))
+$root.stratalog.v1.RateLimit.encode(message.rateLimit, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.bindings != null && message.bindings.length)
+for (let i = 0; i < message.bindings.length; ++i)
+$root.stratalog.v1.Binding.encode(message.bindings[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+QueueControls.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.QueueControls();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.paused = value;
+else
+delete message.paused;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.rateLimit = $root.stratalog.v1.RateLimit.decode(reader, reader.size(), $undefined, _depth + 1, message.rateLimit);
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if (!(message.bindings && message.bindings.length))
+message.bindings = [];
+message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return QueueControls;
+})();
+v1.RateLimit = (function() {
+const RateLimit = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RateLimit.prototype.max = 0;
+RateLimit.prototype.periodMs = 0;
+RateLimit.create = function(properties) {
+return new RateLimit(properties);
+};
+RateLimit.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.max != null && $Object.hasOwnProperty.call(message, "max") && message.max !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.max);
+if (message.periodMs != null && $Object.hasOwnProperty.call(message, "periodMs") && message.periodMs !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.periodMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RateLimit.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RateLimit();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.max = value;
+else
+delete message.max;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.periodMs = value;
+else
+delete message.periodMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RateLimit;
+})();
+v1.Binding = (function() {
+const Binding = function (properties) {
+this.headers = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+Binding.prototype.keyPattern = "";
+Binding.prototype.headers = $util.emptyArray;
+Binding.create = function(properties) {
+return new Binding(properties);
+};
+Binding.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.keyPattern != null && $Object.hasOwnProperty.call(message, "keyPattern") && message.keyPattern !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.keyPattern);
+if (message.headers != null && message.headers.length)
+for (let i = 0; i < message.headers.length; ++i)
+$root.stratalog.v1.JobHeader.encode(message.headers[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+Binding.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.Binding();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.keyPattern = value;
+else
+delete message.keyPattern;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.headers && message.headers.length))
+message.headers = [];
+message.headers.push($root.stratalog.v1.JobHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return Binding;
 })();
 v1.QueuePartition = (function() {
 const QueuePartition = function (properties) {
@@ -28902,6 +29381,1934 @@ return message;
 };
 return ForwardedSchedules;
 })();
+v1.ListQueuesRequest = (function() {
+const ListQueuesRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListQueuesRequest.create = function(properties) {
+return new ListQueuesRequest(properties);
+};
+ListQueuesRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListQueuesRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListQueuesRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListQueuesRequest;
+})();
+v1.ListQueuesResponse = (function() {
+const ListQueuesResponse = function (properties) {
+this.queues = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListQueuesResponse.prototype.queues = $util.emptyArray;
+ListQueuesResponse.create = function(properties) {
+return new ListQueuesResponse(properties);
+};
+ListQueuesResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queues != null && message.queues.length)
+for (let i = 0; i < message.queues.length; ++i)
+$root.stratalog.v1.QueueSummary.encode(message.queues[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListQueuesResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListQueuesResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.queues && message.queues.length))
+message.queues = [];
+message.queues.push($root.stratalog.v1.QueueSummary.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListQueuesResponse;
+})();
+v1.QueueSummary = (function() {
+const QueueSummary = function (properties) {
+this.groups = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+QueueSummary.prototype.queue = "";
+QueueSummary.prototype.partitionCount = 0;
+QueueSummary.prototype.byKey = false;
+QueueSummary.prototype.priorities = false;
+QueueSummary.prototype.scheduled = 0;
+QueueSummary.prototype.dead = 0;
+QueueSummary.prototype.groups = $util.emptyArray;
+QueueSummary.create = function(properties) {
+return new QueueSummary(properties);
+};
+QueueSummary.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.partitionCount != null && $Object.hasOwnProperty.call(message, "partitionCount") && message.partitionCount !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.partitionCount);
+if (message.byKey != null && $Object.hasOwnProperty.call(message, "byKey") && message.byKey !== false)
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.byKey);
+if (message.priorities != null && $Object.hasOwnProperty.call(message, "priorities") && message.priorities !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.priorities);
+if (message.scheduled != null && $Object.hasOwnProperty.call(message, "scheduled") && (typeof message.scheduled === "object" ? message.scheduled.low || message.scheduled.high : message.scheduled !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.scheduled);
+if (message.dead != null && $Object.hasOwnProperty.call(message, "dead") && (typeof message.dead === "object" ? message.dead.low || message.dead.high : message.dead !== 0))
+writer.uint32(/* id 6, wireType 0 =*/48).int64(message.dead);
+if (message.groups != null && message.groups.length)
+for (let i = 0; i < message.groups.length; ++i)
+$root.stratalog.v1.QueueGroupSummary.encode(message.groups[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+QueueSummary.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.QueueSummary();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.partitionCount = value;
+else
+delete message.partitionCount;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.byKey = value;
+else
+delete message.byKey;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.priorities = value;
+else
+delete message.priorities;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.scheduled = value;
+else
+delete message.scheduled;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.dead = value;
+else
+delete message.dead;
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+if (!(message.groups && message.groups.length))
+message.groups = [];
+message.groups.push($root.stratalog.v1.QueueGroupSummary.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return QueueSummary;
+})();
+v1.QueueGroupSummary = (function() {
+const QueueGroupSummary = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+QueueGroupSummary.prototype.group = "";
+QueueGroupSummary.prototype.ready = 0;
+QueueGroupSummary.prototype.taken = 0;
+QueueGroupSummary.prototype.delayed = 0;
+QueueGroupSummary.prototype.oldestAtMs = 0;
+QueueGroupSummary.prototype.waitingWorkers = 0;
+QueueGroupSummary.prototype.paused = false;
+QueueGroupSummary.create = function(properties) {
+return new QueueGroupSummary(properties);
+};
+QueueGroupSummary.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.group);
+if (message.ready != null && $Object.hasOwnProperty.call(message, "ready") && (typeof message.ready === "object" ? message.ready.low || message.ready.high : message.ready !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.ready);
+if (message.taken != null && $Object.hasOwnProperty.call(message, "taken") && (typeof message.taken === "object" ? message.taken.low || message.taken.high : message.taken !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.taken);
+if (message.delayed != null && $Object.hasOwnProperty.call(message, "delayed") && (typeof message.delayed === "object" ? message.delayed.low || message.delayed.high : message.delayed !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.delayed);
+if (message.oldestAtMs != null && $Object.hasOwnProperty.call(message, "oldestAtMs") && (typeof message.oldestAtMs === "object" ? message.oldestAtMs.low || message.oldestAtMs.high : message.oldestAtMs !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.oldestAtMs);
+if (message.waitingWorkers != null && $Object.hasOwnProperty.call(message, "waitingWorkers") && (typeof message.waitingWorkers === "object" ? message.waitingWorkers.low || message.waitingWorkers.high : message.waitingWorkers !== 0))
+writer.uint32(/* id 6, wireType 0 =*/48).int64(message.waitingWorkers);
+if (message.paused != null && $Object.hasOwnProperty.call(message, "paused") && message.paused !== false)
+writer.uint32(/* id 7, wireType 0 =*/56).bool(message.paused);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+QueueGroupSummary.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.QueueGroupSummary();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.ready = value;
+else
+delete message.ready;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.taken = value;
+else
+delete message.taken;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.delayed = value;
+else
+delete message.delayed;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.oldestAtMs = value;
+else
+delete message.oldestAtMs;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.waitingWorkers = value;
+else
+delete message.waitingWorkers;
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.paused = value;
+else
+delete message.paused;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return QueueGroupSummary;
+})();
+v1.AlterQueueRequest = (function() {
+const AlterQueueRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+AlterQueueRequest.prototype.queue = "";
+AlterQueueRequest.prototype.group = "";
+AlterQueueRequest.prototype.paused = null;
+AlterQueueRequest.prototype.rateLimit = null;
+AlterQueueRequest.prototype.bindings = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(AlterQueueRequest.prototype, "_paused", {
+get: $util.oneOfGetter($oneOfFields = ["paused"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+AlterQueueRequest.create = function(properties) {
+return new AlterQueueRequest(properties);
+};
+AlterQueueRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.paused != null && $Object.hasOwnProperty.call(message, "paused"))
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.paused);
+if (message.rateLimit != null && $Object.hasOwnProperty.call(message, "rateLimit"))
+$root.stratalog.v1.RateLimit.encode(message.rateLimit, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+if (message.bindings != null && $Object.hasOwnProperty.call(message, "bindings"))
+$root.stratalog.v1.BindingList.encode(message.bindings, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+AlterQueueRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.AlterQueueRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+message.paused = reader.bool();
+message._paused = "paused";
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+message.rateLimit = $root.stratalog.v1.RateLimit.decode(reader, reader.size(), $undefined, _depth + 1, message.rateLimit);
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+message.bindings = $root.stratalog.v1.BindingList.decode(reader, reader.size(), $undefined, _depth + 1, message.bindings);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return AlterQueueRequest;
+})();
+v1.BindingList = (function() {
+const BindingList = function (properties) {
+this.bindings = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+BindingList.prototype.bindings = $util.emptyArray;
+BindingList.create = function(properties) {
+return new BindingList(properties);
+};
+BindingList.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.bindings != null && message.bindings.length)
+for (let i = 0; i < message.bindings.length; ++i)
+$root.stratalog.v1.Binding.encode(message.bindings[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+BindingList.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.BindingList();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.bindings && message.bindings.length))
+message.bindings = [];
+message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return BindingList;
+})();
+v1.AlterQueueResponse = (function() {
+const AlterQueueResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+AlterQueueResponse.prototype.controls = null;
+AlterQueueResponse.create = function(properties) {
+return new AlterQueueResponse(properties);
+};
+AlterQueueResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.controls != null && $Object.hasOwnProperty.call(message, "controls"))
+$root.stratalog.v1.QueueControls.encode(message.controls, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+AlterQueueResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.AlterQueueResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.controls = $root.stratalog.v1.QueueControls.decode(reader, reader.size(), $undefined, _depth + 1, message.controls);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return AlterQueueResponse;
+})();
+v1.JobState = (function() {
+const valuesById = $Object.create(null), values = $Object.create(valuesById);
+values[valuesById[0] = "JOB_STATE_UNSPECIFIED"] = 0;
+values[valuesById[1] = "JOB_STATE_READY"] = 1;
+values[valuesById[2] = "JOB_STATE_TAKEN"] = 2;
+values[valuesById[3] = "JOB_STATE_DELAYED"] = 3;
+return values;
+})();
+v1.JobStatus = (function() {
+const JobStatus = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+JobStatus.prototype.job = null;
+JobStatus.prototype.state = 0;
+JobStatus.prototype.retryAtMs = 0;
+JobStatus.prototype.progress = "";
+JobStatus.prototype.lastError = "";
+JobStatus.create = function(properties) {
+return new JobStatus(properties);
+};
+JobStatus.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.job != null && $Object.hasOwnProperty.call(message, "job"))
+$root.stratalog.v1.Job.encode(message.job, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.state != null && $Object.hasOwnProperty.call(message, "state") && message.state !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.state);
+if (message.retryAtMs != null && $Object.hasOwnProperty.call(message, "retryAtMs") && (typeof message.retryAtMs === "object" ? message.retryAtMs.low || message.retryAtMs.high : message.retryAtMs !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.retryAtMs);
+if (message.progress != null && $Object.hasOwnProperty.call(message, "progress") && message.progress !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.progress);
+if (message.lastError != null && $Object.hasOwnProperty.call(message, "lastError") && message.lastError !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.lastError);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+JobStatus.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.JobStatus();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.job = $root.stratalog.v1.Job.decode(reader, reader.size(), $undefined, _depth + 1, message.job);
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.state = value;
+else
+delete message.state;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.retryAtMs = value;
+else
+delete message.retryAtMs;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.progress = value;
+else
+delete message.progress;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.lastError = value;
+else
+delete message.lastError;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return JobStatus;
+})();
+v1.ListJobsRequest = (function() {
+const ListJobsRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListJobsRequest.prototype.queue = "";
+ListJobsRequest.prototype.group = "";
+ListJobsRequest.prototype.state = 0;
+ListJobsRequest.prototype.count = 0;
+ListJobsRequest.prototype.pageToken = "";
+ListJobsRequest.create = function(properties) {
+return new ListJobsRequest(properties);
+};
+ListJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.state != null && $Object.hasOwnProperty.call(message, "state") && message.state !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.state);
+if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
+writer.uint32(/* id 4, wireType 0 =*/32).uint32(message.count);
+if (message.pageToken != null && $Object.hasOwnProperty.call(message, "pageToken") && message.pageToken !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.pageToken);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.state = value;
+else
+delete message.state;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.count = value;
+else
+delete message.count;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.pageToken = value;
+else
+delete message.pageToken;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListJobsRequest;
+})();
+v1.ListJobsResponse = (function() {
+const ListJobsResponse = function (properties) {
+this.jobs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListJobsResponse.prototype.jobs = $util.emptyArray;
+ListJobsResponse.prototype.nextPageToken = "";
+ListJobsResponse.create = function(properties) {
+return new ListJobsResponse(properties);
+};
+ListJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.JobStatus.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.nextPageToken != null && $Object.hasOwnProperty.call(message, "nextPageToken") && message.nextPageToken !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.nextPageToken);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.JobStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.nextPageToken = value;
+else
+delete message.nextPageToken;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListJobsResponse;
+})();
+v1.GetJobRequest = (function() {
+const GetJobRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+GetJobRequest.prototype.queue = "";
+GetJobRequest.prototype.group = "";
+GetJobRequest.prototype.id = "";
+GetJobRequest.create = function(properties) {
+return new GetJobRequest(properties);
+};
+GetJobRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.id);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+GetJobRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.GetJobRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.id = value;
+else
+delete message.id;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return GetJobRequest;
+})();
+v1.GetJobResponse = (function() {
+const GetJobResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+GetJobResponse.prototype.job = null;
+GetJobResponse.prototype.delayed = null;
+GetJobResponse.create = function(properties) {
+return new GetJobResponse(properties);
+};
+GetJobResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.job != null && $Object.hasOwnProperty.call(message, "job"))
+$root.stratalog.v1.JobStatus.encode(message.job, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.delayed != null && $Object.hasOwnProperty.call(message, "delayed"))
+$root.stratalog.v1.DelayedJobStatus.encode(message.delayed, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+GetJobResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.GetJobResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.job = $root.stratalog.v1.JobStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.job);
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.delayed = $root.stratalog.v1.DelayedJobStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.delayed);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return GetJobResponse;
+})();
+v1.RemoveJobRequest = (function() {
+const RemoveJobRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RemoveJobRequest.prototype.queue = "";
+RemoveJobRequest.prototype.group = "";
+RemoveJobRequest.prototype.id = "";
+RemoveJobRequest.create = function(properties) {
+return new RemoveJobRequest(properties);
+};
+RemoveJobRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.id);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RemoveJobRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RemoveJobRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.id = value;
+else
+delete message.id;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RemoveJobRequest;
+})();
+v1.RemoveJobResponse = (function() {
+const RemoveJobResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RemoveJobResponse.prototype.removed = false;
+RemoveJobResponse.create = function(properties) {
+return new RemoveJobResponse(properties);
+};
+RemoveJobResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.removed != null && $Object.hasOwnProperty.call(message, "removed") && message.removed !== false)
+writer.uint32(/* id 1, wireType 0 =*/8).bool(message.removed);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RemoveJobResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RemoveJobResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.removed = value;
+else
+delete message.removed;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RemoveJobResponse;
+})();
+v1.DelayedJobStatus = (function() {
+const DelayedJobStatus = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DelayedJobStatus.prototype.job = null;
+DelayedJobStatus.prototype.owner = "";
+DelayedJobStatus.create = function(properties) {
+return new DelayedJobStatus(properties);
+};
+DelayedJobStatus.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.job != null && $Object.hasOwnProperty.call(message, "job"))
+$root.stratalog.v1.DelayedJob.encode(message.job, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.owner != null && $Object.hasOwnProperty.call(message, "owner") && message.owner !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.owner);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DelayedJobStatus.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DelayedJobStatus();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.job = $root.stratalog.v1.DelayedJob.decode(reader, reader.size(), $undefined, _depth + 1, message.job);
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.owner = value;
+else
+delete message.owner;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DelayedJobStatus;
+})();
+v1.ListDelayedJobsRequest = (function() {
+const ListDelayedJobsRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListDelayedJobsRequest.prototype.queue = "";
+ListDelayedJobsRequest.prototype.schedules = false;
+ListDelayedJobsRequest.prototype.count = 0;
+ListDelayedJobsRequest.prototype.pageToken = "";
+ListDelayedJobsRequest.create = function(properties) {
+return new ListDelayedJobsRequest(properties);
+};
+ListDelayedJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.schedules != null && $Object.hasOwnProperty.call(message, "schedules") && message.schedules !== false)
+writer.uint32(/* id 2, wireType 0 =*/16).bool(message.schedules);
+if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.count);
+if (message.pageToken != null && $Object.hasOwnProperty.call(message, "pageToken") && message.pageToken !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.pageToken);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListDelayedJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListDelayedJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.schedules = value;
+else
+delete message.schedules;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.count = value;
+else
+delete message.count;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.pageToken = value;
+else
+delete message.pageToken;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListDelayedJobsRequest;
+})();
+v1.ListDelayedJobsResponse = (function() {
+const ListDelayedJobsResponse = function (properties) {
+this.jobs = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListDelayedJobsResponse.prototype.jobs = $util.emptyArray;
+ListDelayedJobsResponse.prototype.nextPageToken = "";
+ListDelayedJobsResponse.create = function(properties) {
+return new ListDelayedJobsResponse(properties);
+};
+ListDelayedJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.jobs != null && message.jobs.length)
+for (let i = 0; i < message.jobs.length; ++i)
+$root.stratalog.v1.DelayedJobStatus.encode(message.jobs[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.nextPageToken != null && $Object.hasOwnProperty.call(message, "nextPageToken") && message.nextPageToken !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.nextPageToken);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListDelayedJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListDelayedJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.jobs && message.jobs.length))
+message.jobs = [];
+message.jobs.push($root.stratalog.v1.DelayedJobStatus.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.nextPageToken = value;
+else
+delete message.nextPageToken;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListDelayedJobsResponse;
+})();
+v1.RedriveJobsRequest = (function() {
+const RedriveJobsRequest = function (properties) {
+this.ids = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RedriveJobsRequest.prototype.queue = "";
+RedriveJobsRequest.prototype.ids = $util.emptyArray;
+RedriveJobsRequest.prototype.count = 0;
+RedriveJobsRequest.create = function(properties) {
+return new RedriveJobsRequest(properties);
+};
+RedriveJobsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.queue != null && $Object.hasOwnProperty.call(message, "queue") && message.queue !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
+if (message.ids != null && message.ids.length)
+for (let i = 0; i < message.ids.length; ++i)
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.ids[i]);
+if (message.count != null && $Object.hasOwnProperty.call(message, "count") && message.count !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.count);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RedriveJobsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RedriveJobsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.queue = value;
+else
+delete message.queue;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.ids && message.ids.length))
+message.ids = [];
+message.ids.push(reader.stringVerify());
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.count = value;
+else
+delete message.count;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RedriveJobsRequest;
+})();
+v1.RedriveJobsResponse = (function() {
+const RedriveJobsResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RedriveJobsResponse.prototype.redrivenCount = 0;
+RedriveJobsResponse.create = function(properties) {
+return new RedriveJobsResponse(properties);
+};
+RedriveJobsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.redrivenCount != null && $Object.hasOwnProperty.call(message, "redrivenCount") && message.redrivenCount !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.redrivenCount);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RedriveJobsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RedriveJobsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.redrivenCount = value;
+else
+delete message.redrivenCount;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RedriveJobsResponse;
+})();
 v1.InitTransactionsRequest = (function() {
 const InitTransactionsRequest = function (properties) {
 if (properties)
@@ -29997,4 +32404,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: dde7c20b29e6fb5facf65618ed8094cc42e0c5453c9a7506e17eaa65c59e5ba8
+// Seal: 37cf0e09d234ea151d5fb82a51de851c98947328d0d946a6942504e83991e5e9

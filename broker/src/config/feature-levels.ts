@@ -32,6 +32,7 @@ export type Feature =
   | 'schedule-owners'
   | 'revoked-certificates'
   | 'console-logouts'
+  | 'queue-controls'
 
 /** Level, and a description for people. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly what: string }>> = {
@@ -53,6 +54,10 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },
   'revoked-certificates': { level: 3, what: 'revoking a certificate' },
   'console-logouts': { level: 3, what: 'ending a console session at all brokers on logout' },
+  'queue-controls': {
+    level: 3,
+    what: 'pausing, rate limits and bindings of queues, and the management of single jobs',
+  },
 }
 
 /** This release joins no cluster above it. */

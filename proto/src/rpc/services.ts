@@ -11,6 +11,7 @@ const metadata = methodsOf('Metadata')
 const admin = methodsOf('Admin')
 const groups = methodsOf('Groups')
 const queues = methodsOf('Queues')
+const queueAdmin = methodsOf('QueueAdmin')
 const transactions = methodsOf('Transactions')
 const backup = methodsOf('Backup')
 
@@ -106,6 +107,17 @@ export const QueuesService = {
   describeQueue: queues('DescribeQueue', v1.DescribeQueueRequest, v1.DescribeQueueResponse),
   peekJobs: queues('PeekJobs', v1.PeekJobsRequest, v1.PeekJobsResponse),
   purgeQueue: queues('PurgeQueue', v1.PurgeQueueRequest, v1.PurgeQueueResponse),
+} as const
+
+/** schema/stratalog/v1/queue_admin.proto */
+export const QueueAdminService = {
+  listQueues: queueAdmin('ListQueues', v1.ListQueuesRequest, v1.ListQueuesResponse),
+  alterQueue: queueAdmin('AlterQueue', v1.AlterQueueRequest, v1.AlterQueueResponse),
+  listJobs: queueAdmin('ListJobs', v1.ListJobsRequest, v1.ListJobsResponse),
+  getJob: queueAdmin('GetJob', v1.GetJobRequest, v1.GetJobResponse),
+  removeJob: queueAdmin('RemoveJob', v1.RemoveJobRequest, v1.RemoveJobResponse),
+  listDelayedJobs: queueAdmin('ListDelayedJobs', v1.ListDelayedJobsRequest, v1.ListDelayedJobsResponse),
+  redriveJobs: queueAdmin('RedriveJobs', v1.RedriveJobsRequest, v1.RedriveJobsResponse),
 } as const
 
 /** schema/stratalog/v1/transactions.proto */
