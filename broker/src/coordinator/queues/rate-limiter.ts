@@ -1,0 +1,75 @@
+/**
+ * A sliding-window rate limit on deliveries.
+ *
+ * Invariant: if every {@link RateLimiter.spend} waits for {@link RateLimiter.nextAllowedMs}, no interval of `periodMs` has more than `max`.
+ * Deliveries within 1/1,000 of the period share an entry with the time of the latest, which bounds the memory and can only delay.
+ */
+
+export interface RateLimit {
+  /** Deliveries per period; at least 1. */
+  readonly max: number
+  readonly periodMs: number
+}
+
+interface Entry {
+  readonly firstMs: number
+  lastMs: number
+  count: number
+}
+
+const ENTRIES_PER_PERIOD = 1000
+
+export class RateLimiter {
+  /** May be replaced; the deliveries that are still counted then count against the new limit. */
+  limit: RateLimit
+  /** Oldest first. */
+  readonly #entries: Entry[] = []
+  #count = 0
+
+  constructor(limit: RateLimit) {
+    this.limit = limit
+  }
+
+  /** Entries in memory. */
+  get size(): number {
+    return this.#entries.length
+  }
+
+  /** Whether no delivery is counted any more, so that a new limiter would behave the same. */
+  isIdle(nowMs: number): boolean {
+    this.#expire(nowMs)
+    return this.#count === 0
+  }
+
+  /** The earliest time of the next delivery: `nowMs` if it is allowed now. */
+  nextAllowedMs(nowMs: number): number {
+    this.#expire(nowMs)
+    const { max, periodMs } = this.limit
+    let allowedMs = nowMs
+    for (let i = 0, count = this.#count; count >= max; i++) {
+      const entry = this.#entries[i]!
+      count -= entry.count
+      allowedMs = entry.lastMs + periodMs
+    }
+    return allowedMs
+  }
+
+  /** Counts one delivery. */
+  spend(nowMs: number): void {
+    this.#expire(nowMs)
+    this.#count++
+    const last = this.#entries.at(-1)
+    if (last === undefined || nowMs - last.firstMs >= this.limit.periodMs / ENTRIES_PER_PERIOD) {
+      this.#entries.push({ firstMs: nowMs, lastMs: nowMs, count: 1 })
+      return
+    }
+    last.lastMs = Math.max(last.lastMs, nowMs)
+    last.count++
+  }
+
+  #expire(nowMs: number): void {
+    const entries = this.#entries
+    while (entries.length > 0 && entries[0]!.lastMs + this.limit.periodMs <= nowMs)
+      this.#count -= entries.shift()!.count
+  }
+}
