@@ -204,7 +204,7 @@ export class JobDispatch {
     if (isDead || delivery.epoch !== epoch || delivery.attempt !== known.job.attempts) return lockLost(delivery)
     if (outcome.kind !== 'done' && this.staged.isPostponed(known)) return lockLost(delivery)
     if (outcome.kind === 'fail' || outcome.kind === 'retry') known.mayDeadLetter = mayDeadLetter
-    if (outcome.kind === 'extend') ledger.extend(known.job, nowMs + known.lockMs)
+    if (outcome.kind === 'extend' || outcome.kind === 'progress') ledger.extend(known.job, nowMs + known.lockMs)
     else if (outcome.kind === 'done') this.#finish(known)
     else if (outcome.kind === 'stage') return this.staged.add(known, outcome.transaction)
     else if (outcome.kind === 'fail') this.#bury(known, outcome.reason)
@@ -229,6 +229,13 @@ export class JobDispatch {
   buried({ delivery }: DeadJob): void {
     const known = this.#known[delivery.partition]!.get(delivery.offset)
     if (known !== undefined) this.#finish(known)
+  }
+
+  /** Finishes an open job without a dead letter. @returns false if it is not open. */
+  removeJob({ partition, offset }: JobPlace): boolean {
+    const known = this.#known[partition]?.get(offset)
+    if (known !== undefined) this.#finish(known)
+    return known !== undefined
   }
 
   /** The log begins there now, or what is before it is not wanted. */
@@ -395,7 +402,8 @@ export class JobDispatch {
     taken.lockMs = worker.options.lockMs
     worker.taken.add(taken)
     worker.options.budget?.charge(content)
-    return { ...this.#idOf(taken), content, lockedUntilMs: taken.job.deadlineMs }
+    const { deadlineMs, attempts, freeCount } = taken.job
+    return { ...this.#idOf(taken), content, lockedUntilMs: deadlineMs, countedAttempts: attempts - freeCount }
   }
 
   #availableCount(partitions: Claim['partitions']): number {

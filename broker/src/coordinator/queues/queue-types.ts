@@ -36,14 +36,25 @@ export interface Delivery extends DeliveryId {
   readonly content: JobContent
   /** ms since 1970. */
   readonly lockedUntilMs: number
+  /** Deliveries that count against the limit of attempts, including this one if the job is taken. */
+  readonly countedAttempts: number
+}
+
+/** The error that a handler threw. */
+export interface JobError {
+  readonly name: string
+  readonly message: string
+  readonly stack: string
 }
 
 export type Outcome =
   | { readonly kind: 'done' }
   /** It comes again after the delay; null = after a time that grows with the attempts. */
-  | { readonly kind: 'retry'; readonly delayMs: number | null }
+  | { readonly kind: 'retry'; readonly delayMs: number | null; readonly error?: JobError }
   /** It goes to the dead letters. */
-  | { readonly kind: 'fail'; readonly reason: string }
+  | { readonly kind: 'fail'; readonly reason: string; readonly error?: JobError }
+  /** Progress as JSON. Also extends the lock. */
+  | { readonly kind: 'progress'; readonly progress: string }
   /** The worker needs it for longer: its lock begins anew. */
   | { readonly kind: 'extend' }
   /** The worker has not begun with it: this time does not count as an attempt. */
@@ -61,7 +72,10 @@ export interface DeadJob {
   readonly delivery: DeliveryId
   /** Null when it was not kept. */
   readonly content: JobContent | null
+  /** The reason given with `fail`, else the message of the last attempt's error, else the broker's own. */
   readonly reason: string
+  /** The error of the last attempt, if its worker reported one. */
+  readonly error?: JobError
 }
 
 /** What the owner of a queue has to do. */
@@ -97,6 +111,48 @@ export interface WorkerOptions {
   readonly lost: (deliveries: readonly DeliveryId[]) => void
   /** It gets no more jobs. */
   readonly end: (error: StratalogError) => void
+}
+
+/** Settings of one group on one queue. */
+export interface GroupControls {
+  readonly isPaused: boolean
+  /** Deliveries per period, shared by all workers; null = no limit. */
+  readonly rateLimit: { readonly max: number; readonly periodMs: number } | null
+  /** The group receives only jobs that match at least one; empty = all jobs. */
+  readonly bindings: readonly { readonly keyPattern: string; readonly headers: readonly RecordHeader[] }[]
+}
+
+export const NO_CONTROLS: GroupControls = { isPaused: false, rateLimit: null, bindings: [] }
+
+/** `ready` includes jobs that wait for an earlier job of their key; `delayed` ones wait for their retry backoff. */
+export type JobState = 'ready' | 'taken' | 'delayed'
+
+/** An unfinished job of a group. */
+export interface JobStatus {
+  /** `lockedUntilMs` is 0 unless it is taken. */
+  readonly job: Delivery
+  readonly state: JobState
+  /** ms since 1970; null unless it is delayed. */
+  readonly retryAtMs: number | null
+  /** The last progress that its current worker reported, as JSON. */
+  readonly progress: string | null
+  /** The error message of its last failed attempt under this coordinator. */
+  readonly lastError: string | null
+}
+
+export interface JobQuery {
+  /** Null = any. */
+  readonly state: JobState | null
+  readonly count: number
+  /** `next` of the previous page; null for the first page. */
+  readonly after: JobPlace | null
+}
+
+export interface JobPage {
+  /** By partition and offset. There may be fewer than requested, or none, although more follow. */
+  readonly jobs: readonly JobStatus[]
+  /** Null on the last page. */
+  readonly next: JobPlace | null
 }
 
 export interface QueueRules {

@@ -6,7 +6,7 @@ import { WorkOutbox } from './work-outbox.ts'
 
 const CONTENT = { timestampMs: 1, key: null, value: Buffer.from('a'), headers: [] }
 const delivery = (offset: number) => {
-  return { partition: 0, offset, attempt: 1, epoch: 1, content: CONTENT, lockedUntilMs: 2 }
+  return { partition: 0, offset, attempt: 1, epoch: 1, content: CONTENT, lockedUntilMs: 2, countedAttempts: 1 }
 }
 
 function opened() {

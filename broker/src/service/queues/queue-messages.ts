@@ -2,7 +2,7 @@
 import * as v from '@badrap/valita'
 import { fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
-import type { Delivery, DeliveryId, JobResult, Outcome } from '../../coordinator/queues/queue-types.ts'
+import type { Delivery, DeliveryId, JobError, JobResult, Outcome } from '../../coordinator/queues/queue-types.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { NewDelayedJob } from './delayed-queue.ts'
@@ -44,9 +44,12 @@ type Settled = readonly (StratalogError | null)[]
 const TIMEOUT_MS = 10_000
 const RETRY_DELAY_MS_MAX = 24 * 3_600_000
 const REASON_LENGTH_MAX = 4096
+const ERROR_NAME_LENGTH_MAX = 255
+const STACK_LENGTH_MAX = 8192
+const PROGRESS_BYTES_MAX = 4096
 
 export function jobMessage(job: Delivery): stratalog.v1.Job.$Properties {
-  const { partition, offset, attempt, epoch, content, lockedUntilMs } = job
+  const { partition, offset, attempt, epoch, content, lockedUntilMs, countedAttempts } = job
   const { timestampMs, key, value, headers } = content
   return {
     delivery: { partition, offset, attempt, epoch },
@@ -55,6 +58,7 @@ export function jobMessage(job: Delivery): stratalog.v1.Job.$Properties {
     value,
     headers: headers.length === 0 ? null : headers.map((header) => ({ key: header.key, value: header.value })),
     lockedUntilMs: Number.isFinite(lockedUntilMs) ? Math.round(lockedUntilMs) : 0,
+    countedAttempts: countedAttempts === attempt ? null : countedAttempts,
   }
 }
 
@@ -62,6 +66,7 @@ function deliveryOfJob(job: stratalog.v1.Job.$Properties): Delivery {
   return {
     ...deliveryIdOf(job.delivery),
     lockedUntilMs: job.lockedUntilMs ?? 0,
+    countedAttempts: job.countedAttempts ?? job.delivery?.attempt ?? 0,
     content: {
       timestampMs: job.putAtMs ?? 0,
       key: bufferOf(job.key),
@@ -82,7 +87,8 @@ export function jobResultOf({ delivery, ...outcome }: stratalog.v1.JobResult.$Pr
   return { delivery: deliveryIdOf(delivery), outcome: outcomeOf(outcome) }
 }
 
-function outcomeOf({ done, retry, fail, extend, giveBack, doneWith }: stratalog.v1.JobResult.$Properties): Outcome {
+function outcomeOf(message: stratalog.v1.JobResult.$Properties): Outcome {
+  const { done, retry, fail, extend, giveBack, doneWith, progress, error } = message
   if (done) return { kind: 'done' }
   if (extend) return { kind: 'extend' }
   if (giveBack) return { kind: 'give-back' }
@@ -90,14 +96,42 @@ function outcomeOf({ done, retry, fail, extend, giveBack, doneWith }: stratalog.
     const { producerId, producerEpoch } = doneWith
     return { kind: 'stage', transaction: { producerId: producerId ?? 0, producerEpoch: producerEpoch ?? 0 } }
   }
-  if (fail !== null && fail !== undefined) return { kind: 'fail', reason: fail.slice(0, REASON_LENGTH_MAX) }
+  if (progress !== null && progress !== undefined) return progressOutcome(progress)
+  const thrown = error && { error: jobErrorOf(error) }
+  if (fail !== null && fail !== undefined) return { kind: 'fail', reason: fail.slice(0, REASON_LENGTH_MAX), ...thrown }
   if (!retry)
-    throw invalidField('results', 'a result has no outcome: it is done, retry, fail, extend, give_back or done_with')
+    throw invalidField(
+      'results',
+      'a result has no outcome: it is done, retry, fail, extend, give_back, done_with or progress',
+    )
   const delayMs = retry.delayMs ?? null
   if (delayMs !== null && delayMs > RETRY_DELAY_MS_MAX) {
     throw invalidField('delay_ms', `delay_ms is ${delayMs}; at most ${RETRY_DELAY_MS_MAX} (24 h) is allowed`)
   }
-  return { kind: 'retry', delayMs }
+  return { kind: 'retry', delayMs, ...thrown }
+}
+
+/** Truncates each field to its limit. */
+export function jobErrorOf({ name, message, stack }: stratalog.v1.JobError.$Properties): JobError {
+  return {
+    name: (name ?? '').slice(0, ERROR_NAME_LENGTH_MAX),
+    message: (message ?? '').slice(0, REASON_LENGTH_MAX),
+    stack: (stack ?? '').slice(0, STACK_LENGTH_MAX),
+  }
+}
+
+/** Errors: INVALID_REQUEST for text that is too long or is not JSON. */
+export function progressOutcome(progress: string): Outcome {
+  const bytes = Buffer.byteLength(progress)
+  if (bytes > PROGRESS_BYTES_MAX) {
+    throw invalidField('progress', `progress has ${bytes} bytes; at most ${PROGRESS_BYTES_MAX} are allowed`)
+  }
+  try {
+    JSON.parse(progress)
+  } catch {
+    throw invalidField('progress', 'progress is not valid JSON')
+  }
+  return { kind: 'progress', progress }
 }
 
 function resultMessage({ delivery, outcome }: JobResult): stratalog.v1.JobResult.$Properties {
@@ -111,9 +145,15 @@ function resultMessage({ delivery, outcome }: JobResult): stratalog.v1.JobResult
     case 'stage':
       return { delivery, doneWith: outcome.transaction }
     case 'fail':
-      return { delivery, fail: outcome.reason }
+      return { delivery, fail: outcome.reason, error: outcome.error ?? null }
+    case 'progress':
+      return { delivery, progress: outcome.progress }
     case 'retry':
-      return { delivery, retry: outcome.delayMs === null ? {} : { delayMs: outcome.delayMs } }
+      return {
+        delivery,
+        retry: outcome.delayMs === null ? {} : { delayMs: outcome.delayMs },
+        error: outcome.error ?? null,
+      }
   }
 }
 

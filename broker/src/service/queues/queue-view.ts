@@ -101,7 +101,8 @@ export class QueueView {
           if (job === null && offset < ledger.nextOffset) continue
           const place = { partition, offset, attempt: job?.attempts ?? 0, epoch: this.#epoch }
           bytes += sizeOf(content)
-          jobs.push({ ...place, content, lockedUntilMs: job?.isTaken ? job.deadlineMs : 0 })
+          const countedAttempts = job === null ? 0 : job.attempts - job.freeCount
+          jobs.push({ ...place, content, lockedUntilMs: job?.isTaken ? job.deadlineMs : 0, countedAttempts })
         }
         positions[partition] = nextOffset
         if (read.length === 0 || error !== null || jobs.length >= count) left.delete(partition)

@@ -18,9 +18,13 @@ import { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type {
   DeadJob,
   Delivery,
+  GroupControls,
   JobContent,
+  JobPage,
   JobPlace,
+  JobQuery,
   JobResult,
+  JobStatus,
   QueueRules,
   WorkerOptions,
 } from '../../coordinator/queues/queue-types.ts'
@@ -28,6 +32,7 @@ import { Worker } from '../../coordinator/queues/waiting-workers.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
 import { Burials, type BurialsOptions } from './burials.ts'
 import { ConfirmedLead } from './confirmed-lead.ts'
+import { JobListing } from './job-listing.ts'
 import { JobReader, type QueueTopic, type ReadJobs, type ReadRecords } from './job-reader.ts'
 import { QueueSaves } from './queue-saves.ts'
 import type { JobsWanted, PartitionProgress, QueueStats } from './queue-stats.ts'
@@ -40,6 +45,8 @@ export interface QueueOptions extends Pick<BurialsOptions, 'bury'> {
   readonly groupId: string
   readonly active: ActiveCoordinator
   readonly rules: QueueRules
+  /** Default: none. */
+  readonly controls?: GroupControls
   readonly read: ReadRecords
   /** A failed job was finished without a dead letter. */
   readonly onDiscarded?: (job: DeadJob) => void
@@ -74,6 +81,8 @@ export class Queue {
   readonly #closing = new AbortController()
   readonly #burials: Burials
   readonly #view: QueueView
+  readonly #listing: JobListing
+  #controls: GroupControls | undefined
   readonly #lead: ConfirmedLead
   /** Where reading goes on, by partition. */
   readonly #positions: number[]
@@ -100,6 +109,8 @@ export class Queue {
     this.#reader = new JobReader(options, this.#closing.signal)
     const { epoch } = active
     this.#view = new QueueView({ ledgers, epoch, reader: this.#reader, isClosed: () => this.isClosed })
+    this.#listing = new JobListing({ ledgers, epoch, reader: this.#reader, time: this.#time })
+    this.#controls = options.controls
     this.#positions = ledgers.map(({ nextOffset }) => nextOffset)
     const staged = active.stagedJobs.ofTopic(options.groupId, options.topic.topicId)
     this.#dispatch = new JobDispatch({ ledgers, epoch, rules, random, staged })
@@ -328,6 +339,32 @@ export class Queue {
     return this.#view.peek(count)
   }
 
+  /** Changes nothing. Errors: those of partitions that cannot be read. */
+  listJobs(query: JobQuery): Promise<JobPage> {
+    return this.#listing.list(query)
+  }
+
+  /** Null for a job that is finished or unknown. Changes nothing. Errors: see {@link JobListing.find}. */
+  findJob(id: string): Promise<JobStatus | null> {
+    return this.#listing.find(id)
+  }
+
+  /**
+   * Finishes a job for this group without a dead letter. Call {@link begin} first.
+   * @returns false for a job that is finished or unknown. Errors: those of {@link findJob} and {@link settle}.
+   */
+  async removeJob(id: string): Promise<boolean> {
+    const found = await this.findJob(id)
+    const isRemoved = found !== null && this.#dispatch.removeJob(found.job)
+    await this.#saved()
+    return isRemoved
+  }
+
+  setControls(controls: GroupControls): void {
+    this.#controls = controls
+    this.#run()
+  }
+
   /** Drops all jobs that are there now. */
   async purge(): Promise<void> {
     const ends = await this.#reader.ends()
@@ -353,7 +390,7 @@ export class Queue {
   }
 
   #run(): void {
-    if (this.isClosed || !this.#hasBegun || this.#isGathering) return
+    if (this.isClosed || !this.#hasBegun || this.#isGathering || this.#controls?.isPaused) return
     this.#awaitsLead = !this.#lead.isCertain()
     if (this.#awaitsLead) return
     const { dead, discarded, missing } = this.#dispatch.run(this.#time.nowMs())
