@@ -8,6 +8,10 @@ export interface Clock {
   every(intervalMs: number, task: () => void): () => void
   /** Runs `task` once after `delayMs` unless cancelled; does not keep the process alive. */
   schedule(delayMs: number, task: () => void): () => void
+  /** Test clocks only: calls `listener` after `passTime` has moved the date, until cancelled. Monotonic time and timers do not move. */
+  onTimePassed?(listener: (passedMs: number) => void): () => void
+  /** Test clocks only: how far `passTime` has moved the date ahead of the clients' clocks. */
+  readonly aheadMs?: number
 }
 
 export const SYSTEM_CLOCK: Clock = {
@@ -33,7 +37,7 @@ export function pauseOn(clock: { schedule(delayMs: number, task: () => void): un
 /** The date at construction plus monotonic time: for deadlines that are stored as dates. */
 export class MonotonicTime {
   readonly #clock: Clock
-  readonly #anchorMs: number
+  #anchorMs: number
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -43,5 +47,10 @@ export class MonotonicTime {
   /** ms since 1970, integer; never decreases. */
   nowMs(): number {
     return Math.floor(this.#anchorMs + this.#clock.monotonicMs())
+  }
+
+  /** Skips ahead; see {@link Clock.onTimePassed}. */
+  advance(ms: number): void {
+    this.#anchorMs += ms
   }
 }

@@ -4,6 +4,7 @@ import type { Clock } from '../runtime/clock.ts'
 
 export class ShiftedClock implements Clock {
   readonly #clock: Clock
+  readonly #listeners = new Set<(passedMs: number) => void>()
   #aheadMs = 0
 
   constructor(clock: Clock) {
@@ -15,7 +16,19 @@ export class ShiftedClock implements Clock {
     if (!(ms >= 0 && Number.isFinite(ms))) {
       throw new StratalogError('INVALID_CONFIG', `passTime got ${ms}; it must be a number of milliseconds from 0 on`)
     }
-    this.#aheadMs += ms
+    // Dates are stored as integers.
+    const passedMs = Math.ceil(ms)
+    this.#aheadMs += passedMs
+    for (const listener of [...this.#listeners]) listener(passedMs)
+  }
+
+  get aheadMs(): number {
+    return this.#aheadMs
+  }
+
+  onTimePassed(listener: (passedMs: number) => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
   }
 
   nowMs(): number {
