@@ -30,17 +30,14 @@ importers:
         specifier: 15.1.0
         version: 15.1.0
       croner:
-        specifier: 11.0.0
-        version: 11.0.0
+        specifier: 11.2.0
+        version: 11.2.0
       fastify:
         specifier: 5.12.10
         version: 5.12.10
       jose:
         specifier: 6.3.1
         version: 6.3.1
-      koffi:
-        specifier: 3.3.4
-        version: 3.3.4
       level:
         specifier: 10.0.0
         version: 10.0.0
@@ -94,6 +91,9 @@ importers:
       hyparquet-writer:
         specifier: 0.17.0
         version: 0.17.0
+      koffi:
+        specifier: 3.3.4
+        version: 3.3.4
       lz4-napi:
         specifier: 2.10.0
         version: 2.10.0
@@ -170,8 +170,8 @@ importers:
         specifier: 0.3.0
         version: link:../proto
       croner:
-        specifier: 11.0.0
-        version: 11.0.0
+        specifier: 11.2.0
+        version: 11.2.0
       fastify:
         specifier: 5.12.10
         version: 5.12.10
@@ -258,9 +258,6 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
-      koffi:
-        specifier: 3.3.4
-        version: 3.3.4
       string-width:
         specifier: 8.3.0
         version: 8.3.0
@@ -274,6 +271,10 @@ importers:
       yaml:
         specifier: 2.9.1
         version: 2.9.1
+    optionalDependencies:
+      koffi:
+        specifier: 3.3.4
+        version: 3.3.4
 
   deploy/console:
     devDependencies:
@@ -1431,8 +1432,8 @@ packages:
     resolution: {integrity: sha512-SL0cVuEdETEp7pN0FuZb01toc3vnODEfVUCooxG1SJN0yIirh7JMb9X9bvfCFf0vzzbT68RdbKDHYTiWy7a7iw==}
     engines: {node: '>=22'}
 
-  croner@11.0.0:
-    resolution: {integrity: sha512-T17ADjdttrVToyzLpLq9Xb9xzcMwpQ/M3Qs9szhh0MVNTbv6NWQ9OFYa2qlzPYXFMn+uoDlnW1IpIv6cAvFtyA==}
+  croner@11.2.0:
+    resolution: {integrity: sha512-+Aq6/3KuXdJLKVS7sjykUMyqgfIOogCJwcaqhB/6QU/toTrOnEWNhr5EPblhms5Wx+rlOr63N9m7al6lQR0NrQ==}
     engines: {node: '>=18.0'}
 
   debug@4.4.3:
@@ -2695,7 +2696,7 @@ snapshots:
 
   cookie@2.0.2: {}
 
-  croner@11.0.0: {}
+  croner@11.2.0: {}
 
   debug@4.4.3:
     dependencies:
@@ -2940,6 +2941,7 @@ snapshots:
       '@koromix/koffi-win32-arm64': 3.3.4
       '@koromix/koffi-win32-ia32': 3.3.4
       '@koromix/koffi-win32-x64': 3.3.4
+    optional: true
 
   level-supports@6.2.0: {}
 

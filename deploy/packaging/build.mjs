@@ -35,6 +35,8 @@ if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== state) {
   for (const path of filesBelow(out)) if (/\.(js|d\.ts)$/.test(path)) linkImports(path)
   runNode([join(CONSOLE, 'build.mjs'), join(out, CONSOLE, 'dist')])
   await joinCommand()
+  const { buildCommonJs } = await import('./commonjs.mjs')
+  await buildCommonJs(root)
   writeFileSync(stamp, state)
 }
 
@@ -60,7 +62,7 @@ function assetsOf({ folder, manifest }) {
 
 function stateOfSources() {
   const hash = createHash('sha256')
-  const inputs = ['tsconfig.base.json', 'deploy/packaging', `${CONSOLE}/build.mjs`, `${CONSOLE}/src`]
+  const inputs = ['package.json', 'tsconfig.base.json', 'deploy/packaging', `${CONSOLE}/build.mjs`, `${CONSOLE}/src`]
   for (const each of packages) inputs.push(`${each.folder}/package.json`, `${each.folder}/src`, ...assetsOf(each))
   for (const input of inputs) {
     const path = join(root, input)

@@ -1,7 +1,7 @@
 /** The root is the package that users install, all packages of the workspace in one: what it depends on and offers follows theirs. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { test } from 'node:test'
 import { readLayers } from '../tidy/layers.ts'
 import { ROOT } from '../tidy/source-tree.ts'
@@ -71,8 +71,12 @@ test('the root offers what the package in deploy/ offers', () => {
     .filter(([entry]) => entry !== './fuzzing')
     .map(([entry, target]) => {
       assert.ok(typeof target === 'object')
-      return [entry, { types: built(target['types']), default: built(target['default']) }]
+      const esm = built(target['default'])
+      const commonJs = `./dist/commonjs/${posix.basename(esm, '.js')}.cjs`
+      // The order matters: loaders that can require an ES module must not get a second copy.
+      const conditions = { types: built(target['types']), 'module-sync': esm, module: esm, require: commonJs }
+      return [entry, { ...conditions, default: esm }]
     })
   const offered = Object.entries(root.exports).filter(([, target]) => typeof target === 'object')
-  assert.deepEqual(offered, wanted)
+  assert.equal(JSON.stringify(offered, null, 1), JSON.stringify(wanted, null, 1))
 })
