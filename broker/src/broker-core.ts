@@ -299,7 +299,15 @@ export class BrokerCore {
     const { clock, limits } = this.#options
     const leaderStart = (partition: Partition): Promise<number> =>
       this.status.leaderRequests.leaderLogStart(nameOf(partition))
-    const retention = new RetentionLoop(() => this.registry.all(), clock, limits.retentionCheckMs, leaderStart)
+    const finishedEnd = (partition: CompactedPartition, wantedEnd: number): Promise<number> =>
+      this.clients.doneJobs.finishedEnd(nameOf(partition), wantedEnd)
+    const retention = new RetentionLoop(
+      () => this.registry.all(),
+      clock,
+      limits.retentionCheckMs,
+      leaderStart,
+      finishedEnd,
+    )
     const takesRecords = (id: number): boolean => this.#resources.room.takesRecords(id)
     const balancer = new LeaderBalancer(this.#context, takesRecords, () => this.#servedHere())
     this.#balancer = balancer
@@ -317,6 +325,7 @@ export class BrokerCore {
       partitions: () => this.registry.all(),
       hasRoom: () => this.#resources.room.takesReplicatedRecords(this.environment.brokerId),
       replicatedEnd: (partition: CompactedPartition) => this.status.leaderRequests.replicatedEnd(nameOf(partition)),
+      finishedEnd,
       mergesEmpty: () => this.environment.features.allows('merged-batches'),
     }
     startLogMaintenance(this.#options, logs, this.#teardown)

@@ -14,6 +14,7 @@ export interface MaintainedLogs {
   readonly hasRoom: () => boolean
   /** See CompactorOptions. */
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
+  readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
   readonly mergesEmpty: () => boolean
 }
 

@@ -9320,6 +9320,9 @@ export namespace stratalog {
             /** WorkStart exclusive. */
             exclusive: boolean;
 
+            /** WorkStart existingOnly. */
+            existingOnly: boolean;
+
             /**
              * Creates a new WorkStart instance using the specified properties.
              * @param [properties] Properties to set
@@ -9363,6 +9366,9 @@ export namespace stratalog {
 
                 /** WorkStart exclusive */
                 exclusive?: (boolean|null);
+
+                /** WorkStart existingOnly */
+                existingOnly?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -23923,4 +23929,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 0f05c12b80b1d340ec75f890bd407d4701099cff0a12b4bd093fcb16b397353a
+// Seal: 9527bad644d84f605d1cdb34f9c016b308f9f98895752a1e1b437beafd7e3a06

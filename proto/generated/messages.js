@@ -12658,6 +12658,7 @@ WorkStart.prototype.queue = "";
 WorkStart.prototype.group = "";
 WorkStart.prototype.lockMs = 0;
 WorkStart.prototype.exclusive = false;
+WorkStart.prototype.existingOnly = false;
 WorkStart.create = function(properties) {
 return new WorkStart(properties);
 };
@@ -12676,6 +12677,8 @@ if (message.lockMs != null && $Object.hasOwnProperty.call(message, "lockMs") && 
 writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.lockMs);
 if (message.exclusive != null && $Object.hasOwnProperty.call(message, "exclusive") && message.exclusive !== false)
 writer.uint32(/* id 4, wireType 0 =*/32).bool(message.exclusive);
+if (message.existingOnly != null && $Object.hasOwnProperty.call(message, "existingOnly") && message.existingOnly !== false)
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.existingOnly);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -12742,6 +12745,15 @@ if (value = reader.bool())
 message.exclusive = value;
 else
 delete message.exclusive;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.existingOnly = value;
+else
+delete message.existingOnly;
 continue;
 }
 }
@@ -32404,4 +32416,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 37cf0e09d234ea151d5fb82a51de851c98947328d0d946a6942504e83991e5e9
+// Seal: 3b44f6d52842c179f9e60d3182f0b6355ece0b03fd816da6f295587cf9c7898d

@@ -32,6 +32,7 @@ export type Feature =
   | 'schedule-owners'
   | 'revoked-certificates'
   | 'console-logouts'
+  | 'unfinished-jobs'
   | 'queue-controls'
 
 /** Level, and a description for people. */
@@ -52,6 +53,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'merged-batches': { level: 2, what: 'merging the empty batches of compacted topics' },
   'underscored-topics': { level: 2, what: 'topics of clients whose names begin with __' },
   'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },
+  'unfinished-jobs': { level: 3, what: 'protecting unfinished jobs from retention and compaction' },
   'revoked-certificates': { level: 3, what: 'revoking a certificate' },
   'console-logouts': { level: 3, what: 'ending a console session at all brokers on logout' },
   'queue-controls': {

@@ -32,6 +32,8 @@ export interface PartitionConfig {
   readonly minCleanableDirtyRatio: number
   /** Records beyond which the partition takes no more until others are deleted; -1 = no limit. */
   readonly recordCountMax: number
+  /** `keep`: retention and compaction stop at the first job that a queue group has not finished. */
+  readonly unfinishedJobs: 'expire' | 'keep'
 }
 
 /** The configuration of a topic that is a work queue, as the coordinators of its groups use it. */

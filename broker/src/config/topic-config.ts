@@ -99,6 +99,12 @@ export const TOPIC_CONFIG_KEYS: readonly TopicConfigKey[] = [
       'What becomes of jobs that every group which works on the queue has done. delete: they go, in whole segments.',
     ),
   ),
+  {
+    ...config('queue.unfinished.jobs', 'unfinishedJobs', choice('expire', 'keep'), 'expire').describe(
+      'keep: retention and compaction stop at the first job that a queue group has not finished. Queue clients set it on the topics that they use, unless it is explicitly expire.',
+    ),
+    feature: 'unfinished-jobs',
+  },
   ofQueues(
     config('queue.attempts', 'queueAttemptsMax', integer(1, 1000), '5').describe(
       'How often a job is handed out before it goes to the dead letters.',

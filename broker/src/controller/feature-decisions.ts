@@ -8,7 +8,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURES, type Feature, featureGate, releaseFor } from '../config/feature-levels.ts'
 import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
-import { TOPIC_CONFIG_KEYS, type TopicConfigKey } from '../config/topic-config.ts'
+import { TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey } from '../config/topic-config.ts'
 import { isBalanceRecord } from '../metadata/balance-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
@@ -122,7 +122,10 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
     case 'feature-level-raised':
       return ['level-records']
     case 'broker-settings-changed':
-      return Object.hasOwn(record.set, REVOKED_CERTIFICATES) ? ['revoked-certificates'] : ['broker-settings']
+      return [
+        Object.hasOwn(record.set, REVOKED_CERTIFICATES) ? 'revoked-certificates' : 'broker-settings',
+        ...settingFeatures(Object.keys(record.set).map((name) => name.replace(TOPIC_DEFAULTS_PREFIX, ''))),
+      ]
     case 'topic-created':
       if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
       return [...settingFeatures(Object.keys(record.configs)), ...(seemsInternal(record.name) ? [UNDERSCORED] : [])]

@@ -40,15 +40,21 @@ export class LogTrimming {
   /**
    * Deletes segments that are too old or too many, up to the high watermark; the active one only if all of it expired
    * or was deleted on request. Also rolls an active segment older than `segmentMaxAgeMs`.
-   * @param leaderStart see {@link retentionStart}.
+   * @param leaderStart see {@link retentionStart}. @param keptFrom no record at or after this offset expires.
    */
-  enforceRetention(nowMs: number, highWatermark: Offset, leaderStart: number): Promise<RetentionResult> {
+  enforceRetention(
+    nowMs: number,
+    highWatermark: Offset,
+    leaderStart: number,
+    keptFrom: number,
+  ): Promise<RetentionResult> {
     const core = this.#core
+    const expirableEnd = toOffset(Math.min(highWatermark, keptFrom))
     return core.steps.run(async () => {
       core.assertReadable()
       const start = this.#isDeleted(highWatermark)
         ? core.writtenEndOffset
-        : retentionStart(core.segments, core.config, nowMs, highWatermark, leaderStart)
+        : retentionStart(core.segments, core.config, nowMs, expirableEnd, leaderStart)
       const { firstAppendMs } = core.activeSegment
       const tooOld = firstAppendMs !== null && nowMs - firstAppendMs >= core.config.segmentMaxAgeMs
       if (tooOld || start === core.writtenEndOffset) await this.#rollIfRoom()

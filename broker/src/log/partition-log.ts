@@ -26,7 +26,7 @@ import { type ScrubCursor, type ScrubStep, scrubLog } from './log-scrub.ts'
 import { LogTrimming } from './log-trimming.ts'
 import { resetLog, truncateLog } from './log-truncation.ts'
 import { LogWriter } from './log-writer.ts'
-import { expiredBytes, type RetentionResult } from './retention.ts'
+import { expiredBytes, type RetentionResult, retentionStart } from './retention.ts'
 import type { Segment } from './segment.ts'
 import type { ReadOptions } from './segment-read.ts'
 import { type LogSplit, splitPoints } from './split-points.ts'
@@ -349,8 +349,18 @@ export class PartitionLog {
     return this.#trimming().carryOutDeletions(committedEnd)
   }
 
-  enforceRetention(nowMs: number, highWatermark: Offset, leaderStart = 0): Promise<RetentionResult> {
-    return this.#trimming().enforceRetention(nowMs, highWatermark, leaderStart)
+  enforceRetention(
+    nowMs: number,
+    highWatermark: Offset,
+    leaderStart = 0,
+    keptFrom: number = highWatermark,
+  ): Promise<RetentionResult> {
+    return this.#trimming().enforceRetention(nowMs, highWatermark, leaderStart, keptFrom)
+  }
+
+  /** See {@link retentionStart}. */
+  expiredEnd(nowMs: number, highWatermark: Offset, leaderStart: number): Offset | null {
+    return retentionStart(this.#core.segments, this.#core.config, nowMs, highWatermark, leaderStart)
   }
 
   /** Bytes that retention would delete now with these settings, and not with the present ones. */

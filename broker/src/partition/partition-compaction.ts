@@ -14,6 +14,7 @@
  * which records to delete. The same holds for markers of transactions: without one, a transaction of which the learner has records would
  * stay open.
  */
+import { type Offset, toOffset } from '@stratalog/proto'
 import { lacksTombstones } from '@stratalog/proto/records'
 import type { Entry } from 'raft-ts'
 import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
@@ -22,6 +23,7 @@ import { type CompactionPlan, isWorthwhile } from '../log/compaction-plan.ts'
 import type { RaftGroupListener } from '../replication/raft-group-types.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import type { ReadPath } from './read-path.ts'
+import { type FinishedEnd, removableEnd } from './unfinished-jobs.ts'
 
 /** How much compaction would remove, and whether it is worthwhile. */
 export interface CompactionNeed {
@@ -46,6 +48,8 @@ export class PartitionCompaction {
   #firstOffset: number | null
   /** Term of the leader that sent the first batch; null if an earlier process received it. */
   #firstTerm: number | null = null
+  /** No job below it is unfinished, as of the last {@link followJobs}. */
+  #finishedEnd = 0
 
   constructor(
     parts: ReplicaParts,
@@ -70,8 +74,28 @@ export class PartitionCompaction {
     const config = this.#config
     const { log, errors } = this.#parts
     if (!isCompacted(config) || errors.final !== null) return null
-    const plan = log.compactionPlan(config, this.#reads.decidedEnd)
+    const plan = log.compactionPlan(config, this.#compactableEnd())
     return { plan, isWorthwhile: isWorthwhile(plan, config), deleteRetentionMs: config.deleteRetentionMs }
+  }
+
+  /** Whether the topic is compacted and keeps its unfinished jobs. */
+  get awaitsJobs(): boolean {
+    return this.#config.unfinishedJobs === 'keep' && isCompacted(this.#config) && this.#parts.errors.final === null
+  }
+
+  /** Extends compaction to the jobs that have been finished since the last call. */
+  async followJobs(finishedEnd: FinishedEnd): Promise<void> {
+    const { log } = this.#parts
+    const plan = log.compactionPlan(this.#config, this.#reads.decidedEnd)
+    if (isWorthwhile(plan, this.#config)) this.#finishedEnd = await removableEnd(log, plan.end, finishedEnd)
+  }
+
+  #compactableEnd(): Offset {
+    const { decidedEnd } = this.#reads
+    if (this.#config.unfinishedJobs === 'expire') return decidedEnd
+    // A round rewrites the clean part too, so it cannot end inside of it.
+    const { cleanedEnd } = this.#parts.log.compactionPlan(this.#config, decidedEnd)
+    return toOffset(Math.min(decidedEnd, Math.max(cleanedEnd, this.#finishedEnd)))
   }
 
   /** Runs one round. Errors: as PartitionLog.compact. */
@@ -80,7 +104,7 @@ export class PartitionCompaction {
     return log.compact({
       ...round,
       config: this.#config,
-      committedEnd: this.#reads.decidedEnd,
+      committedEnd: this.#compactableEnd(),
       isReplicated: (end) => this.#matchedEnd >= end,
       remembered: mergesEmpty && !producers.isBeingRebuilt ? producers.batchOffsets() : null,
     })

@@ -53,6 +53,7 @@ import { enforceRetention, logState, scrubReplica, trimLog } from './replica-mai
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
 import { isOfTransaction, TransactionPath } from './transaction-path.ts'
+import type { FinishedEnd } from './unfinished-jobs.ts'
 
 const SERVING: PartitionState = { kind: 'serving' }
 
@@ -309,8 +310,9 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#logSettings.update(config)
   }
 
-  async enforceRetention(leaderStart?: () => Promise<number>): Promise<void> {
-    if (this.#errors.final === null && (await enforceRetention(this.#parts, leaderStart))) this.#notify()
+  async enforceRetention(leaderStart?: () => Promise<number>, finishedEnd: FinishedEnd = async () => 0): Promise<void> {
+    const limit = this.#config.unfinishedJobs === 'keep' ? finishedEnd : null
+    if (this.#errors.final === null && (await enforceRetention(this.#parts, leaderStart, limit))) this.#notify()
   }
 
   /** Checks one piece of the log files, see {@link scrubReplica}. A damaged replica stops serving, as after a read. */

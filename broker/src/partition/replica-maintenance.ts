@@ -1,19 +1,22 @@
 /** Retention, trimming, the background check of segments, and log lines about the state of one replica's log. */
-import { InvariantError } from '@stratalog/proto'
+import { InvariantError, type Offset } from '@stratalog/proto'
 import type { LogState } from '../log/log-core.ts'
 import { LogClosedError, LogSegmentCorruptError } from '../log/log-errors.ts'
 import { SCRUB_ENDED, type ScrubCursor, type ScrubStep } from '../log/log-scrub.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { type PartitionName, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
+import { type FinishedEnd, removableEnd } from './unfinished-jobs.ts'
 
 /**
  * Deletes old segments. Never rejects: errors are logged. @returns whether the log start moved.
  * @param leaderStart returns the leader's log start, see retention.ts; 0 if unknown, and on the leader itself.
+ * @param finishedEnd null if unfinished jobs expire like other records.
  */
 export async function enforceRetention(
   { topic, partition, log, group, producers, context }: ReplicaParts,
   leaderStart: () => Promise<number> = async () => 0,
+  finishedEnd: FinishedEnd | null = null,
 ): Promise<boolean> {
   const { ticks, limits, logger } = context
   const { highWatermark } = group
@@ -22,7 +25,9 @@ export async function enforceRetention(
   const before = log.readableFrom
   try {
     const start = log.dependsOnLeader(nowMs, highWatermark) ? await leaderStart() : 0
-    await log.enforceRetention(nowMs, highWatermark, start)
+    const expiredEnd = (): Offset => log.expiredEnd(nowMs, highWatermark, start) ?? log.logStartOffset
+    const keptFrom = finishedEnd === null ? highWatermark : await removableEnd(log, expiredEnd(), finishedEnd)
+    await log.enforceRetention(nowMs, highWatermark, start, keptFrom)
   } catch (error) {
     // The log was closed during the request to the leader.
     if (error instanceof LogClosedError) return false

@@ -37,6 +37,8 @@ export interface CompactorOptions {
    * Offset below which all replicas of the partition have the log on disk, from its leader; 0 if it does not answer.
    */
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
+  /** See FinishedEnd. */
+  readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
   /** Whether all brokers understand merged batches. */
   readonly mergesEmpty: () => boolean
   readonly logger: EventLog
@@ -60,7 +62,10 @@ export class Compactor {
 
   /** Runs all due rounds. Never rejects. */
   async run(): Promise<void> {
-    const { clock } = this.#options
+    const { clock, partitions, finishedEnd } = this.#options
+    for (const replica of [...partitions()].filter(({ compaction }) => compaction.awaitsJobs)) {
+      if (!this.#stopped) await replica.compaction.followJobs((wantedEnd) => finishedEnd(replica, wantedEnd))
+    }
     while (!this.#stopped) {
       const candidates = this.#candidates()
       const chosen = this.#schedule.next(candidates, clock.monotonicMs())

@@ -5,22 +5,25 @@ import type { Clock } from '../runtime/clock.ts'
 export class RetentionLoop {
   readonly #partitions: () => Iterable<Partition>
   readonly #leaderStart: (partition: Partition) => Promise<number>
+  readonly #finishedEnd: (partition: Partition, wantedEnd: number) => Promise<number>
   readonly #cancel: () => void
   #running: Promise<void> | null = null
   #stopped = false
 
   /**
-   * @param intervalMs between the starts of two runs; a longer run delays the next. @param leaderStart see
-   * Partition.enforceRetention.
+   * @param intervalMs between the starts of two runs; a longer run delays the next.
+   * @param leaderStart see Partition.enforceRetention. @param finishedEnd likewise.
    */
   constructor(
     partitions: () => Iterable<Partition>,
     clock: Clock,
     intervalMs: number,
     leaderStart: (partition: Partition) => Promise<number> = async () => 0,
+    finishedEnd: (partition: Partition, wantedEnd: number) => Promise<number> = async () => 0,
   ) {
     this.#partitions = partitions
     this.#leaderStart = leaderStart
+    this.#finishedEnd = finishedEnd
     this.#cancel = clock.every(intervalMs, () => this.start())
   }
 
@@ -34,7 +37,10 @@ export class RetentionLoop {
   async run(): Promise<void> {
     for (const partition of [...this.#partitions()]) {
       if (this.#stopped) return
-      await partition.enforceRetention(() => this.#leaderStart(partition))
+      await partition.enforceRetention(
+        () => this.#leaderStart(partition),
+        (wantedEnd) => this.#finishedEnd(partition, wantedEnd),
+      )
     }
   }
 

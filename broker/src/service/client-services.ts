@@ -44,7 +44,9 @@ import { DeadLetters } from './queues/dead-letters.ts'
 import { DelayedJobs } from './queues/delayed-jobs.ts'
 import { DoneJobs } from './queues/done-jobs.ts'
 import { JobAnswers } from './queues/job-answers.ts'
+import type { ReadRecords } from './queues/job-reader.ts'
 import { QueueHost } from './queues/queue-host.ts'
+import { QueueTopics } from './queues/queue-topics.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
 import { Quotas } from './quotas.ts'
 import { ReplicaApi } from './replica-api.ts'
@@ -144,6 +146,7 @@ export class ClientServices {
   readonly replicas: ReplicaApi
   readonly groups: GroupApi
   readonly queues: QueueApi
+  readonly doneJobs: DoneJobs
   readonly shares: ShareApi
   readonly transactions: TransactionServices
   readonly security: SecurityApi
@@ -212,9 +215,12 @@ export class ClientServices {
     this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
     this.fetch = new FetchApi({ ...shared, nameError: (error) => nameError(error, 'a read') })
     const answers = new JobAnswers({ ...options, access, quotas, produce: this.produce })
+    this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })
     const queueHost = this.#openQueues(options, metadata.lookup, answers, coordinators)
     const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
-    this.queues = new QueueApi({ ...withQueues, ...settings, host: queueHost, answers })
+    const read: ReadRecords = (request, signal) => this.fetch.fetchOwn(request, signal)
+    const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
+    this.queues = new QueueApi({ ...withQueues, ...settings, host: queueHost, answers, queueTopics })
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, queues: queueHost })
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
@@ -233,7 +239,7 @@ export class ClientServices {
     answers: JobAnswers,
     coordinators: CoordinatorRequests,
   ): QueueHost {
-    const { groups, fetch } = this
+    const { fetch } = this
     const { settings, logger } = options
     const parts = { ...options, ...settings, lookup, errors: this.errors }
     const warn = (err: unknown, text: string): void => logger.warn({ err }, text)
@@ -251,7 +257,10 @@ export class ClientServices {
       ...parts,
       answers,
       deadLetterAccess: this.#deadLetterAccess,
-      ...{ deadLetters, delayed, warn, doneJobs: new DoneJobs({ ...options, locator: groups.locator }) },
+      deadLetters,
+      delayed,
+      warn,
+      doneJobs: this.doneJobs,
       read: (request, signal) => fetch.fetchOwn(request, signal),
     })
     serveBackupRequests({ ...parts, queues, delayed })

@@ -17,7 +17,7 @@ import type { GroupApi } from './group-api.ts'
 import { invalidField } from './invalid-field.ts'
 import type { CoordinatorRequests } from './queues/coordinator-requests.ts'
 import type { DeadLetterAccess } from './queues/dead-letter-access.ts'
-import { DEAD_CONFIGS, isDeadLetterQueue } from './queues/dead-letters.ts'
+import { isDeadLetterQueue } from './queues/dead-letters.ts'
 import { assertAcceptable } from './queues/delayed-job-check.ts'
 import type { NewDelayedJob } from './queues/delayed-queue.ts'
 import type { JobAnswers, JobRequest } from './queues/job-answers.ts'
@@ -36,19 +36,19 @@ import {
   TAKE_JOBS,
   type TakeRequest,
 } from './queues/queue-messages.ts'
+import type { QueueTopics } from './queues/queue-topics.ts'
 import type { ScheduleOwners } from './queues/schedule-owners.ts'
 import { cancellableTake, type TakeSender } from './queues/take-cancellation.ts'
 import type { Quotas } from './quotas.ts'
 import { ReadLimit } from './read-limit.ts'
 import { recordBytes, totalRecordBytes } from './record-bytes.ts'
 import type { RequestContext } from './request-context.ts'
-import type { TopicApi } from './topic-api.ts'
 import type { TopicLookup } from './topic-lookup.ts'
 
 export interface QueueApiOptions extends TakeSender {
   readonly access: AccessControl
   readonly groups: GroupApi
-  readonly topics: TopicApi
+  readonly queueTopics: QueueTopics
   readonly host: QueueHost
   readonly answers: JobAnswers
   readonly lookup: TopicLookup
@@ -57,19 +57,7 @@ export interface QueueApiOptions extends TakeSender {
   readonly deadLetterAccess: DeadLetterAccess
   readonly scheduleOwners: Pick<ScheduleOwners, 'assign'>
   readonly quotas: Pick<Quotas, 'read' | 'admitWrite' | 'meterRead'>
-  readonly clock: Pick<Clock, 'schedule'>
-}
-
-export interface CreateQueue {
-  readonly queue: string
-  /** 0 = 1. */
-  readonly partitionCount: number
-  /** 0 = the broker's default. */
-  readonly replicationFactor: number
-  /** Whether a job waits until those of its key that were put before it are done. */
-  readonly byKey: boolean
-  /** Whether its partitions are priorities. */
-  readonly priorities: boolean
+  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
 /** By name: partitions of queues that have them. */
@@ -80,6 +68,8 @@ export interface WorkStart {
   readonly queue: string
   readonly group: string
   readonly lockMs: number
+  /** Whether a queue that does not exist is an error instead of being created. */
+  readonly existingOnly?: boolean
 }
 
 export interface QueueDescription extends QueueStats {
@@ -87,6 +77,12 @@ export interface QueueDescription extends QueueStats {
   readonly scheduled: number
   /** With the dead letters; null for a queue that has none. */
   readonly dead: number | null
+}
+
+export interface TakenJobs {
+  readonly deliveries: readonly Delivery[]
+  /** Guarantees that the queue cannot give. */
+  readonly warnings: string[]
 }
 
 /** A worker at work. */
@@ -100,101 +96,36 @@ const COUNT_MAX = 1000
 const PEEK_COUNT = 10
 const ID_LENGTH_MAX = 255
 const WAIT_MS_MAX = 300_000
-/** Jobs wait for as long as it takes, and then go. */
-const CONFIGS = { 'retention.ms': '-1', 'queue.done.jobs': 'delete' }
-/** Done jobs go in whole segments. */
-const SEGMENT_BYTES_MAX = 64 * 1024 * 1024
 
 export class QueueApi {
   readonly #options: QueueApiOptions
   /** Of jobs whose callers wait. */
   readonly answers: JobAnswers
+  readonly topics: QueueTopics
 
   constructor(options: QueueApiOptions) {
     this.#options = options
     this.answers = options.answers
+    this.topics = options.queueTopics
   }
 
-  /** A queue that exists stays as it is. Errors: INVALID_REQUEST; those of {@link TopicApi.create}. */
-  async create(
-    context: RequestContext,
-    request: CreateQueue,
-  ): Promise<{ readonly created: boolean; readonly priorities: boolean }> {
-    const { queue, partitionCount, byKey, priorities } = request
-    const known = await this.#hasPriorities(queue)
-    if (known !== null) {
-      this.#options.access.assert(context, 'describe', 'topic', queue)
-      return { created: false, priorities: known }
-    }
-    if (priorities && partitionCount > 0) {
-      throw invalidField('partition_count', 'partition_count is given; a queue with priorities has one for each')
-    }
-    // First: a job that fails must have somewhere to go.
-    if (!isDeadLetterQueue(queue)) await this.#createTopic(context, request, queue + DEAD_SUFFIX, 1, DEAD_CONFIGS)
-    const configs = {
-      ...(isDeadLetterQueue(queue) ? DEAD_CONFIGS : this.#configs()),
-      ...(byKey && { 'queue.order': 'key' }),
-      ...(priorities && { 'queue.priorities': 'yes' }),
-    }
-    const count = priorities ? PRIORITY_COUNT : partitionCount || 1
-    const created = await this.#createTopic(context, request, queue, count, configs)
-    return { created, priorities: created ? priorities : ((await this.#hasPriorities(queue)) ?? priorities) }
-  }
-
-  /**
-   * For a user who is about to put a job: creates the queue if it does not exist.
-   * @returns whether it has priorities. Errors: TOPIC_AUTHORIZATION_FAILED; those of {@link create}.
-   */
-  async ensure(context: RequestContext, queue: string, priorities: boolean): Promise<boolean> {
-    this.#options.access.assert(context, 'write', 'topic', queue)
-    const creation = { queue, partitionCount: 0, replicationFactor: 0, byKey: false, priorities }
-    return (await this.#hasPriorities(queue)) ?? (await this.create(context, creation)).priorities
-  }
-
-  /** Null for a queue that does not exist. */
-  async #hasPriorities(queue: string): Promise<boolean | null> {
-    try {
-      return (await this.#options.lookup.topic(queue)).configs.get('queue.priorities') === 'yes'
-    } catch (error) {
-      if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
-      throw error
-    }
-  }
-
-  /** @returns false when it was there. */
-  async #createTopic(
-    context: RequestContext,
-    { replicationFactor }: CreateQueue,
-    name: string,
-    partitionCount: number,
-    configs: Readonly<Record<string, string>>,
-  ): Promise<boolean> {
-    const wanted = { name, partitionCount, replicationFactor: replicationFactor || null, configs }
-    try {
-      await this.#options.topics.create(context, { ...wanted, validateOnly: false, commandId: '' })
-      return true
-    } catch (error) {
-      if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) return false
-      throw error
-    }
-  }
-
-  #configs(): Readonly<Record<string, string>> {
-    const segmentBytes = Number(this.#options.topicDefaults.get('segment.bytes') ?? Infinity)
-    return { ...CONFIGS, 'segment.bytes': String(Math.min(SEGMENT_BYTES_MAX, segmentBytes)) }
+  /** The date from which delays count. */
+  nowMs(): number {
+    return this.#options.clock.nowMs()
   }
 
   /** Errors: those of {@link JobAnswers.request}; UNKNOWN_TOPIC_OR_PARTITION. */
   async request(context: RequestContext, request: JobRequest): Promise<Buffer | null> {
     const { access, quotas } = this.#options
     access.assert(context, 'write', 'topic', request.queue)
-    const partition = (await this.#hasPriorities(request.queue)) ? PRIORITIES.normal : null
+    const topic = await this.topics.find(request.queue)
+    const partition = topic?.configs.get('queue.priorities') === 'yes' ? PRIORITIES.normal : null
     const call = (): Promise<Buffer | null> =>
       whileAuthorized(context, this.answers.request(context, request, partition)).catch(markInFlight)
     return await quotas.meterRead(context, call, (response) => response?.length ?? 0)
   }
 
-  /** On the group's coordinator. Errors: NOT_COORDINATOR with its address; INVALID_REQUEST; those of {@link QueueHost.open}. */
+  /** On the group's coordinator. Errors: NOT_COORDINATOR with its address; INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}. */
   async join(
     context: RequestContext,
     start: WorkStart,
@@ -202,6 +133,7 @@ export class QueueApi {
   ): Promise<WorkSession> {
     const name = this.#nameOf(context, start)
     const lockMs = lockOf(start)
+    await this.topics.ensureToWork(context, name.queue, start.existingOnly)
     const queue = await this.#options.groups.withCoordinator(context, name.groupId, this.#options.host.openToWork(name))
     const mayDeadLetter = (): boolean => this.#options.deadLetterAccess.authorize(context, name.queue)
     const budget = this.#readBudget(context, queue)
@@ -221,18 +153,19 @@ export class QueueApi {
     }
   }
 
-  /** Errors: INVALID_REQUEST; those of {@link QueueHost.open}. */
-  async take(context: RequestContext, start: WorkStart, count: number, waitMs: number): Promise<readonly Delivery[]> {
+  /** Errors: INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}. */
+  async take(context: RequestContext, start: WorkStart, count: number, waitMs: number): Promise<TakenJobs> {
     const name = this.#nameOf(context, start)
     checkTake(count, waitMs)
     const { deadLetterAccess, quotas } = this.#options
     const lockMs = lockOf(start)
+    const { warnings } = await this.topics.ensureToWork(context, name.queue, start.existingOnly)
     const take = (bytesMax: number): Promise<readonly Delivery[]> => {
       const mayDeadLetter = deadLetterAccess.allows(context, name.queue)
       const request = { ...name, lockMs, count: count || 1, waitMs, mayDeadLetter, bytesMax }
       return this.#takeFor(context, request)
     }
-    return await quotas.meterRead(context, take, sizeOf)
+    return { deliveries: await quotas.meterRead(context, take, sizeOf), warnings }
   }
 
   /** Jobs are given back if the caller was revoked, has gone, or has lost the permission for dead letters that its request states. */
@@ -313,6 +246,7 @@ export class QueueApi {
 
   async describe(context: RequestContext, queue: string, group: string): Promise<QueueDescription> {
     const name = this.#nameOf(context, { queue, group }, 'describe')
+    await this.#options.lookup.topic(queue)
     // In the order in which jobs move on: one that does so meanwhile counts twice, and never not at all.
     const scheduled = await this.#ask(COUNT_DELAYED_JOBS, { queue, groupId: queue })
     const stats = await this.#ask(DESCRIBE_QUEUE, name)
@@ -323,7 +257,7 @@ export class QueueApi {
     const name = queue + DEAD_SUFFIX
     const { access, deadLetterAccess } = this.#options
     if (!deadLetterAccess.isQueue(queue) && !access.allows(context, 'describe', 'topic', name)) return null
-    if (isDeadLetterQueue(queue) || (await this.#hasPriorities(name)) === null) return null
+    if (isDeadLetterQueue(queue) || (await this.topics.find(name)) === null) return null
     const { ready, taken, delayed } = await this.#ask(DESCRIBE_QUEUE, { queue: name, groupId: name })
     return ready + taken + delayed
   }

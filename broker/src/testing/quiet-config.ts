@@ -16,6 +16,7 @@ export function quietConfig(config: Partial<PartitionConfig> = {}): PartitionCon
     deleteRetentionMs: 24 * 3600 * 1000,
     minCleanableDirtyRatio: 0.5,
     recordCountMax: -1,
+    unfinishedJobs: 'expire',
     ...config,
   }
 }

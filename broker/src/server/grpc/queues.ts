@@ -30,10 +30,10 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     RESULTS,
   )
   server.unary(QueuesService.createQueue, async (request, context) => {
-    return await queues.create(context, request)
+    return await queues.topics.create(context, request)
   })
   server.unary(QueuesService.takeJobs, async ({ start, count, waitMs }, context) => {
-    const deliveries = await queues.take(context, startOf(start), count, waitMs)
+    const { deliveries } = await queues.take(context, startOf(start), count, waitMs)
     chargeResponse(context, sizeOf(deliveries))
     return { jobs: deliveries.map(jobMessage) }
   })
@@ -47,7 +47,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
   server.unary(
     QueuesService.delayJobs,
     async ({ queue, jobs }, context) => {
-      const nowMs = Date.now()
+      const nowMs = queues.nowMs()
       return {
         ids: [
           ...(await queues.delay(
@@ -88,5 +88,10 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
 }
 
 function startOf(start: stratalog.v1.WorkStart.$Properties | null | undefined): WorkStart {
-  return { queue: start?.queue ?? '', group: start?.group ?? '', lockMs: start?.lockMs ?? 0 }
+  return {
+    queue: start?.queue ?? '',
+    group: start?.group ?? '',
+    lockMs: start?.lockMs ?? 0,
+    existingOnly: start?.existingOnly ?? false,
+  }
 }

@@ -61,10 +61,10 @@ export class WorkStreamHandler {
   }
 
   async #begin(start: stratalog.v1.WorkStart.$Properties): Promise<void> {
-    const { queue, group, lockMs, exclusive } = start as stratalog.v1.WorkStart
+    const { queue, group, lockMs, exclusive, existingOnly } = start as stratalog.v1.WorkStart
     const session = await this.#queues.join(
       this.#call.context,
-      { queue, group, lockMs },
+      { queue, group, lockMs, existingOnly },
       {
         isExclusive: exclusive,
         deliver: (deliveries) => this.#deliver(deliveries, false),

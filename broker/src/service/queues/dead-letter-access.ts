@@ -19,7 +19,7 @@ export interface DeadLetterAccessOptions {
   readonly topicDefaults: TopicDefaults
 }
 
-/** Any of these makes a topic a queue. `queue.max.records` does not, because it also bounds ordinary topics. */
+/** Any of these makes a topic a queue, as does `queue.unfinished.jobs=keep`. `queue.max.records` does not, because it also bounds ordinary topics. */
 const QUEUE_CONFIGS = ['queue.done.jobs', 'queue.attempts', 'queue.ttl.ms', 'queue.order', 'queue.priorities']
 
 export class DeadLetterAccess {
@@ -41,9 +41,8 @@ export class DeadLetterAccess {
   allows(caller: AccessCaller, topic: string): boolean {
     const { access } = this.#options
     const name = topic + DEAD_SUFFIX
-    const mayCreate = (): boolean =>
-      access.allows(caller, 'create', 'cluster', CLUSTER) || access.allows(caller, 'create', 'topic', name)
-    return (access.allows(caller, 'write', 'topic', name) && (this.#exists(name) || mayCreate())) || this.isQueue(topic)
+    const mayWrite = access.allows(caller, 'write', 'topic', name)
+    return (mayWrite && (this.#exists(name) || this.#mayCreate(caller, name))) || this.isQueue(topic)
   }
 
   /** As {@link allows}, for a job that has failed. A denial is written to the audit log. */
@@ -71,11 +70,23 @@ export class DeadLetterAccess {
     if (refusal !== null) throw refusal
   }
 
+  /** Whether {@link assertConfigurable} accepts queue settings. Writes nothing to the audit log. */
+  allowsConfiguring(caller: AccessCaller, topic: string): boolean {
+    const name = topic + DEAD_SUFFIX
+    const mayWrite = this.#exists(name) && this.#options.access.allows(caller, 'write', 'topic', name)
+    return mayWrite || this.#mayCreate(caller, name) || this.isQueue(topic)
+  }
+
+  #mayCreate(caller: AccessCaller, topic: string): boolean {
+    const { access } = this.#options
+    return access.allows(caller, 'create', 'cluster', CLUSTER) || access.allows(caller, 'create', 'topic', topic)
+  }
+
   #exists(topic: string): boolean {
     return this.#options.image().topicsByName.has(topic)
   }
 }
 
 function hasQueueConfig(configs: ReadonlyMap<string, string>): boolean {
-  return QUEUE_CONFIGS.some((key) => configs.has(key))
+  return QUEUE_CONFIGS.some((key) => configs.has(key)) || configs.get('queue.unfinished.jobs') === 'keep'
 }

@@ -1,5 +1,6 @@
 /**
- * Deletes jobs that every group has done, where the topic says so (`queue.done.jobs`): otherwise the log of a queue would grow for ever.
+ * Determines which jobs every group has finished. Deletes them (`queue.done.jobs=delete`), or releases them to retention and compaction
+ * (`queue.unfinished.jobs=keep`).
  *
  * Invariant: nothing is deleted unless the responses of the coordinators cover every partition of the offsets topic. The leader table alone
  * does not show that: a broker that has just lost a partition reports nothing about its groups.
@@ -7,7 +8,11 @@
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
 import type { GroupLocator } from '../group-locator.ts'
 import type { QueueTopic } from './job-reader.ts'
 import { QUEUE_STARTS } from './queue-messages.ts'
@@ -20,10 +25,29 @@ export interface DoneJobsOptions {
   >
   readonly locator: Pick<GroupLocator, 'coordinatorsByPartition'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly image: () => Pick<MetadataImage, 'topicsById'>
+  readonly clock: Pick<Clock, 'schedule'>
+  readonly logger: EventLog
 }
+
+/** The progress of all groups that have started on a topic. */
+interface GroupStarts {
+  /** By group and partition: the first unfinished job; null where the group has not started. */
+  readonly groups: readonly (readonly (number | null)[])[]
+  /** Whether the group with the queue's name is among them. */
+  readonly hasOwn: boolean
+}
+
+/** The partitions of a topic are checked one after another, and share a response for this time. */
+const SHARED_MS = 100
+const WARNING_INTERVAL_MS = 3_600_000
 
 export class DoneJobs {
   readonly #options: DoneJobsOptions
+  /** By topic id. */
+  readonly #recentStarts = new Map<string, Promise<GroupStarts | null>>()
+  /** Ids of topics. */
+  readonly #recentlyWarned = new Set<string>()
 
   constructor(options: DoneJobsOptions) {
     const { requests, coordinator } = options
@@ -40,25 +64,15 @@ export class DoneJobs {
    * @param from by partition: what is deleted already. @returns the same afterwards. Errors: those of brokers that do not answer, and of the
    * partitions' leaders.
    */
-  async delete({ name, topicId, partitionCount }: QueueTopic, from: readonly number[]): Promise<readonly number[]> {
-    const { locator, requests, cluster } = this.#options
-    const coordinators = locator.coordinatorsByPartition()
-    if (coordinators === null) return from
-    const ids = [...new Set(coordinators)]
-    const answers = await Promise.all(
-      ids.map((id) => requests.ask(id, QUEUE_STARTS, { queue: name, topicId, partitionCount })),
-    )
-    const isCovered = (brokerId: number, partition: number): boolean => {
-      const { isComplete, partitions } = answers[ids.indexOf(brokerId)]!
-      return isComplete && (partitions?.includes(partition) ?? true)
-    }
-    if (!coordinators.every(isCovered)) return from
-    // Its own workers have not begun: all jobs are still theirs.
-    if (!answers.some(({ hasOwn }) => hasOwn)) return from
-    const groups = answers.flatMap((answer) => answer.groups)
+  async delete(topic: QueueTopic, from: readonly number[]): Promise<readonly number[]> {
+    const { cluster } = this.#options
+    const { topicId } = topic
+    const starts = await this.#starts(topic)
+    // Until the queue's own group has started, all jobs are still waiting for it.
+    if (starts === null || !starts.hasOwn) return from
     return await Promise.all(
       from.map(async (deletedEnd, partition) => {
-        const done = Math.min(...groups.map((starts) => starts[partition] ?? 0))
+        const done = firstUnfinished(starts, partition)
         if (!Number.isFinite(done) || done <= deletedEnd) return deletedEnd
         try {
           await cluster.deleteRecords({ topicId, partition, beforeOffset: done, validateOnly: false })
@@ -71,4 +85,74 @@ export class DoneJobs {
       }),
     )
   }
+
+  /** The offset, at most `wantedEnd`, below which retention and compaction may remove records; 0 if a coordinator is unavailable. */
+  async finishedEnd(
+    { topicId, partition }: { readonly topicId: string; readonly partition: number },
+    wantedEnd: number,
+  ): Promise<number> {
+    const topic = this.#options.image().topicsById.get(topicId)
+    if (topic === undefined) return 0
+    if (isInternalTopic(topic.name)) return wantedEnd
+    const starts = await this.#sharedStarts(topic)
+    if (starts === null) return 0
+    const end = Math.min(wantedEnd, awaitsFirstWorker(topic, starts) ? 0 : firstUnfinished(starts, partition))
+    if (end < wantedEnd) this.#warnOfHold(topic, partition, starts)
+    return end
+  }
+
+  #sharedStarts({ name, topicId, partitions }: TopicImage): Promise<GroupStarts | null> {
+    const { clock, logger } = this.#options
+    const recent = this.#recentStarts.get(topicId)
+    if (recent !== undefined) return recent
+    const starts = this.#starts({ name, topicId, partitionCount: partitions.length })
+      .catch((err: unknown) => {
+        if (!isStratalogError(err)) logger.error({ topic: name, err }, 'the progress of queue groups could not be read')
+        return null
+      })
+      .finally(() => clock.schedule(SHARED_MS, () => this.#recentStarts.delete(topicId)))
+    this.#recentStarts.set(topicId, starts)
+    return starts
+  }
+
+  /** Null unless the responses cover all groups. Errors: those of brokers that do not respond. */
+  async #starts({ name, topicId, partitionCount }: QueueTopic): Promise<GroupStarts | null> {
+    const { locator, requests } = this.#options
+    const coordinators = locator.coordinatorsByPartition()
+    if (coordinators === null) return null
+    const ids = [...new Set(coordinators)]
+    const responses = await Promise.all(
+      ids.map((id) => requests.ask(id, QUEUE_STARTS, { queue: name, topicId, partitionCount })),
+    )
+    const isCovered = (brokerId: number, partition: number): boolean => {
+      const { isComplete, partitions } = responses[ids.indexOf(brokerId)]!
+      return isComplete && (partitions?.includes(partition) ?? true)
+    }
+    if (!coordinators.every(isCovered)) return null
+    return { groups: responses.flatMap(({ groups }) => groups), hasOwn: responses.some(({ hasOwn }) => hasOwn) }
+  }
+
+  #warnOfHold({ name, topicId }: TopicImage, partition: number, { groups }: GroupStarts): void {
+    const { clock, logger } = this.#options
+    if (this.#recentlyWarned.has(topicId)) return
+    this.#recentlyWarned.add(topicId)
+    clock.schedule(WARNING_INTERVAL_MS, () => this.#recentlyWarned.delete(topicId))
+    const hint = 'Start the workers, delete unused queue groups, or set queue.unfinished.jobs=expire on the topic.'
+    const fields = { topic: name, partition, groupCount: groups.length, hint }
+    logger.warn(fields, 'unfinished jobs are kept beyond the retention or compaction of their topic')
+  }
+}
+
+/** Infinity without a group. */
+function firstUnfinished({ groups }: GroupStarts, partition: number): number {
+  return groups.reduce((first, starts) => Math.min(first, starts[partition] ?? 0), Number.POSITIVE_INFINITY)
+}
+
+/**
+ * A dedicated queue waits for its own group. Any other topic waits for its first group only, because the group with its name may never
+ * exist. A broker default waits for none, because it also covers topics that are not queues.
+ */
+function awaitsFirstWorker({ configs }: TopicImage, { groups, hasOwn }: GroupStarts): boolean {
+  if (configs.get('queue.done.jobs') === 'delete') return !hasOwn
+  return groups.length === 0 && configs.has('queue.unfinished.jobs')
 }

@@ -5,10 +5,11 @@
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { DeadJob, Delivery, DeliveryBudget, QueueRules } from '../../coordinator/queues/queue-types.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { recordBytes } from '../record-bytes.ts'
@@ -39,6 +40,7 @@ export interface QueueHostOptions extends Pick<QueueOptions, 'read' | 'warn'> {
   readonly coordinator: GroupCoordinator
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly lookup: TopicLookup
+  readonly image: () => Pick<MetadataImage, 'topicsById'>
   readonly deadLetters: DeadLetters
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   readonly answers: Pick<JobAnswers, 'failed'>
@@ -53,6 +55,8 @@ interface Hosted {
   readonly active: ActiveCoordinator
   readonly queue: Promise<Queue>
   readonly topic: QueueTopic
+  /** The metadata that the queue's rules follow. */
+  followed: TopicImage
   /** By partition: jobs below it are deleted. */
   deletedEnds: readonly number[]
   /** When more of them are, at the earliest. */
@@ -104,12 +108,14 @@ export class QueueHost {
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; NOT_COORDINATOR and others of the coordinator; those of {@link Queue.open}. */
   async open({ queue: name, groupId }: QueueName): Promise<Queue> {
     const { coordinator, lookup, deadLetters, answers, read, warn, clock } = this.#options
-    const { topicId, partitions, configs } = await lookup.topic(name)
+    const followed = await lookup.topic(name)
+    const { topicId, partitions, configs } = followed
     const active = coordinator.activeOf(groupId)
     const key = `${groupId}/${topicId}`
     const hosted = this.#hosted.get(key)
     if (hosted?.active === active) {
       const queue = await hosted.queue
+      if (this.#isOutdated(hosted)) this.#follow(hosted, queue)
       if (!queue.isClosed) return queue
       if (this.#hosted.get(key) === hosted) this.#hosted.delete(key)
       return await this.open({ queue: name, groupId })
@@ -126,7 +132,7 @@ export class QueueHost {
       },
       onDiscarded: this.#discardReporter({ queue: name, groupId }),
     })
-    this.#hosted.set(key, { active, queue, topic, deletedEnds: partitions.map(() => 0), nextDeletionMs: 0 })
+    this.#hosted.set(key, { active, queue, topic, followed, deletedEnds: partitions.map(() => 0), nextDeletionMs: 0 })
     queue.catch(() => {
       if (this.#hosted.get(key)?.queue === queue) this.#hosted.delete(key)
     })
@@ -212,6 +218,20 @@ export class QueueHost {
     }
   }
 
+  #isOutdated({ followed }: Hosted): boolean {
+    return (this.#options.image().topicsById.get(followed.topicId) ?? followed) !== followed
+  }
+
+  /** Applies the topic's current configuration, which may close the queue. */
+  #follow(hosted: Hosted, queue: Queue): TopicConfig {
+    const { image, topicDefaults } = this.#options
+    hosted.followed = image().topicsById.get(hosted.topic.topicId) ?? hosted.followed
+    const { name, configs, partitions } = hosted.followed
+    const config = resolveTopicConfig(configs, topicDefaults)
+    queue.follow(rulesOf(name, config), partitions.length)
+    return config
+  }
+
   async #closeIdle(): Promise<void> {
     for (const [key, hosted] of this.#hosted) {
       const queue = await hosted.queue.catch(() => null)
@@ -223,20 +243,19 @@ export class QueueHost {
 
   async #deleteDone(): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs()
-    const due = [...this.#hosted.values()].filter(({ nextDeletionMs }) => nextDeletionMs <= nowMs)
+    const due = [...this.#hosted.values()].filter((hosted) => {
+      return hosted.nextDeletionMs <= nowMs || (Number.isFinite(hosted.nextDeletionMs) && this.#isOutdated(hosted))
+    })
     await Promise.all(due.map((hosted) => this.#deleteDoneOf(hosted, nowMs)))
   }
 
   async #deleteDoneOf(hosted: Hosted, nowMs: number): Promise<void> {
-    const { lookup, topicDefaults, doneJobs, warn } = this.#options
+    const { doneJobs, warn } = this.#options
     hosted.nextDeletionMs = Number.POSITIVE_INFINITY
     let isPrompt = false
     try {
       const queue = await hosted.queue
-      const { configs, partitions } = await lookup.topic(hosted.topic.name)
-      const config = resolveTopicConfig(configs, topicDefaults)
-      const { queueDoneJobs, recordCountMax } = config
-      queue.follow(rulesOf(hosted.topic.name, config), partitions.length)
+      const { queueDoneJobs, recordCountMax } = this.#follow(hosted, queue)
       isPrompt = queueDoneJobs === 'delete' && recordCountMax >= 0
       const countMin = isPrompt ? Math.max(1, recordCountMax * PROMPT_DELETION_PART) : 1
       const { deletedEnds } = hosted

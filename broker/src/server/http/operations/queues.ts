@@ -49,7 +49,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
     },
     putJob: async (call, { queue, key, priority, delayMs, id, ...times }) => {
       const record = { key: keyOf(key), value: await whileAuthorized(call, call.readBody()), headers: [] }
-      const hasPriorities = await queues.ensure(call, queue, priority !== undefined)
+      const { priorities: hasPriorities } = await queues.topics.ensureToPut(call, queue, priority !== undefined)
       if (priority !== undefined && !hasPriorities) {
         throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without`)
       }
@@ -60,7 +60,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
       }
       const job = {
         jobId: id || null,
-        dueMs: Date.now() + delayMs,
+        dueMs: queues.nowMs() + delayMs,
         ...times,
         ...record,
         priority: level,
@@ -71,7 +71,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
     requestJob: (call, request) => requestJob(queues, call, request),
     cancelJob: async (call, { queue, job }) => ({ cancelled: await queues.cancel(call, queue, job) }),
     takeJobs: async (call, { queue, group = '', count, waitMs, lockMs }) => {
-      return { jobs: (await queues.take(call, { queue, group, lockMs }, count, waitMs)).map(jobAsJson) }
+      return { jobs: (await queues.take(call, { queue, group, lockMs }, count, waitMs)).deliveries.map(jobAsJson) }
     },
     peekJobs: async (call, { queue, group = '', count }) => {
       return { jobs: (await whileAuthorized(call, queues.peek(call, queue, group, count))).map(jobAsJson) }
@@ -93,7 +93,7 @@ async function requestJob(
   { queue, key, timeoutMs }: { readonly queue: string; readonly key?: string; readonly timeoutMs: number },
 ): Promise<null> {
   const job = { key: keyOf(key), value: await whileAuthorized(call, call.readBody()), headers: [] }
-  await queues.ensure(call, queue, false)
+  await queues.topics.ensureToPut(call, queue, false)
   const answer = await queues.request(call, { queue, job, timeoutMs })
   call.send(200, { 'content-type': 'application/octet-stream' }, answer ?? Buffer.alloc(0))
   return null

@@ -1,0 +1,19 @@
+/** Limits retention and compaction of a replica to finished jobs, for topics with `queue.unfinished.jobs=keep`. */
+import type { Offset } from '@stratalog/proto'
+import type { PartitionLog } from '../log/partition-log.ts'
+
+/** Resolves with the offset, at most `wantedEnd`, below which all jobs of the partition are finished; 0 if that is unknown. Never rejects. */
+export type FinishedEnd = (wantedEnd: number) => Promise<number>
+
+/** The part of the log below `wantedEnd` that has no unfinished job. */
+export async function removableEnd(
+  log: Pick<PartitionLog, 'visibleEnd' | 'readableFrom'>,
+  wantedEnd: Offset,
+  finishedEnd: FinishedEnd,
+): Promise<number> {
+  // Groups do not advance over trailing control batches, and need not advance over deleted records.
+  const jobsEnd = log.visibleEnd(wantedEnd)
+  if (jobsEnd <= log.readableFrom) return wantedEnd
+  const finished = await finishedEnd(jobsEnd)
+  return finished >= jobsEnd ? wantedEnd : Math.max(finished, log.readableFrom)
+}

@@ -1,0 +1,220 @@
+/**
+ * Adapts an existing topic to the queue that a client expects: protects its unfinished jobs, and applies options that differ.
+ *
+ * Invariants: every change is made with the caller's own permissions. None deletes a record earlier than before, or overrides a value
+ * that was set explicitly. Whatever is not applied is returned as a warning, and logged for clients that do not read warnings.
+ */
+import { isStratalogError } from '@stratalog/proto'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { FEATURES, featureGate } from '../../config/feature-levels.ts'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicApi } from '../topic-api.ts'
+import type { DeadLetterAccess } from './dead-letter-access.ts'
+import { isDeadLetterQueue } from './dead-letters.ts'
+import { JobReader, type ReadRecords } from './job-reader.ts'
+
+export interface QueueAdoptionOptions {
+  readonly access: Pick<AccessControl, 'allows' | 'assert'>
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue' | 'allowsConfiguring'>
+  readonly topics: Pick<TopicApi, 'alterConfig' | 'addPartitions'>
+  readonly cluster: Pick<ClusterView, 'liveness' | 'appliedOffsetOf'>
+  readonly image: () => MetadataImage
+  readonly topicDefaults: TopicDefaults
+  readonly read: ReadRecords
+  readonly clock: Clock
+  readonly logger: EventLog
+}
+
+/** The options of a queue. 0 and false select the default for a new queue, and accept anything in an existing one. */
+export interface QueueShape {
+  readonly partitionCount: number
+  readonly replicationFactor: number
+  /** Whether a job waits until the earlier jobs of its key are finished. */
+  readonly byKey: boolean
+  /** Whether its partitions are priorities. */
+  readonly priorities: boolean
+}
+
+export interface AdoptedTopic {
+  /** After the changes. */
+  readonly topic: TopicImage
+  readonly warnings: string[]
+}
+
+/** Why a change was not made; null if it was. */
+type Obstacle = string | null
+
+const UNFINISHED_JOBS = 'queue.unfinished.jobs'
+const LOGGED_COUNT_MAX = 1000
+const PROPAGATION_MS_MAX = 1000
+const PROPAGATION_POLL_MS = 10
+
+export class QueueAdoption {
+  readonly #options: QueueAdoptionOptions
+  /** Each warning is logged once, because HTTP clients cause it with every request. */
+  readonly #logged = new Set<string>()
+
+  constructor(options: QueueAdoptionOptions) {
+    this.#options = options
+  }
+
+  async adopt(context: RequestContext, topic: TopicImage, wanted: QueueShape): Promise<AdoptedTopic> {
+    if (isInternalTopic(topic.name)) return { topic, warnings: [] }
+    const warnings = [
+      await this.#keepUnfinishedJobs(context, topic),
+      wanted.byKey ? await this.#orderByKey(context, topic) : null,
+      wanted.priorities ? await this.#addPriorities(context, topic) : null,
+      await this.#matchPartitionCount(context, this.#current(topic), wanted.partitionCount),
+      replicationWarning(topic, wanted.replicationFactor),
+    ].filter((warning) => warning !== null)
+    for (const warning of warnings) this.#log(topic, warning)
+    return { topic: this.#current(topic), warnings }
+  }
+
+  /** Each of these steps returns its warning, or null. */
+  async #keepUnfinishedJobs(context: RequestContext, topic: TopicImage): Promise<string | null> {
+    const { topicDefaults, deadLetterAccess, image } = this.#options
+    const { name, configs } = topic
+    // Dead letters expire by design.
+    if (configs.get(UNFINISHED_JOBS) === 'keep' || isDeadLetterQueue(name)) return null
+    const { cleanupPolicy, retentionMs, retentionBytes } = resolveTopicConfig(configs, topicDefaults)
+    const isAtRisk = cleanupPolicy !== 'delete' || retentionMs >= 0 || retentionBytes >= 0
+    if (!isAtRisk && deadLetterAccess.isQueue(name)) return null
+    const obstacle = featureGate(() => image().featureLevel).allows('unfinished-jobs')
+      ? await this.#configure(context, topic, UNFINISHED_JOBS, 'keep')
+      : `the cluster is below feature level ${FEATURES['unfinished-jobs'].level}`
+    if (obstacle === null || !isAtRisk) return null
+    const cause = cleanupPolicy === 'delete' ? 'retention' : 'compaction or retention'
+    return `${cause} can delete unfinished jobs of queue ${name}: ${UNFINISHED_JOBS}=keep was not set, because ${obstacle}`
+  }
+
+  async #orderByKey(context: RequestContext, topic: TopicImage): Promise<string | null> {
+    if (resolveTopicConfig(topic.configs, this.#options.topicDefaults).queueOrder === 'key') return null
+    const obstacle = await this.#configure(context, topic, 'queue.order', 'key')
+    if (obstacle === null) await this.#propagate()
+    return obstacle && `queue ${topic.name} has no order by key: queue.order=key was not set, because ${obstacle}`
+  }
+
+  async #addPriorities(context: RequestContext, topic: TopicImage): Promise<string | null> {
+    const { name, configs, partitions } = topic
+    const hasPriorities = configs.get('queue.priorities') === 'yes'
+    if (hasPriorities && partitions.length >= PRIORITY_COUNT) return null
+    const obstacle =
+      (hasPriorities ? null : this.#configObstacle(context, topic, 'queue.priorities', 'yes')) ??
+      (await this.#resize(context, topic, PRIORITY_COUNT, hasPriorities)) ??
+      (hasPriorities ? null : await this.#configure(context, topic, 'queue.priorities', 'yes'))
+    if (obstacle === null) await this.#propagate()
+    // A concurrent request may have added them, and put the first job.
+    const { configs: latest, partitions: latestPartitions } = this.#current(topic)
+    if (latest.get('queue.priorities') === 'yes' && latestPartitions.length >= PRIORITY_COUNT) return null
+    return obstacle && `priorities were not added to queue ${name}, because ${obstacle}`
+  }
+
+  async #matchPartitionCount(context: RequestContext, topic: TopicImage, wanted: number): Promise<string | null> {
+    const { name, configs, partitions } = topic
+    if (wanted === 0 || wanted === partitions.length) return null
+    const obstacle =
+      configs.get('queue.priorities') === 'yes'
+        ? 'its partitions are priorities'
+        : await this.#resize(context, topic, wanted)
+    if (obstacle === null) await this.#propagate()
+    return (
+      obstacle && `the partition count of queue ${name} stays ${partitions.length}, not ${wanted}, because ${obstacle}`
+    )
+  }
+
+  /**
+   * Only a topic without records changes its layout, because that moves keys to other partitions and cannot be undone.
+   * @param mayHaveJobs true if keys do not select the partition.
+   */
+  async #resize(
+    context: RequestContext,
+    topic: TopicImage,
+    partitionCount: number,
+    mayHaveJobs = false,
+  ): Promise<Obstacle> {
+    const { access, topics } = this.#options
+    const { name, topicId, partitions } = topic
+    if (partitions.length > partitionCount) return 'partitions cannot be removed'
+    const mustGrow = partitions.length < partitionCount
+    if (mustGrow && !access.allows(context, 'alter', 'topic', name)) return 'the user has no Alter permission on it'
+    try {
+      const queueTopic = { name, topicId, partitionCount: partitions.length }
+      const ends = mayHaveJobs
+        ? []
+        : await new JobReader({ ...this.#options, topic: queueTopic }, context.signal).ends()
+      if (ends.some((end) => end > 0)) return 'it has already received jobs'
+      if (mustGrow) await topics.addPartitions(context, { name, partitionCount, validateOnly: false, commandId: '' })
+      return null
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      return this.#current(topic).partitions.length === partitionCount && mustGrow ? null : failureOf(error)
+    }
+  }
+
+  async #configure(context: RequestContext, topic: TopicImage, key: string, value: string): Promise<Obstacle> {
+    const { topics, logger } = this.#options
+    const obstacle = this.#configObstacle(context, topic, key, value)
+    if (obstacle !== null) return obstacle
+    try {
+      const change = { name: topic.name, set: { [key]: value }, unset: [], validateOnly: false, commandId: '' }
+      await topics.alterConfig(context, change)
+      logger.info({ topic: topic.name, key, value }, 'configured an existing topic for a queue client')
+      return null
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      return failureOf(error)
+    }
+  }
+
+  /** Writes nothing to the audit log, because the user has not requested the change explicitly. */
+  #configObstacle(context: RequestContext, { name, configs }: TopicImage, key: string, value: string): Obstacle {
+    const { access, deadLetterAccess, topicDefaults } = this.#options
+    if (!access.allows(context, 'alter-configs', 'topic', name)) return 'the user has no AlterConfigs permission on it'
+    if (!deadLetterAccess.allowsConfiguring(context, name)) return 'the user may not create its dead-letter topic'
+    const explicit = configs.get(key) ?? (key === UNFINISHED_JOBS ? topicDefaults.get(key) : undefined) ?? value
+    return explicit === value ? null : `${key} is explicitly set to ${explicit}`
+  }
+
+  /** Waits briefly until all brokers have the change, so that the caller's next request is not served by the former rules. */
+  async #propagate(): Promise<void> {
+    const { cluster, image, clock } = this.#options
+    const { metadataOffset } = image()
+    const untilMs = clock.monotonicMs() + PROPAGATION_MS_MAX
+    const waitFor = async (brokerId: number): Promise<void> => {
+      const isBehind = async (): Promise<boolean> =>
+        ((await cluster.appliedOffsetOf(brokerId)) ?? metadataOffset) < metadataOffset
+      while (clock.monotonicMs() < untilMs && (await isBehind())) await pauseOn(clock, PROPAGATION_POLL_MS)
+    }
+    await Promise.all([...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => waitFor(brokerId)))
+  }
+
+  #current(topic: TopicImage): TopicImage {
+    return this.#options.image().topicsById.get(topic.topicId) ?? topic
+  }
+
+  #log({ name, topicId }: TopicImage, warning: string): void {
+    const key = `${topicId} ${warning}`
+    if (this.#logged.has(key)) return
+    if (this.#logged.size >= LOGGED_COUNT_MAX) this.#logged.clear()
+    this.#logged.add(key)
+    this.#options.logger.warn({ topic: name }, warning)
+  }
+}
+
+function replicationWarning({ name, partitions }: TopicImage, wanted: number): string | null {
+  const actual = partitions[0]!.replicas.length
+  if (wanted === 0 || wanted === actual) return null
+  return `the replication factor of queue ${name} stays ${actual}, not ${wanted}, because only a reassignment changes it`
+}
+
+function failureOf({ code, message }: Error & { readonly code: string }): string {
+  return `the change failed with ${code}: ${message}`
+}

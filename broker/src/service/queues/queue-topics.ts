@@ -1,0 +1,159 @@
+/** The topic behind a queue: created on first use, or adopted if it exists (queue-adoption.ts). */
+import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
+import { featureGate } from '../../config/feature-levels.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
+import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import { CLUSTER } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicApi } from '../topic-api.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import { DEAD_CONFIGS, isDeadLetterQueue } from './dead-letters.ts'
+import { QueueAdoption, type QueueAdoptionOptions, type QueueShape } from './queue-adoption.ts'
+
+export interface QueueTopicsOptions extends QueueAdoptionOptions {
+  readonly topics: QueueAdoptionOptions['topics'] & Pick<TopicApi, 'create'>
+  readonly lookup: Pick<TopicLookup, 'topic'>
+}
+
+export interface CreateQueue extends QueueShape {
+  readonly queue: string
+}
+
+/** A queue as it is after the request. */
+export interface EnsuredQueue {
+  readonly created: boolean
+  readonly priorities: boolean
+  readonly byKey: boolean
+  readonly partitionCount: number
+  readonly featureLevel: number
+  /** Options that were not applied, and guarantees that the queue cannot give. */
+  readonly warnings: string[]
+}
+
+const ANY_SHAPE: QueueShape = { partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false }
+/** Finished jobs are deleted in whole segments. */
+const SEGMENT_BYTES_MAX = 64 * 1024 * 1024
+
+export class QueueTopics {
+  readonly #options: QueueTopicsOptions
+  readonly #adoption: QueueAdoption
+
+  constructor(options: QueueTopicsOptions) {
+    this.#options = options
+    this.#adoption = new QueueAdoption(options)
+  }
+
+  /** Errors: INVALID_REQUEST; TOPIC_AUTHORIZATION_FAILED; those of {@link TopicApi.create}. */
+  async create(context: RequestContext, request: CreateQueue): Promise<EnsuredQueue> {
+    const topic = await this.find(request.queue)
+    if (topic === null) return await this.#create(context, request)
+    this.#options.access.assert(context, 'describe', 'topic', request.queue)
+    return await this.#adopt(context, topic, request)
+  }
+
+  /** For a user who is about to put a job. Errors: as {@link create}. */
+  async ensureToPut(context: RequestContext, queue: string, priorities: boolean): Promise<EnsuredQueue> {
+    this.#options.access.assert(context, 'write', 'topic', queue)
+    const request = { ...ANY_SHAPE, queue, priorities }
+    const topic = await this.find(queue)
+    return await (topic === null ? this.#create(context, request) : this.#adopt(context, topic, request))
+  }
+
+  /**
+   * For an authorized worker, which may start before the first job.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION if the queue does not exist and the worker may not create it; those of {@link TopicApi.create}.
+   */
+  async ensureToWork(context: RequestContext, queue: string, existingOnly = false): Promise<EnsuredQueue> {
+    const topic = existingOnly ? await this.#options.lookup.topic(queue) : await this.find(queue)
+    if (topic !== null) return await this.#adopt(context, topic, ANY_SHAPE)
+    const { access } = this.#options
+    const names = isDeadLetterQueue(queue) ? [queue] : [queue, queue + DEAD_SUFFIX]
+    const mayCreate =
+      access.allows(context, 'create', 'cluster', CLUSTER) ||
+      names.every((name) => access.allows(context, 'create', 'topic', name))
+    if (mayCreate) return await this.#create(context, { ...ANY_SHAPE, queue })
+    const text = `queue ${queue} does not exist, and the user is not authorized to create it`
+    const hint = `Retry after the first job has been put, or grant Create on ${names.join(' and ')}.`
+    throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: queue, hint })
+  }
+
+  /** Null for a topic that does not exist. */
+  async find(name: string): Promise<TopicImage | null> {
+    try {
+      return await this.#options.lookup.topic(name)
+    } catch (error) {
+      if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
+      throw error
+    }
+  }
+
+  async #create(context: RequestContext, request: CreateQueue): Promise<EnsuredQueue> {
+    const { queue, partitionCount, byKey, priorities } = request
+    if (priorities && partitionCount > 0) {
+      throw invalidField('partition_count', 'partition_count is given; a queue with priorities has one for each')
+    }
+    // First, so that a failed job always has a destination.
+    if (!isDeadLetterQueue(queue)) await this.#createTopic(context, request, queue + DEAD_SUFFIX, 1, DEAD_CONFIGS)
+    const configs = {
+      ...(isDeadLetterQueue(queue) ? DEAD_CONFIGS : this.#configs()),
+      ...(byKey && { 'queue.order': 'key' }),
+      ...(priorities && { 'queue.priorities': 'yes' }),
+    }
+    const count = priorities ? PRIORITY_COUNT : partitionCount || 1
+    const created = await this.#createTopic(context, request, queue, count, configs)
+    const topic = await this.#options.lookup.topic(queue)
+    return created ? this.#describe(topic, true, []) : await this.#adopt(context, topic, request)
+  }
+
+  async #adopt(context: RequestContext, existing: TopicImage, wanted: QueueShape): Promise<EnsuredQueue> {
+    const { topic, warnings } = await this.#adoption.adopt(context, existing, wanted)
+    return this.#describe(topic, false, warnings)
+  }
+
+  #describe({ configs, partitions }: TopicImage, created: boolean, warnings: string[]): EnsuredQueue {
+    const { topicDefaults, image } = this.#options
+    return {
+      created,
+      priorities: configs.get('queue.priorities') === 'yes',
+      byKey: (configs.get('queue.order') ?? topicDefaults.get('queue.order')) === 'key',
+      partitionCount: partitions.length,
+      featureLevel: image().featureLevel,
+      warnings,
+    }
+  }
+
+  /** @returns false if it already existed. */
+  async #createTopic(
+    context: RequestContext,
+    { replicationFactor }: CreateQueue,
+    name: string,
+    partitionCount: number,
+    configs: Readonly<Record<string, string>>,
+  ): Promise<boolean> {
+    const wanted = { name, partitionCount, replicationFactor: replicationFactor || null, configs }
+    try {
+      await this.#options.topics.create(context, { ...wanted, validateOnly: false, commandId: '' })
+      return true
+    } catch (error) {
+      if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) return false
+      throw error
+    }
+  }
+
+  /** Jobs are kept until they are finished, whatever the brokers' defaults for topics are. */
+  #configs(): Readonly<Record<string, string>> {
+    const { topicDefaults, image } = this.#options
+    const defaults = resolveTopicConfig(new Map(), topicDefaults)
+    const canKeepJobs = featureGate(() => image().featureLevel).allows('unfinished-jobs')
+    return {
+      'retention.ms': '-1',
+      'queue.done.jobs': 'delete',
+      'segment.bytes': String(Math.min(SEGMENT_BYTES_MAX, defaults.segmentBytesMax)),
+      ...(defaults.retentionBytes >= 0 && { 'retention.bytes': '-1' }),
+      ...(defaults.cleanupPolicy !== 'delete' && { 'cleanup.policy': 'delete' }),
+      ...(canKeepJobs && { 'queue.unfinished.jobs': 'keep' }),
+    }
+  }
+}
