@@ -18,7 +18,7 @@ export { ERRORS, type ErrorEntry, type ErrorName, type GrpcStatusName } from './
 export { freeMemory, keepFreedMemory } from './free-memory.ts'
 export * from './ids.ts'
 export { InvariantError, invariant } from './invariant.ts'
-export { JOB_HEADERS } from './job-headers.ts'
+export { JOB_HEADERS, jobPlacement } from './job-headers.ts'
 export { type JsonMember, jsonItems, jsonMembers } from './json-members.ts'
 export { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from './line-rate.ts'
 export { murmur2, partitionForKey } from './murmur2.ts'

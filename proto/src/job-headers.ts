@@ -10,8 +10,29 @@ export const JOB_HEADERS = {
   backoffMs: 'stratalog.backoff-ms',
   /** Upper limit of that delay. */
   backoffMaxMs: 'stratalog.backoff-max-ms',
+  /** `high` or `low`: the priority of a job that is not in its priority's partition. See {@link jobPlacement}. */
+  priority: 'stratalog.priority',
   /** The only group that receives the job. Set when a dead letter is redriven. */
   onlyGroup: 'stratalog.only-group',
   /** If present, the job does not expire, whatever `ttlMs` and `queue.ttl.ms` specify. Set when a dead letter is redriven. */
   redriven: 'stratalog.redriven',
 } as const
+
+/** Values of the priority header, by priority level. */
+const PRIORITY_NAMES = ['normal', 'high', 'low'] as const
+
+/**
+ * Where to put a job in a queue with priorities. If the queue is also ordered by key, all jobs with a key share partition 0, because only
+ * one log records their order exactly.
+ *
+ * @param level 0 = normal, 1 = high, 2 = low.
+ * @param isOrderedByKey whether the queue is ordered by key and the job has a key.
+ * @returns the partition, and the value of the priority header; null = no header.
+ */
+export function jobPlacement(
+  level: number,
+  isOrderedByKey: boolean,
+): { readonly partition: number; readonly priorityHeader: string | null } {
+  if (!isOrderedByKey || level === 0) return { partition: level, priorityHeader: null }
+  return { partition: 0, priorityHeader: PRIORITY_NAMES[level] ?? null }
+}
