@@ -147,6 +147,7 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
     ...{ environment, registry, clock, cluster: status, access: clients.access, quotas: clients.quotas },
     produce: clients.produce,
     groups: clients.groups,
+    queues: clients.queueAdmin.backlogs,
     image: () => core.image,
     freshness: core.freshness,
     budgets: { produce: budgets.produceBudget, fetch: budgets.fetchMemory },

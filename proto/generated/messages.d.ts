@@ -7737,8 +7737,11 @@ export namespace stratalog {
             /** GroupStateEntry queue. */
             queue?: (stratalog.v1.QueueProgress.$Properties|null);
 
+            /** GroupStateEntry controls. */
+            controls?: (stratalog.v1.GroupQueueControls.$Properties|null);
+
             /** GroupStateEntry state. */
-            state?: ("protocol"|"settings"|"offset"|"queue");
+            state?: ("protocol"|"settings"|"offset"|"queue"|"controls");
 
             /**
              * Creates a new GroupStateEntry instance using the specified properties.
@@ -7787,8 +7790,11 @@ export namespace stratalog {
                 /** GroupStateEntry queue */
                 queue?: (stratalog.v1.QueueProgress.$Properties|null);
 
+                /** GroupStateEntry controls */
+                controls?: (stratalog.v1.GroupQueueControls.$Properties|null);
+
                 /** GroupStateEntry state */
-                state?: ("protocol"|"settings"|"offset"|"queue");
+                state?: ("protocol"|"settings"|"offset"|"queue"|"controls");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -7801,9 +7807,10 @@ export namespace stratalog {
               settings?: stratalog.v1.GroupSettings.$Shape|null;
               offset?: stratalog.v1.GroupOffset.$Shape|null;
               queue?: stratalog.v1.QueueProgress.$Shape|null;
+              controls?: stratalog.v1.GroupQueueControls.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ state?: undefined; protocol?: null; settings?: null; offset?: null; queue?: null }|{ state?: "protocol"; protocol: stratalog.v1.GroupProtocol.$Shape; settings?: null; offset?: null; queue?: null }|{ state?: "settings"; protocol?: null; settings: stratalog.v1.GroupSettings.$Shape; offset?: null; queue?: null }|{ state?: "offset"; protocol?: null; settings?: null; offset: stratalog.v1.GroupOffset.$Shape; queue?: null }|{ state?: "queue"; protocol?: null; settings?: null; offset?: null; queue: stratalog.v1.QueueProgress.$Shape })
+              ({ state?: undefined; protocol?: null; settings?: null; offset?: null; queue?: null; controls?: null }|{ state?: "protocol"; protocol: stratalog.v1.GroupProtocol.$Shape; settings?: null; offset?: null; queue?: null; controls?: null }|{ state?: "settings"; protocol?: null; settings: stratalog.v1.GroupSettings.$Shape; offset?: null; queue?: null; controls?: null }|{ state?: "offset"; protocol?: null; settings?: null; offset: stratalog.v1.GroupOffset.$Shape; queue?: null; controls?: null }|{ state?: "queue"; protocol?: null; settings?: null; offset?: null; queue: stratalog.v1.QueueProgress.$Shape; controls?: null }|{ state?: "controls"; protocol?: null; settings?: null; offset?: null; queue?: null; controls: stratalog.v1.GroupQueueControls.$Shape })
             );
         }
 
@@ -8128,6 +8135,77 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a GroupQueueControls.
+         * @deprecated Use stratalog.v1.GroupQueueControls.$Properties instead.
+         */
+        interface IGroupQueueControls extends stratalog.v1.GroupQueueControls.$Properties {
+        }
+
+        /** Represents a GroupQueueControls. */
+        class GroupQueueControls {
+
+            /**
+             * Constructs a new GroupQueueControls.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.GroupQueueControls.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** GroupQueueControls topicId. */
+            topicId: Uint8Array;
+
+            /** GroupQueueControls controls. */
+            controls?: (stratalog.v1.QueueControls.$Properties|null);
+
+            /**
+             * Creates a new GroupQueueControls instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns GroupQueueControls instance
+             */
+            static create(properties: stratalog.v1.GroupQueueControls.$Shape): stratalog.v1.GroupQueueControls & stratalog.v1.GroupQueueControls.$Shape;
+            static create(properties?: stratalog.v1.GroupQueueControls.$Properties): stratalog.v1.GroupQueueControls;
+
+            /**
+             * Encodes the specified GroupQueueControls message. Does not implicitly {@link stratalog.v1.GroupQueueControls.verify|verify} messages.
+             * @param message GroupQueueControls message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.GroupQueueControls.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a GroupQueueControls message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.GroupQueueControls & stratalog.v1.GroupQueueControls.$Shape} GroupQueueControls
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.GroupQueueControls & stratalog.v1.GroupQueueControls.$Shape;
+        }
+
+        namespace GroupQueueControls {
+
+            /** Properties of a GroupQueueControls. */
+            interface $Properties {
+
+                /** GroupQueueControls topicId */
+                topicId?: (Uint8Array|null);
+
+                /** GroupQueueControls controls */
+                controls?: (stratalog.v1.QueueControls.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GroupQueueControls. */
+            type $Shape = stratalog.v1.GroupQueueControls.$Properties;
+        }
+
+        /**
          * Properties of an ImportGroupStateRequest.
          * @deprecated Use stratalog.v1.ImportGroupStateRequest.$Properties instead.
          */
@@ -8158,8 +8236,11 @@ export namespace stratalog {
             /** ImportGroupStateRequest queue. */
             queue?: (stratalog.v1.QueueProgress.$Properties|null);
 
+            /** ImportGroupStateRequest controls. */
+            controls?: (stratalog.v1.GroupQueueControls.$Properties|null);
+
             /** ImportGroupStateRequest state. */
-            state?: ("protocol"|"settings"|"queue");
+            state?: ("protocol"|"settings"|"queue"|"controls");
 
             /**
              * Creates a new ImportGroupStateRequest instance using the specified properties.
@@ -8205,8 +8286,11 @@ export namespace stratalog {
                 /** ImportGroupStateRequest queue */
                 queue?: (stratalog.v1.QueueProgress.$Properties|null);
 
+                /** ImportGroupStateRequest controls */
+                controls?: (stratalog.v1.GroupQueueControls.$Properties|null);
+
                 /** ImportGroupStateRequest state */
-                state?: ("protocol"|"settings"|"queue");
+                state?: ("protocol"|"settings"|"queue"|"controls");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -8218,9 +8302,10 @@ export namespace stratalog {
               protocol?: stratalog.v1.GroupProtocol.$Shape|null;
               settings?: stratalog.v1.GroupSettings.$Shape|null;
               queue?: stratalog.v1.QueueProgress.$Shape|null;
+              controls?: stratalog.v1.GroupQueueControls.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ state?: undefined; protocol?: null; settings?: null; queue?: null }|{ state?: "protocol"; protocol: stratalog.v1.GroupProtocol.$Shape; settings?: null; queue?: null }|{ state?: "settings"; protocol?: null; settings: stratalog.v1.GroupSettings.$Shape; queue?: null }|{ state?: "queue"; protocol?: null; settings?: null; queue: stratalog.v1.QueueProgress.$Shape })
+              ({ state?: undefined; protocol?: null; settings?: null; queue?: null; controls?: null }|{ state?: "protocol"; protocol: stratalog.v1.GroupProtocol.$Shape; settings?: null; queue?: null; controls?: null }|{ state?: "settings"; protocol?: null; settings: stratalog.v1.GroupSettings.$Shape; queue?: null; controls?: null }|{ state?: "queue"; protocol?: null; settings?: null; queue: stratalog.v1.QueueProgress.$Shape; controls?: null }|{ state?: "controls"; protocol?: null; settings?: null; queue?: null; controls: stratalog.v1.GroupQueueControls.$Shape })
             );
         }
 
@@ -11948,8 +12033,11 @@ export namespace stratalog {
             /** CoordinatorKey stagedOffsets. */
             stagedOffsets?: (stratalog.v1.StagedOffsetsKey.$Properties|null);
 
+            /** CoordinatorKey queueControls. */
+            queueControls?: (stratalog.v1.QueueControlsKey.$Properties|null);
+
             /** CoordinatorKey kind. */
-            kind?: ("group"|"member"|"target"|"current"|"offset"|"checkpointBegin"|"checkpointEnd"|"queueEnd"|"queuePage"|"delayedJob"|"jobDispatch"|"groupSettings"|"stagedOffsets");
+            kind?: ("group"|"member"|"target"|"current"|"offset"|"checkpointBegin"|"checkpointEnd"|"queueEnd"|"queuePage"|"delayedJob"|"jobDispatch"|"groupSettings"|"stagedOffsets"|"queueControls");
 
             /**
              * Creates a new CoordinatorKey instance using the specified properties.
@@ -12022,8 +12110,11 @@ export namespace stratalog {
                 /** CoordinatorKey stagedOffsets */
                 stagedOffsets?: (stratalog.v1.StagedOffsetsKey.$Properties|null);
 
+                /** CoordinatorKey queueControls */
+                queueControls?: (stratalog.v1.QueueControlsKey.$Properties|null);
+
                 /** CoordinatorKey kind */
-                kind?: ("group"|"member"|"target"|"current"|"offset"|"checkpointBegin"|"checkpointEnd"|"queueEnd"|"queuePage"|"delayedJob"|"jobDispatch"|"groupSettings"|"stagedOffsets");
+                kind?: ("group"|"member"|"target"|"current"|"offset"|"checkpointBegin"|"checkpointEnd"|"queueEnd"|"queuePage"|"delayedJob"|"jobDispatch"|"groupSettings"|"stagedOffsets"|"queueControls");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -12044,9 +12135,10 @@ export namespace stratalog {
               jobDispatch?: stratalog.v1.GroupKey.$Shape|null;
               groupSettings?: stratalog.v1.GroupKey.$Shape|null;
               stagedOffsets?: stratalog.v1.StagedOffsetsKey.$Shape|null;
+              queueControls?: stratalog.v1.QueueControlsKey.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ kind?: undefined; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "group"; group: stratalog.v1.GroupKey.$Shape; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "member"; group?: null; member: stratalog.v1.MemberKey.$Shape; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "target"; group?: null; member?: null; target: stratalog.v1.MemberKey.$Shape; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "current"; group?: null; member?: null; target?: null; current: stratalog.v1.MemberKey.$Shape; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "offset"; group?: null; member?: null; target?: null; current?: null; offset: stratalog.v1.OffsetKey.$Shape; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "checkpointBegin"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin: stratalog.v1.CheckpointKey.$Shape; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "checkpointEnd"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd: stratalog.v1.CheckpointKey.$Shape; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "queueEnd"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd: stratalog.v1.OffsetKey.$Shape; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "queuePage"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage: stratalog.v1.QueuePageKey.$Shape; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "delayedJob"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob: stratalog.v1.DelayedJobKey.$Shape; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null }|{ kind?: "jobDispatch"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch: stratalog.v1.GroupKey.$Shape; groupSettings?: null; stagedOffsets?: null }|{ kind?: "groupSettings"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings: stratalog.v1.GroupKey.$Shape; stagedOffsets?: null }|{ kind?: "stagedOffsets"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets: stratalog.v1.StagedOffsetsKey.$Shape })
+              ({ kind?: undefined; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "group"; group: stratalog.v1.GroupKey.$Shape; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "member"; group?: null; member: stratalog.v1.MemberKey.$Shape; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "target"; group?: null; member?: null; target: stratalog.v1.MemberKey.$Shape; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "current"; group?: null; member?: null; target?: null; current: stratalog.v1.MemberKey.$Shape; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "offset"; group?: null; member?: null; target?: null; current?: null; offset: stratalog.v1.OffsetKey.$Shape; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "checkpointBegin"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin: stratalog.v1.CheckpointKey.$Shape; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "checkpointEnd"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd: stratalog.v1.CheckpointKey.$Shape; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "queueEnd"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd: stratalog.v1.OffsetKey.$Shape; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "queuePage"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage: stratalog.v1.QueuePageKey.$Shape; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "delayedJob"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob: stratalog.v1.DelayedJobKey.$Shape; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "jobDispatch"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch: stratalog.v1.GroupKey.$Shape; groupSettings?: null; stagedOffsets?: null; queueControls?: null }|{ kind?: "groupSettings"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings: stratalog.v1.GroupKey.$Shape; stagedOffsets?: null; queueControls?: null }|{ kind?: "stagedOffsets"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets: stratalog.v1.StagedOffsetsKey.$Shape; queueControls?: null }|{ kind?: "queueControls"; group?: null; member?: null; target?: null; current?: null; offset?: null; checkpointBegin?: null; checkpointEnd?: null; queueEnd?: null; queuePage?: null; delayedJob?: null; jobDispatch?: null; groupSettings?: null; stagedOffsets?: null; queueControls: stratalog.v1.QueueControlsKey.$Shape })
             );
         }
 
@@ -12344,6 +12436,77 @@ export namespace stratalog {
 
             /** Shape of a QueuePageKey. */
             type $Shape = stratalog.v1.QueuePageKey.$Properties;
+        }
+
+        /**
+         * Properties of a QueueControlsKey.
+         * @deprecated Use stratalog.v1.QueueControlsKey.$Properties instead.
+         */
+        interface IQueueControlsKey extends stratalog.v1.QueueControlsKey.$Properties {
+        }
+
+        /** Represents a QueueControlsKey. */
+        class QueueControlsKey {
+
+            /**
+             * Constructs a new QueueControlsKey.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.QueueControlsKey.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** QueueControlsKey groupId. */
+            groupId: string;
+
+            /** QueueControlsKey topicId. */
+            topicId: Uint8Array;
+
+            /**
+             * Creates a new QueueControlsKey instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns QueueControlsKey instance
+             */
+            static create(properties: stratalog.v1.QueueControlsKey.$Shape): stratalog.v1.QueueControlsKey & stratalog.v1.QueueControlsKey.$Shape;
+            static create(properties?: stratalog.v1.QueueControlsKey.$Properties): stratalog.v1.QueueControlsKey;
+
+            /**
+             * Encodes the specified QueueControlsKey message. Does not implicitly {@link stratalog.v1.QueueControlsKey.verify|verify} messages.
+             * @param message QueueControlsKey message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.QueueControlsKey.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a QueueControlsKey message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.QueueControlsKey & stratalog.v1.QueueControlsKey.$Shape} QueueControlsKey
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.QueueControlsKey & stratalog.v1.QueueControlsKey.$Shape;
+        }
+
+        namespace QueueControlsKey {
+
+            /** Properties of a QueueControlsKey. */
+            interface $Properties {
+
+                /** QueueControlsKey groupId */
+                groupId?: (string|null);
+
+                /** QueueControlsKey topicId */
+                topicId?: (Uint8Array|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a QueueControlsKey. */
+            type $Shape = stratalog.v1.QueueControlsKey.$Properties;
         }
 
         /**
@@ -16455,6 +16618,9 @@ export namespace stratalog {
             /** DescribeGroupResponse isClassic. */
             isClassic: boolean;
 
+            /** DescribeGroupResponse workerCount. */
+            workerCount: number;
+
             /**
              * Creates a new DescribeGroupResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -16516,6 +16682,9 @@ export namespace stratalog {
 
                 /** DescribeGroupResponse isClassic */
                 isClassic?: (boolean|null);
+
+                /** DescribeGroupResponse workerCount */
+                workerCount?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -21674,6 +21843,9 @@ export namespace stratalog {
             /** ListQueuesResponse queues. */
             queues: stratalog.v1.QueueSummary.$Properties[];
 
+            /** ListQueuesResponse errors. */
+            errors: stratalog.v1.ErrorDetail.$Properties[];
+
             /**
              * Creates a new ListQueuesResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -21708,6 +21880,9 @@ export namespace stratalog {
 
                 /** ListQueuesResponse queues */
                 queues?: (stratalog.v1.QueueSummary.$Properties[]|null);
+
+                /** ListQueuesResponse errors */
+                errors?: (stratalog.v1.ErrorDetail.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -23929,4 +24104,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 9527bad644d84f605d1cdb34f9c016b308f9f98895752a1e1b437beafd7e3a06
+// Seal: ceba3816aba9f154a1a0b97a4a7cbdd17cce6de5ee1575dfbd6cbfda29986a72

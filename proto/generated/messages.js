@@ -10446,10 +10446,11 @@ GroupStateEntry.prototype.protocol = null;
 GroupStateEntry.prototype.settings = null;
 GroupStateEntry.prototype.offset = null;
 GroupStateEntry.prototype.queue = null;
+GroupStateEntry.prototype.controls = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 $Object.defineProperty(GroupStateEntry.prototype, "state", {
-get: $util.oneOfGetter($oneOfFields = ["protocol", "settings", "offset", "queue"]),
+get: $util.oneOfGetter($oneOfFields = ["protocol", "settings", "offset", "queue", "controls"]),
 set: $util.oneOfSetter($oneOfFields)
 });
 GroupStateEntry.create = function(properties) {
@@ -10472,6 +10473,8 @@ if (message.offset != null && $Object.hasOwnProperty.call(message, "offset"))
 $root.stratalog.v1.GroupOffset.encode(message.offset, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
 if (message.queue != null && $Object.hasOwnProperty.call(message, "queue"))
 $root.stratalog.v1.QueueProgress.encode(message.queue, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.controls != null && $Object.hasOwnProperty.call(message, "controls"))
+$root.stratalog.v1.GroupQueueControls.encode(message.controls, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -10539,6 +10542,13 @@ if (wireType !== 2)
 break;
 message.queue = $root.stratalog.v1.QueueProgress.decode(reader, reader.size(), $undefined, _depth + 1, message.queue);
 message.state = "queue";
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+message.controls = $root.stratalog.v1.GroupQueueControls.decode(reader, reader.size(), $undefined, _depth + 1, message.controls);
+message.state = "controls";
 continue;
 }
 }
@@ -11042,6 +11052,94 @@ return message;
 };
 return QueueProgress;
 })();
+v1.GroupQueueControls = (function() {
+const GroupQueueControls = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+GroupQueueControls.prototype.topicId = $util.newBuffer([]);
+GroupQueueControls.prototype.controls = null;
+GroupQueueControls.create = function(properties) {
+return new GroupQueueControls(properties);
+};
+GroupQueueControls.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.topicId);
+if (message.controls != null && $Object.hasOwnProperty.call(message, "controls"))
+$root.stratalog.v1.QueueControls.encode(message.controls, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+GroupQueueControls.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.GroupQueueControls();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.controls = $root.stratalog.v1.QueueControls.decode(reader, reader.size(), $undefined, _depth + 1, message.controls);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return GroupQueueControls;
+})();
 v1.ImportGroupStateRequest = (function() {
 const ImportGroupStateRequest = function (properties) {
 if (properties)
@@ -11053,10 +11151,11 @@ ImportGroupStateRequest.prototype.groupId = "";
 ImportGroupStateRequest.prototype.protocol = null;
 ImportGroupStateRequest.prototype.settings = null;
 ImportGroupStateRequest.prototype.queue = null;
+ImportGroupStateRequest.prototype.controls = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 $Object.defineProperty(ImportGroupStateRequest.prototype, "state", {
-get: $util.oneOfGetter($oneOfFields = ["protocol", "settings", "queue"]),
+get: $util.oneOfGetter($oneOfFields = ["protocol", "settings", "queue", "controls"]),
 set: $util.oneOfSetter($oneOfFields)
 });
 ImportGroupStateRequest.create = function(properties) {
@@ -11077,6 +11176,8 @@ if (message.settings != null && $Object.hasOwnProperty.call(message, "settings")
 $root.stratalog.v1.GroupSettings.encode(message.settings, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
 if (message.queue != null && $Object.hasOwnProperty.call(message, "queue"))
 $root.stratalog.v1.QueueProgress.encode(message.queue, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.controls != null && $Object.hasOwnProperty.call(message, "controls"))
+$root.stratalog.v1.GroupQueueControls.encode(message.controls, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -11137,6 +11238,13 @@ if (wireType !== 2)
 break;
 message.queue = $root.stratalog.v1.QueueProgress.decode(reader, reader.size(), $undefined, _depth + 1, message.queue);
 message.state = "queue";
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+message.controls = $root.stratalog.v1.GroupQueueControls.decode(reader, reader.size(), $undefined, _depth + 1, message.controls);
+message.state = "controls";
 continue;
 }
 }
@@ -16170,10 +16278,11 @@ CoordinatorKey.prototype.delayedJob = null;
 CoordinatorKey.prototype.jobDispatch = null;
 CoordinatorKey.prototype.groupSettings = null;
 CoordinatorKey.prototype.stagedOffsets = null;
+CoordinatorKey.prototype.queueControls = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 $Object.defineProperty(CoordinatorKey.prototype, "kind", {
-get: $util.oneOfGetter($oneOfFields = ["group", "member", "target", "current", "offset", "checkpointBegin", "checkpointEnd", "queueEnd", "queuePage", "delayedJob", "jobDispatch", "groupSettings", "stagedOffsets"]),
+get: $util.oneOfGetter($oneOfFields = ["group", "member", "target", "current", "offset", "checkpointBegin", "checkpointEnd", "queueEnd", "queuePage", "delayedJob", "jobDispatch", "groupSettings", "stagedOffsets", "queueControls"]),
 set: $util.oneOfSetter($oneOfFields)
 });
 CoordinatorKey.create = function(properties) {
@@ -16212,6 +16321,8 @@ if (message.groupSettings != null && $Object.hasOwnProperty.call(message, "group
 $root.stratalog.v1.GroupKey.encode(message.groupSettings, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
 if (message.stagedOffsets != null && $Object.hasOwnProperty.call(message, "stagedOffsets"))
 $root.stratalog.v1.StagedOffsetsKey.encode(message.stagedOffsets, writer.uint32(/* id 13, wireType 2 =*/106).fork(), _depth + 1).ldelim();
+if (message.queueControls != null && $Object.hasOwnProperty.call(message, "queueControls"))
+$root.stratalog.v1.QueueControlsKey.encode(message.queueControls, writer.uint32(/* id 15, wireType 2 =*/122).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -16333,6 +16444,13 @@ if (wireType !== 2)
 break;
 message.stagedOffsets = $root.stratalog.v1.StagedOffsetsKey.decode(reader, reader.size(), $undefined, _depth + 1, message.stagedOffsets);
 message.kind = "stagedOffsets";
+continue;
+}
+case 15: {
+if (wireType !== 2)
+break;
+message.queueControls = $root.stratalog.v1.QueueControlsKey.decode(reader, reader.size(), $undefined, _depth + 1, message.queueControls);
+message.kind = "queueControls";
 continue;
 }
 }
@@ -16740,6 +16858,97 @@ throw $Error("missing end group");
 return message;
 };
 return QueuePageKey;
+})();
+v1.QueueControlsKey = (function() {
+const QueueControlsKey = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+QueueControlsKey.prototype.groupId = "";
+QueueControlsKey.prototype.topicId = $util.newBuffer([]);
+QueueControlsKey.create = function(properties) {
+return new QueueControlsKey(properties);
+};
+QueueControlsKey.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.groupId != null && $Object.hasOwnProperty.call(message, "groupId") && message.groupId !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.groupId);
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.topicId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+QueueControlsKey.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.QueueControlsKey();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.groupId = value;
+else
+delete message.groupId;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return QueueControlsKey;
 })();
 v1.GroupSettingsValue = (function() {
 const GroupSettingsValue = function (properties) {
@@ -22311,6 +22520,7 @@ DescribeGroupResponse.prototype.partitions = $util.emptyArray;
 DescribeGroupResponse.prototype.reasons = $util.emptyArray;
 DescribeGroupResponse.prototype.protocolType = "";
 DescribeGroupResponse.prototype.isClassic = false;
+DescribeGroupResponse.prototype.workerCount = 0;
 DescribeGroupResponse.create = function(properties) {
 return new DescribeGroupResponse(properties);
 };
@@ -22344,6 +22554,8 @@ if (message.protocolType != null && $Object.hasOwnProperty.call(message, "protoc
 writer.uint32(/* id 9, wireType 2 =*/74).string(message.protocolType);
 if (message.isClassic != null && $Object.hasOwnProperty.call(message, "isClassic") && message.isClassic !== false)
 writer.uint32(/* id 10, wireType 0 =*/80).bool(message.isClassic);
+if (message.workerCount != null && $Object.hasOwnProperty.call(message, "workerCount") && message.workerCount !== 0)
+writer.uint32(/* id 11, wireType 0 =*/88).uint32(message.workerCount);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -22458,6 +22670,15 @@ if (value = reader.bool())
 message.isClassic = value;
 else
 delete message.isClassic;
+continue;
+}
+case 11: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.workerCount = value;
+else
+delete message.workerCount;
 continue;
 }
 }
@@ -29460,12 +29681,14 @@ return ListQueuesRequest;
 v1.ListQueuesResponse = (function() {
 const ListQueuesResponse = function (properties) {
 this.queues = [];
+this.errors = [];
 if (properties)
 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
 this[keys[i]] = properties[keys[i]];
 };
 ListQueuesResponse.prototype.queues = $util.emptyArray;
+ListQueuesResponse.prototype.errors = $util.emptyArray;
 ListQueuesResponse.create = function(properties) {
 return new ListQueuesResponse(properties);
 };
@@ -29479,6 +29702,9 @@ throw $Error("max depth exceeded");
 if (message.queues != null && message.queues.length)
 for (let i = 0; i < message.queues.length; ++i)
 $root.stratalog.v1.QueueSummary.encode(message.queues[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.errors != null && message.errors.length)
+for (let i = 0; i < message.errors.length; ++i)
+$root.stratalog.v1.ErrorDetail.encode(message.errors[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -29517,6 +29743,14 @@ break;
 if (!(message.queues && message.queues.length))
 message.queues = [];
 message.queues.push($root.stratalog.v1.QueueSummary.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.errors && message.errors.length))
+message.errors = [];
+message.errors.push($root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
 }
@@ -32416,4 +32650,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 3b44f6d52842c179f9e60d3182f0b6355ece0b03fd816da6f295587cf9c7898d
+// Seal: ed556e948a3b8f7ad9b66adaf061a1de091a0149733fdc898cb66c86a9c61fab

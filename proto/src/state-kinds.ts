@@ -13,6 +13,7 @@ export type StateKind =
   | 'classic-group'
   | 'share-group'
   | 'queue'
+  | 'queue-controls'
   | 'dead-letter'
   | 'delayed-job'
   | 'schedule'
@@ -63,6 +64,12 @@ export const STATE_KINDS: Readonly<Record<StateKind, StateKindInfo>> = {
   },
   'share-group': { noun: 'share group', backup: ['groups'], listCommand: 'group list', deleteCommand: 'group delete' },
   queue: { noun: 'queue', backup: ['records', 'groups'], listCommand: 'queue stats', deleteCommand: 'queue purge' },
+  'queue-controls': {
+    noun: 'queue control',
+    backup: ['groups'],
+    listCommand: 'queue stats',
+    deleteCommand: 'group delete',
+  },
   'dead-letter': {
     noun: 'dead letter',
     backup: ['records', 'groups'],

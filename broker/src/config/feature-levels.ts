@@ -78,8 +78,11 @@ export function featureGate(featureLevel: () => number): FeatureGate {
 }
 
 /** What a client is told that asks for a feature which the gate does not allow. @param place what it asks for, if that is a partition. */
-export function featureRefusal(feature: 'queues' | 'transactions', place?: TopicPartition): StratalogError {
-  const text = `${feature} need feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``
+export function featureRefusal(
+  feature: 'queues' | 'transactions' | 'queue-controls',
+  place?: TopicPartition,
+): StratalogError {
+  const text = `${feature.replace('-', ' ')} need feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``
   return new StratalogError('INVALID_REQUEST', text, place)
 }
 

@@ -44,7 +44,7 @@ export const HTTP_SETTINGS: { readonly [Name in keyof HttpSettings]: Setting<Htt
     'Topics that have values of their own in /metrics: those with the most traffic. The others are added up as the topic `(other)`.',
   ),
   'metrics.groups.max': integer({ default: 200, min: 0, max: 10_000 }).describe(
-    'Consumer groups that have values of their own in /metrics, counted once for each topic that they read: those that are furthest behind. The others are summed up as the group `(other)`.',
+    'Consumer groups that have values of their own in /metrics, counted once for each topic that they read: those that are furthest behind. The others are summed up as the group `(other)`. The same limit applies separately to queue groups, and to queues with dead letters.',
   ),
 }
 

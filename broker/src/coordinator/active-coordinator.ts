@@ -30,11 +30,13 @@ import type {
   Result,
   StagedListing,
 } from './consumer-groups/group-types.ts'
+import type { QueuePosition } from './consumer-groups/queue-positions.ts'
 import { encodeRecord } from './consumer-groups/record-codec.ts'
 import type { StagedJobRequests } from './consumer-groups/staged-job-requests.ts'
 import type { TopicCatalog, TopicsDelta } from './consumer-groups/topic-catalog.ts'
 import type { GroupRecordStore } from './group-record-store.ts'
 import { type Parked, ParkedHeartbeats } from './parked-heartbeats.ts'
+import type { GroupControls } from './queues/queue-types.ts'
 import { RecordAppender } from './record-appender.ts'
 import { WaitingRequests } from './waiting-requests.ts'
 
@@ -114,6 +116,7 @@ export class ActiveCoordinator {
   #isOver = false
   #cancelRetry: (() => void) | null = null
   readonly #endListeners = new Set<(error: StratalogError) => void>()
+  readonly #recordListeners: ((records: readonly GroupRecord[]) => void)[] = []
   /** Of the term that it leads. */
   readonly epoch: number
   /** Set when no heartbeat may wait any more. */
@@ -242,6 +245,20 @@ export class ActiveCoordinator {
     return this.#options.shard.queueStarts(topicId, partitionCount)
   }
 
+  /** See GroupShard. @param nowMs the date. */
+  queuePositions(groupId: string | null, nowMs: number): readonly QueuePosition[] {
+    return this.#options.shard.queuePositions(groupId, nowMs)
+  }
+
+  controlsOf(groupId: string, topicId: string): GroupControls {
+    return this.#options.shard.controls.of(groupId, topicId)
+  }
+
+  /** Calls `listener` with the records of each command when they are appended, before they are committed. */
+  onCommand(listener: (records: readonly GroupRecord[]) => void): void {
+    this.#recordListeners.push(listener)
+  }
+
   hasBegunWith(groupId: string, topicId: string): boolean {
     return this.#options.shard.hasBegunWith(groupId, topicId)
   }
@@ -342,6 +359,7 @@ export class ActiveCoordinator {
     const committed = this.#appender.append(result.records)
     this.#answer(result.answers, committed)
     this.#wake(groupId, result.wakes)
+    for (const listener of this.#recordListeners) listener(result.records)
     return { outcome: result.response, committed }
   }
 

@@ -11,6 +11,7 @@
  *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>/<p>   those of a page that are not done
  *  groups/<topic id>-<partition>/g/<group>/6                   what was set for the group
  *  groups/<topic id>-<partition>/g/<group>/7/<id>-<epoch>      what a transaction has staged, by producer id and epoch
+ *  groups/<topic id>-<partition>/g/<group>/8/<topic>           its pause, rate limit and bindings on a queue
  *  groups/<topic id>-<partition>/s/<group>/<due>/<job>         a job that is to be put later, in the order of their times
  *  groups/<topic id>-<partition>/i/<group>/<job>               its time
  *  groups/<topic id>-<partition>/d/<group>                     jobs on their way into the queue
@@ -110,6 +111,8 @@ export function rowKey(prefix: string, record: Exclude<GroupRecord, { readonly t
       return `${group}6`
     case 'staged-offsets':
       return `${group}7/${record.producerId}-${record.producerEpoch}`
+    case 'queue-controls':
+      return `${group}8/${record.topicId}`
     case 'job-dispatch':
       return `${dispatchesPrefix(prefix)}${hex(record.groupId)}`
   }

@@ -45,6 +45,8 @@ import { DelayedJobs } from './queues/delayed-jobs.ts'
 import { DoneJobs } from './queues/done-jobs.ts'
 import { JobAnswers } from './queues/job-answers.ts'
 import type { ReadRecords } from './queues/job-reader.ts'
+import { OpenQueues } from './queues/open-queues.ts'
+import { type QueueAdminOptions, QueueAdminServices } from './queues/queue-admin-services.ts'
 import { QueueHost } from './queues/queue-host.ts'
 import { QueueTopics } from './queues/queue-topics.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
@@ -147,6 +149,7 @@ export class ClientServices {
   readonly groups: GroupApi
   readonly queues: QueueApi
   readonly doneJobs: DoneJobs
+  readonly queueAdmin: QueueAdminServices
   readonly shares: ShareApi
   readonly transactions: TransactionServices
   readonly security: SecurityApi
@@ -162,6 +165,7 @@ export class ClientServices {
   readonly #deadLetterAccess: DeadLetterAccess
   readonly #scheduleOwners: ScheduleOwners
   readonly #errorDelay: LeaderErrorDelay
+  readonly #hostedQueues = new OpenQueues()
   #hasStarted = false
 
   constructor(options: ClientServicesOptions) {
@@ -209,7 +213,8 @@ export class ClientServices {
     this.security = new SecurityApi({ ...metadata, audit })
     const withTopics = { ...metadata, ...settings, topics: this.topics }
     this.locator = new TopicLocator(withTopics)
-    this.groups = new GroupApi(options, { ...metadata, partitionCount: options.offsetsPartitionCount })
+    const queueGroups = () => this.queueAdmin.backlogs
+    this.groups = new GroupApi(options, { ...metadata, queueGroups, partitionCount: options.offsetsPartitionCount })
     const coordinators = new CoordinatorRequests(this.groups.locator, options.requests)
     const groupSettings = new GroupSettings({ ...options, coordinators, locator: this.groups.locator })
     this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
@@ -224,6 +229,7 @@ export class ClientServices {
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, queues: queueHost })
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
+    this.queueAdmin = this.#administerQueues(options, { ...withQueues, host: queueHost, read, queueTopics })
     this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
     this.statistics = new Statistics({ ...options, ...settings })
     const observed = { ...withTopics, statistics: this.statistics }
@@ -261,10 +267,30 @@ export class ClientServices {
       delayed,
       warn,
       doneJobs: this.doneJobs,
+      openQueues: this.#hostedQueues,
       read: (request, signal) => fetch.fetchOwn(request, signal),
     })
     serveBackupRequests({ ...parts, queues, delayed })
     return queues
+  }
+
+  #administerQueues(
+    options: ClientServicesOptions,
+    parts: Pick<QueueAdminOptions, 'lookup' | 'coordinators' | 'host' | 'read' | 'queueTopics'>,
+  ): QueueAdminServices {
+    const { locator, positions } = this.groups
+    return new QueueAdminServices({
+      ...options,
+      ...parts,
+      access: this.access,
+      locator,
+      positions,
+      survey: locator.survey,
+      topicDefaults: options.settings.topicDefaults,
+      deadLetterAccess: this.#deadLetterAccess,
+      openQueues: this.#hostedQueues,
+      shareMemberCount: (groupId) => this.shares.memberCount(groupId),
+    })
   }
 
   /** To be called when the partitions are open: from now on requests that other brokers forward are answered. */
@@ -278,6 +304,7 @@ export class ClientServices {
     this.#errorDelay.close()
     this.login.close()
     this.shares.close()
+    this.queueAdmin.close()
     this.transactions.close()
     this.history.close()
   }

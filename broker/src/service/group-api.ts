@@ -88,6 +88,7 @@ export class GroupApi {
   /** For clients that speak Kafka's protocol. */
   readonly classic: ClassicGroupApi
   readonly locator: GroupLocator
+  readonly positions: LogPositions
   readonly #options: GroupApiOptions
   readonly #resets: OffsetResets
   readonly #rights: GroupRights
@@ -97,6 +98,7 @@ export class GroupApi {
     this.#options = options
     const { coordinator, cluster } = options
     const positions = new LogPositions(context, cluster)
+    this.positions = positions
     this.locator = new GroupLocator(context, { ...options, positions })
     this.#resets = new OffsetResets(coordinator, this.locator, positions)
     this.#rights = new GroupRights(options)

@@ -29,6 +29,8 @@ export interface GroupList {
 export interface GroupDetails extends Omit<GroupDescription, 'members' | 'offsets'> {
   readonly coordinator?: LeaderEndpoint
   readonly members: GroupMember[]
+  /** Connected workers of a group that works on queues, which has no members. */
+  readonly workerCount: number
   /** Those with an owner or a committed offset, by topic name, then partition. */
   readonly partitions: GroupPartition[]
   /** Sentences: why the group or a partition of it does not move. */
@@ -94,6 +96,7 @@ export async function describeGroup(
     protocolType: group.protocolType,
     isClassic: group.isClassic,
     members: group.members.map((member) => memberDetails(member, topics)),
+    workerCount: 0,
     partitions: partitions.map((each, i) => partitionDetails(each, nameOf, positions[i] ?? null, nowMs)),
     reasons: diagnoseGroup(group, issues, nameOf, heartbeatIntervalMs),
   }

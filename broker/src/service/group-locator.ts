@@ -2,7 +2,7 @@
  * Finds the coordinator of a group, lists the groups of the whole cluster and describes them, on any broker. Other coordinators
  * are asked and have 3 s to answer.
  */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../cluster/broker-context.ts'
 import type { PartitionLeader, PartitionLeaders } from '../cluster/cluster-types.ts'
 import { waitForCluster } from '../cluster/cluster-wait.ts'
@@ -13,11 +13,13 @@ import { type GroupCoordinator, partitionOfGroup } from '../coordinator/group-co
 import type { TopicImage } from '../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import { isUnknownRequest, type PeerRequestType } from '../peer/peer-requests.ts'
+import { CoordinatorSurvey, type Term } from './coordinator-survey.ts'
 import { describeGroup, type GroupDetails, type GroupList } from './group-descriptions.ts'
 import { type GroupProgress, GroupProgressReader } from './group-progress.ts'
 import { GROUP_PROGRESS } from './group-progress-request.ts'
 import { type OffsetResult, offsetResult } from './group-topics.ts'
 import { DESCRIBE_GROUP, GROUP_OFFSETS, LIST_GROUPS } from './peer-requests.ts'
+import { type QueueGroups, queueGroupDetails, queueGroupProgress, queueGroupSummary } from './queues/queue-groups.ts'
 
 type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'requests'>
 
@@ -27,6 +29,8 @@ export interface GroupLocatorOptions {
   readonly cluster: PartitionLeaders
   readonly coordinator: GroupCoordinator
   readonly positions: LogPositions
+  /** Known once the queue services exist. */
+  readonly queueGroups: () => QueueGroups
   /** Partitions of the offsets topic, when it is created. */
   readonly partitionCount: number
 }
@@ -51,6 +55,7 @@ export class GroupLocator {
   readonly #options: GroupLocatorOptions
   /** Of the groups that this broker coordinates. */
   readonly progress: GroupProgressReader
+  readonly survey: CoordinatorSurvey
   #creating: Promise<TopicImage> | null = null
   /** One round of questions to the coordinators for all who ask meanwhile. */
   #allProgress: Promise<GroupProgressList> | null = null
@@ -59,11 +64,16 @@ export class GroupLocator {
     this.#context = context
     this.#options = options
     const { requests, clock } = context
-    const { coordinator, positions } = options
-    this.progress = new GroupProgressReader({ coordinator, positions, clock })
+    const { coordinator, positions, queueGroups } = options
+    const queueProgress = async (): Promise<GroupProgress[]> =>
+      queueGroupProgress(await queueGroups().own(), clock.nowMs())
+    this.progress = new GroupProgressReader({ coordinator, positions, queueProgress, clock })
+    const terms = (): readonly Term[] =>
+      coordinator.activePartitions().map((each) => [each, coordinator.activeAt(each).epoch])
+    this.survey = new CoordinatorSurvey({ leaders: () => this.#leaders(), terms, requests, clock })
     requests.serve(LIST_GROUPS, () => this.#ownGroups())
     requests.serve(GROUP_PROGRESS, () => this.progress.own())
-    requests.serve(DESCRIBE_GROUP, (groupId) => describeGroup(groupId, coordinator, positions, clock))
+    requests.serve(DESCRIBE_GROUP, (groupId) => this.#describe(groupId))
     requests.serve(GROUP_OFFSETS, async (groupId) => {
       const { offsets } = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
       return offsets.map((each) => offsetResult(each, coordinator.topics))
@@ -94,16 +104,25 @@ export class GroupLocator {
     return place
   }
 
-  list(): Promise<GroupList> {
-    return this.#ofAllCoordinators((id) => this.#groupsOf(id))
+  async list(): Promise<GroupList> {
+    // A coordinator before release 0.3.0 reports the partitions that it is loading only in its response.
+    const loading = new Map<number, readonly StratalogError[]>()
+    const { groups, errors } = await this.survey.groups(async (brokerId) => {
+      const response = await this.#context.requests.ask(brokerId, LIST_GROUPS, null)
+      loading.set(brokerId, response.errors)
+      return response.groups
+    })
+    return { groups, errors: errors.length > 0 ? errors : [...loading.values()].flat() }
   }
 
   /** The lag of all groups, as old as the answers of {@link GroupProgressReader.own}. */
   listProgress(): Promise<GroupProgressList> {
     if (this.#allProgress !== null) return this.#allProgress
-    const answer = this.#ofAllCoordinators((id) => this.#progressOf(id)).finally(() => {
-      if (this.#allProgress === answer) this.#allProgress = null
-    })
+    const answer: Promise<GroupProgressList> = this.survey
+      .groups((id) => this.#progressOf(id))
+      .finally(() => {
+        if (this.#allProgress === answer) this.#allProgress = null
+      })
     this.#allProgress = answer
     return answer
   }
@@ -126,48 +145,25 @@ export class GroupLocator {
 
   /** The presumed coordinator of each partition of the offsets topic; null while one of them has none. */
   coordinatorsByPartition(): readonly number[] | null {
-    const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
-    const ids = (topic?.partitions ?? []).map(({ partition }) => {
-      return this.#options.cluster.leaderOf(topic!.topicId, partition).leaderId
-    })
+    const ids = this.#leaders()
     return ids.includes(null) ? null : (ids as number[])
   }
 
-  /** Brokers that coordinate groups; null while a part of the groups has no coordinator. */
-  coordinatorIds(): readonly number[] | null {
-    const ids = this.coordinatorsByPartition()
-    return ids === null ? null : [...new Set(ids)]
-  }
-
-  /** Asks each coordinator once, all at the same time. */
-  async #ofAllCoordinators<Group extends { readonly groupId: string }>(
-    ask: (
-      brokerId: number,
-    ) => Promise<{ readonly groups: readonly Group[]; readonly errors: readonly StratalogError[] }>,
-  ): Promise<{ readonly groups: readonly Group[]; readonly errors: readonly StratalogError[] }> {
+  #leaders(): readonly (number | null)[] {
     const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
-    const coordinators = new Set<number>()
-    const errors: StratalogError[] = []
-    for (const { partition } of topic?.partitions ?? []) {
-      const { leaderId } = this.#options.cluster.leaderOf(topic!.topicId, partition)
-      if (leaderId === null) errors.push(notAvailable(partition))
-      else coordinators.add(leaderId)
-    }
-    const answers = await Promise.all([...coordinators].map(ask))
-    return {
-      groups: answers.flatMap(({ groups }) => groups).sort((a, b) => (a.groupId < b.groupId ? -1 : 1)),
-      errors: [...errors, ...answers.flatMap((answer) => answer.errors)],
-    }
+    return (topic?.partitions ?? []).map(({ partition }) => {
+      return this.#options.cluster.leaderOf(topic!.topicId, partition).leaderId
+    })
   }
 
-  async #progressOf(brokerId: number): Promise<GroupProgressList> {
+  async #progressOf(brokerId: number): Promise<readonly GroupProgress[]> {
     try {
-      return { groups: await this.#context.requests.ask(brokerId, GROUP_PROGRESS, null), errors: [] }
+      return await this.#context.requests.ask(brokerId, GROUP_PROGRESS, null)
     } catch (error) {
-      if (!isUnknownRequest(error, GROUP_PROGRESS)) return { groups: [], errors: [silentCoordinator(brokerId, error)] }
+      if (!isUnknownRequest(error, GROUP_PROGRESS)) throw error
       // It runs release 0.1.0, which tells nothing but names and members.
-      const { groups, errors } = await this.#groupsOf(brokerId)
-      return { groups: groups.map((group) => ({ ...UNKNOWN_PROGRESS, ...summaryOf(group) })), errors }
+      const { groups } = await this.#context.requests.ask(brokerId, LIST_GROUPS, null)
+      return groups.map((group) => ({ ...UNKNOWN_PROGRESS, ...summaryOf(group) }))
     }
   }
 
@@ -186,22 +182,26 @@ export class GroupLocator {
   }
 
   #ownGroups(): GroupList {
-    const { coordinator } = this.#options
+    const { coordinator, queueGroups } = this.#options
     const { brokerId: coordinatorId } = this.#context
+    const workerCounts = queueGroups().workerCounts()
+    const groups = coordinator.list().map((group) => {
+      return group.isForQueues ? queueGroupSummary(group, workerCounts.get(group.groupId) ?? 0) : group
+    })
     return {
-      groups: coordinator.list().map((group) => ({ ...group, coordinatorId })),
+      groups: groups.map((group) => ({ ...group, coordinatorId })),
       errors: coordinator.loadingPartitions().map((partition) => {
         return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', undefined, { topic: OFFSETS_TOPIC, partition })
       }),
     }
   }
 
-  async #groupsOf(brokerId: number): Promise<GroupList> {
-    try {
-      return await this.#context.requests.ask(brokerId, LIST_GROUPS, null)
-    } catch (error) {
-      return { groups: [], errors: [silentCoordinator(brokerId, error)] }
-    }
+  async #describe(groupId: string): Promise<GroupDetails> {
+    const { coordinator, positions, queueGroups } = this.#options
+    const { clock } = this.#context
+    const backlogs = await queueGroups().ofGroup(groupId)
+    if (backlogs.length > 0) return queueGroupDetails(groupId, backlogs, clock.nowMs())
+    return await describeGroup(groupId, coordinator, positions, clock)
   }
 
   /** One request to the controller for all callers. */
@@ -225,13 +225,6 @@ function summaryOf({
   memberCount,
 }: GroupSummary): Pick<GroupSummary, 'groupId' | 'state' | 'memberCount'> {
   return { groupId, state, memberCount }
-}
-
-/** Throws errors that are defects. */
-function silentCoordinator(brokerId: number, error: unknown): StratalogError {
-  if (!isStratalogError(error)) throw error
-  const text = `broker ${brokerId} does not say which groups it coordinates: ${error.message}`
-  return new StratalogError('COORDINATOR_NOT_AVAILABLE', text)
 }
 
 function notAvailable(partition: number | null): StratalogError {

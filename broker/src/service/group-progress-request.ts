@@ -11,6 +11,7 @@ const placeFields = { topic: text, partition: count, offset: count, sinceAtMs: c
 
 const groupProgress: v.Type<GroupProgress> = v.object({
   groupId: text,
+  isForQueues: v.boolean().optional(),
   state: v.union(v.literal('empty'), v.literal('reconciling'), v.literal('stable')),
   memberCount: count,
   ...lagFields,

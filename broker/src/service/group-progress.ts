@@ -32,6 +32,8 @@ export interface GroupStall extends RecordPlace {
 
 export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
   readonly groupId: string
+  /** Whether it works on queues: its members are workers, and its lag is the number of unfinished jobs. */
+  readonly isForQueues?: boolean | undefined
   readonly state: GroupStateName
   readonly memberCount: number
   /** By name. */
@@ -45,7 +47,9 @@ export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
 }
 
 export interface GroupProgressOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'positions' | 'topics'>
+  readonly coordinator: Pick<GroupCoordinator, 'positions' | 'topics' | 'actives'>
+  /** The groups that work on queues. */
+  readonly queueProgress: () => Promise<readonly GroupProgress[]>
   readonly positions: Pick<LogPositions, 'ask'>
   readonly clock: Clock
 }
@@ -68,15 +72,20 @@ export class GroupProgressReader {
   #recordTimes = new Map<string, number | null>()
   #answer: Promise<readonly GroupProgress[]> | null = null
   #askedAtMs = 0
+  /** The coordinator terms that {@link #answer} covers. */
+  #terms: readonly object[] = []
 
   constructor(options: GroupProgressOptions) {
     this.#options = options
   }
 
-  /** Groups that this broker coordinates, by id. May be three seconds old. */
+  /** Groups that this broker coordinates, by id. May be three seconds old, unless it has gained or lost a partition since. */
   own(): Promise<readonly GroupProgress[]> {
     const nowMs = this.#options.clock.monotonicMs()
-    if (this.#answer === null || nowMs - this.#askedAtMs > VALID_MS) {
+    const terms = [...this.#options.coordinator.actives()]
+    const isSame = terms.length === this.#terms.length && terms.every((term, i) => term === this.#terms[i])
+    if (this.#answer === null || !isSame || nowMs - this.#askedAtMs > VALID_MS) {
+      this.#terms = terms
       this.#askedAtMs = nowMs
       const answer = this.#read()
       this.#answer = answer
@@ -91,15 +100,18 @@ export class GroupProgressReader {
   }
 
   async #read(): Promise<readonly GroupProgress[]> {
+    const both = await Promise.all([this.#readConsumerGroups(), this.#options.queueProgress()])
+    return both.flat().sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
+  }
+
+  async #readConsumerGroups(): Promise<readonly GroupProgress[]> {
     const { coordinator, clock } = this.#options
     const groups = coordinator.positions()
     const ends = await this.#askEnds(groups)
     const waiting = new Map(groups.map((group) => [group, waitingOf(group, ends)]))
     await this.#readTimes([...waiting.values()].flat())
     const nowMs = clock.nowMs()
-    return groups
-      .map((group) => this.#progressOf(group, ends, waiting.get(group)!, nowMs))
-      .sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
+    return groups.map((group) => this.#progressOf(group, ends, waiting.get(group)!, nowMs))
   }
 
   async #askEnds(groups: readonly GroupPosition[]): Promise<ReadonlyMap<string, LogPosition | null>> {

@@ -22,7 +22,7 @@ import { assertAcceptable } from './queues/delayed-job-check.ts'
 import type { NewDelayedJob } from './queues/delayed-queue.ts'
 import type { JobAnswers, JobRequest } from './queues/job-answers.ts'
 import { firstRunMs } from './queues/job-times.ts'
-import type { Queue, QueueStats } from './queues/queue.ts'
+import type { Queue } from './queues/queue.ts'
 import type { QueueHost } from './queues/queue-host.ts'
 import {
   CANCEL_JOB,
@@ -32,6 +32,7 @@ import {
   PEEK_JOBS,
   PURGE_QUEUE,
   type QueueName,
+  type QueueState,
   SETTLE_JOBS,
   TAKE_JOBS,
   type TakeRequest,
@@ -72,7 +73,7 @@ export interface WorkStart {
   readonly existingOnly?: boolean
 }
 
-export interface QueueDescription extends QueueStats {
+export interface QueueDescription extends QueueState {
   /** Jobs that are to be put later. */
   readonly scheduled: number
   /** With the dead letters; null for a queue that has none. */

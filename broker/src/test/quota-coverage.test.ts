@@ -38,6 +38,7 @@ const WITHOUT_RECORDS = [
   ...['Produce.InitProducerId', 'Fetch.ListOffsets', 'Fetch.PlanSplits', 'Transactions.Init', 'Transactions.End'],
   ...['Groups.CommitOffsets', 'Groups.CommitGroups', 'Groups.ResetOffsets', 'Groups.DeleteOffsets'],
   ...['Queues.CreateQueue', 'Queues.SettleJobs', 'Queues.CancelJob', 'Queues.DescribeQueue', 'Queues.PurgeQueue'],
+  ...['QueueAdmin.AlterQueue', 'http.alterQueue'],
   ...['Backup.ExportGroups', 'Backup.ImportGroupState', 'Backup.ExportSettings'],
   ...['http.resetOffsets', 'http.deleteOffsets', 'http.cancelJob', 'http.purgeQueue'],
   ...['http.endJob', 'http.retryJob', 'http.failJob', 'http.extendJob'],

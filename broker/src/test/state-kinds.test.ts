@@ -51,6 +51,7 @@ const GROUPS: Readonly<Record<GroupRecord['type'], Owner>> = {
   'group-settings': ['share-group'],
   'queue-end': ['queue', 'share-group', 'dead-letter'],
   'queue-page': ['queue', 'share-group', 'dead-letter'],
+  'queue-controls': ['queue-controls'],
   'delayed-job': ['delayed-job', 'schedule'],
   'job-dispatch': ['delayed-job', 'schedule'],
   'staged-offsets': ['transaction'],

@@ -153,6 +153,31 @@ function checkGroup(check: FieldCheck, group: Fields, field: string): void {
       check.that(Array.isArray(job) && job.length === 3 && job.every(Number.isSafeInteger), `${name}.openJobs`, job)
     }
   }
+  for (const [at, controls] of check.list(group['controls'], `${field}.controls`).entries()) {
+    checkControls(check, controls, `${field}.controls[${at}]`)
+  }
+}
+
+function checkControls(check: FieldCheck, value: unknown, field: string): void {
+  const { topic, topicId, paused, rateLimit, bindings } = check.object(value, field)
+  check.matches(TOPIC_NAME, topic, `${field}.topic`)
+  check.matches(TOPIC_ID, topicId, `${field}.topicId`)
+  check.that(typeof paused === 'boolean', `${field}.paused`, paused)
+  if (rateLimit !== null) {
+    const { max, periodMs } = check.object(rateLimit, `${field}.rateLimit`)
+    check.integer(max, `${field}.rateLimit.max`)
+    check.integer(periodMs, `${field}.rateLimit.periodMs`)
+  }
+  for (const [at, binding] of check.list(bindings, `${field}.bindings`).entries()) {
+    const name = `${field}.bindings[${at}]`
+    const { keyPattern, headers } = check.object(binding, name)
+    check.text(keyPattern, `${name}.keyPattern`)
+    for (const header of check.list(headers, `${name}.headers`)) {
+      const { key, valueBase64 } = check.object(header, `${name}.headers`)
+      check.text(key, `${name}.headers`)
+      if (valueBase64 !== null) check.text(valueBase64, `${name}.headers`)
+    }
+  }
 }
 
 /** @returns all fields of the value. */

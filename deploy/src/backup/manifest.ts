@@ -146,6 +146,19 @@ export interface BackupGroup {
   readonly settings: Readonly<Record<string, string>>
   readonly offsets: readonly BackupOffset[]
   readonly queues: readonly BackupQueueProgress[]
+  readonly controls: readonly BackupQueueControls[]
+}
+
+/** A GroupQueueControls of backup.proto. */
+export interface BackupQueueControls {
+  readonly topic: string
+  readonly topicId: string
+  readonly paused: boolean
+  readonly rateLimit: { readonly max: number; readonly periodMs: number } | null
+  readonly bindings: readonly {
+    readonly keyPattern: string
+    readonly headers: readonly { readonly key: string; readonly valueBase64: string | null }[]
+  }[]
 }
 
 /** A QueueProgress of backup.proto. */
@@ -200,7 +213,7 @@ export function newPartition(partition: number): BackupPartition {
 }
 
 export function newGroup(groupId: string): BackupGroup {
-  return { groupId, protocol: null, settings: {}, offsets: [], queues: [] }
+  return { groupId, protocol: null, settings: {}, offsets: [], queues: [], controls: [] }
 }
 
 /** The value that applies to the topic; undefined if no run could read it. */

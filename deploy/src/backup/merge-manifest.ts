@@ -40,8 +40,8 @@ export function withPass(manifest: BackupManifest, pass: BackupPass, isComplete:
 function mergeGroups(saved: readonly BackupGroup[], pass: BackupPass, isComplete: boolean): readonly BackupGroup[] {
   const found = pass.groups
   if (found === null) return saved
-  const isFresh = ({ topicId }: InTopic): boolean => pass.topicIds.has(topicId)
-  const merged = <Each extends InTopic>(fresh: readonly Each[], old: readonly Each[]): Each[] => [
+  const isFresh = ({ topicId }: Pick<InTopic, 'topicId'>): boolean => pass.topicIds.has(topicId)
+  const merged = <Each extends Pick<InTopic, 'topicId'>>(fresh: readonly Each[], old: readonly Each[]): Each[] => [
     ...fresh.filter(isFresh),
     ...old.filter((each) => !isFresh(each)),
   ]
@@ -54,6 +54,7 @@ function mergeGroups(saved: readonly BackupGroup[], pass: BackupPass, isComplete
       ...(isInRun ? fresh : old),
       offsets: merged(fresh.offsets, old.offsets),
       queues: merged(fresh.queues, old.queues),
+      controls: merged(fresh.controls, old.controls),
     }
   })
 }
@@ -75,6 +76,7 @@ function withinTopics(groups: readonly BackupGroup[], topics: readonly BackupTop
         endOffset: Math.min(each.endOffset, end),
         openJobs: each.openJobs.filter(([offset]) => offset < end),
       })),
+      controls: group.controls.filter(({ topicId }) => partitionsById.has(topicId)),
     }))
     .filter(hasState)
 }

@@ -130,13 +130,14 @@ function plannedGroups(saved: readonly BackupGroup[], topics: readonly PlannedTo
     all.flatMap((each) => (names.has(each.topicId) ? [{ ...each, topic: names.get(each.topicId)! }] : []))
   const groups = new Map<string, BackupGroup>()
   const add = (group: BackupGroup): void => {
-    const { offsets, queues, settings, protocol } = groups.get(group.groupId) ?? newGroup(group.groupId)
+    const { offsets, queues, controls, settings, protocol } = groups.get(group.groupId) ?? newGroup(group.groupId)
     groups.set(group.groupId, {
       groupId: group.groupId,
       protocol: group.protocol ?? protocol,
       settings: { ...settings, ...group.settings },
       offsets: [...offsets, ...group.offsets],
       queues: [...queues, ...group.queues],
+      controls: [...controls, ...group.controls],
     })
   }
   const partitionsById = new Map(topics.map(({ saved, partitions }) => [saved.topicId, partitions]))
@@ -150,10 +151,12 @@ function plannedGroups(saved: readonly BackupGroup[], topics: readonly PlannedTo
     const { groupId } = group
     // A queue's own group has the queue's name, so it is renamed with it.
     const own = renamed(group.queues.filter(({ topic }) => topic === groupId))
-    if (own[0] !== undefined) add({ ...group, groupId: own[0].topic, offsets: [], queues: own })
+    const ownControls = renamed(group.controls.filter(({ topic }) => topic === groupId))
+    if (own[0] !== undefined) add({ ...group, groupId: own[0].topic, offsets: [], queues: own, controls: ownControls })
     const offsets = renamed(group.offsets)
     const queues = renamed(group.queues.filter(({ topic }) => topic !== groupId))
-    if (offsets.length + queues.length > 0 || (isAll && own.length === 0)) add({ ...group, offsets, queues })
+    const controls = renamed(group.controls.filter(({ topic }) => topic !== groupId))
+    if (offsets.length + queues.length > 0 || (isAll && own.length === 0)) add({ ...group, offsets, queues, controls })
   }
   return [...groups.values()].filter(hasState)
 }

@@ -74,10 +74,10 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
   const work = async (): Promise<void> => {
     for (const { groupId } of waiting) {
       try {
-        const { state, members, partitions } = await admin.describeGroup(groupId)
+        const { state, members, workerCount, partitions } = await admin.describeGroup(groupId)
         const chosen = partitions.filter((place) => selections === null || isSelected(selections, place))
         if (selections !== null && chosen.length === 0) continue
-        lags.push({ groupId, state, memberCount: members.length, total: totalLag(chosen) })
+        lags.push({ groupId, state, memberCount: workerCount ?? members.length, total: totalLag(chosen) })
       } catch (error) {
         if (!isStratalogError(error)) throw error
         // It was deleted since the list was made.

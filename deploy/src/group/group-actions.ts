@@ -104,7 +104,7 @@ function describe(admin: AdminClient, groupId: string): Promise<GroupDescription
 }
 
 function renderLag(group: GroupDescription, partitions: GroupDescription['partitions'], total: LagTotal): string {
-  return `${renderTable(partitionColumns(group.members, Date.now()), partitions)}total: ${lagText(total)}\n`
+  return `${renderTable(partitionColumns(group, Date.now()), partitions)}total: ${lagText(total)}\n`
 }
 
 function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): void {

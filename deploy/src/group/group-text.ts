@@ -26,11 +26,22 @@ export const MEMBER_COLUMNS: readonly Column<GroupMemberDescription>[] = [
   left('HEARD', ({ silentMs }) => `${formatDuration(silentMs)} ago`),
 ]
 
+/** The workers of a queue group share its partitions, and commit no offsets. */
+const QUEUE_COLUMNS: readonly Column<GroupPartitionDescription>[] = [
+  left('QUEUE', ({ topic }) => topic),
+  right('PARTITION', ({ partition }) => partition),
+  right('FIRST UNFINISHED', ({ committedOffset }) => committedOffset ?? '?'),
+  right('END', ({ visibleEnd }) => visibleEnd ?? '?'),
+  right('LAG', ({ lagRecords }) => (lagRecords === null ? '?' : formatCount(lagRecords))),
+  right('BEHIND', ({ lagMs }) => (lagMs === null ? '?' : formatDuration(lagMs))),
+]
+
 /** @param nowMs wall time, for how long ago offsets were committed. */
 export function partitionColumns(
-  members: readonly GroupMemberDescription[],
+  { members, workerCount }: Pick<GroupDescription, 'members' | 'workerCount'>,
   nowMs: number,
-): Column<GroupPartitionDescription>[] {
+): readonly Column<GroupPartitionDescription>[] {
+  if (workerCount !== undefined) return QUEUE_COLUMNS
   return [
     left('TOPIC', ({ topic }) => topic),
     right('PARTITION', ({ partition }) => partition),
@@ -51,21 +62,21 @@ export function renderGroup(
   nowMs: number,
   extra: readonly (readonly [string, string])[] = [],
 ): string {
-  const { groupId, state, groupEpoch, assignor, coordinator, members, partitions, reasons } = group
+  const { groupId, state, groupEpoch, assignor, coordinator, members, workerCount, partitions, reasons } = group
   const head = renderPairs([
     ['group', groupId],
     ['state', state],
     ['type', typeOf(group)],
-    ['epoch', `${groupEpoch}, assignor ${assignor || 'none'}`],
+    ...(workerCount === undefined ? [['epoch', `${groupEpoch}, assignor ${assignor || 'none'}`] as const] : []),
     ['coordinator', coordinator === null ? 'none' : `broker ${coordinator.brokerId} (${formatAddress(coordinator)})`],
-    ['members', String(members.length)],
+    workerCount === undefined ? ['members', String(members.length)] : ['workers', String(workerCount)],
     ['lag', lagText(totalLag(partitions))],
     ...extra,
   ])
   const reasonList =
     reasons.length === 0 ? '' : `\nwhat holds it up:\n${reasons.map((each) => `  ${escapeLine(each)}\n`).join('')}`
   const memberTable = members.length === 0 ? '' : `\n${renderTable(MEMBER_COLUMNS, members)}`
-  const partitionTable = partitions.length === 0 ? '' : `\n${renderTable(partitionColumns(members, nowMs), partitions)}`
+  const partitionTable = partitions.length === 0 ? '' : `\n${renderTable(partitionColumns(group, nowMs), partitions)}`
   return `${head}${reasonList}${memberTable}${partitionTable}`
 }
 

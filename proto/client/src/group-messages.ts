@@ -75,6 +75,7 @@ export function toDescription(answer: stratalog.v1.DescribeGroupResponse): Group
     isClassic: answer.isClassic,
     coordinator: fromEndpoint(answer.coordinator?.endpoint),
     members: answer.members.map(toMember),
+    ...(answer.protocolType === 'queue' && { workerCount: answer.workerCount }),
     partitions: answer.partitions.map(toGroupPartition),
     reasons: [...answer.reasons],
   }

@@ -12,7 +12,7 @@ export interface GroupListing {
   readonly memberCount: number
   /** Broker id. */
   readonly coordinatorId: number
-  /** `consumer`, or what members are that read no topics, such as Kafka's `connect`. */
+  /** `consumer`; `queue`, whose members are workers; or what members are that read no topics, such as Kafka's `connect`. */
   readonly protocolType: string
   /** Whether the members assign the partitions themselves, as in Kafka's classic protocol. */
   readonly isClassic: boolean
@@ -127,6 +127,11 @@ export interface GroupDescription {
   /** `null` when unknown. */
   readonly coordinator: BrokerAddress | null
   readonly members: readonly GroupMemberDescription[]
+  /**
+   * Connected workers; set only for the type `queue`. Such a group has no `members`, the committed offset of a partition is that of its
+   * first unfinished job, and the lag is the number of unfinished jobs.
+   */
+  readonly workerCount?: number
   /** Every partition with an owner or a committed offset; by topic, then number. */
   readonly partitions: readonly GroupPartitionDescription[]
   /** Sentences that say why the group makes no progress; empty when it does. */

@@ -2,7 +2,7 @@ paths:
   /v1/groups:
     get:
       operationId: listGroups
-      summary: All consumer groups with their lag.
+      summary: All consumer groups and queue groups with their lag.
       x-rights: Groups without describe are left out.
       responses: { "200": { $ref: GroupList } }
   /v1/groups/{group}:
@@ -44,12 +44,16 @@ schemas:
       errors: { type: array, items: { $ref: ApiError }, description: Why groups may be missing. }
   Group:
     type: object
-    required: [group, state, memberCount, topics, lagRecords, lagMs, stall, emptySinceAtMs]
+    required: [group, state, memberCount, topics, queues, lagRecords, lagMs, stall, emptySinceAtMs]
     properties:
       group: { type: string }
       state: { enum: [empty, reconciling, stable] }
-      memberCount: { type: integer }
+      memberCount: { type: integer, description: "Members, or the workers of a queue group." }
       topics: { type: array, items: { type: string } }
+      queues:
+        type: array
+        items: { type: string }
+        description: The queues that it works on; empty for a consumer group. Its lag is the number of unfinished jobs.
       lagRecords: { type: [integer, "null"] }
       lagMs: { type: [integer, "null"] }
       stall: { anyOf: [{ $ref: Stall }, { type: "null" }], description: "The longest, if it is stuck." }
@@ -66,7 +70,8 @@ schemas:
       sinceAtMs: { type: integer }
   GroupDetails:
     type: object
-    required: [group, state, coordinatorId, groupEpoch, assignor, members, partitions, stalls, reasons]
+    required:
+      [group, state, coordinatorId, groupEpoch, assignor, members, queues, workerCount, partitions, stalls, reasons]
     properties:
       group: { type: string }
       state: { enum: [empty, reconciling, stable] }
@@ -74,6 +79,8 @@ schemas:
       groupEpoch: { type: integer }
       assignor: { type: string }
       members: { type: array, items: { $ref: GroupMember } }
+      queues: { type: array, items: { type: string }, description: As in Group. }
+      workerCount: { type: integer, description: "Connected workers of a queue group, which has no `members`." }
       partitions: { type: array, items: { $ref: GroupPartition } }
       stalls: { type: array, items: { $ref: Stall } }
       reasons:

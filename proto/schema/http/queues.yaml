@@ -156,7 +156,16 @@ schemas:
   QueueState:
     type: object
     required:
-      [queue, group, readyCount, takenCount, delayedCount, scheduledCount, deadCount, oldestAtMs, waitingWorkerCount]
+      - queue
+      - group
+      - readyCount
+      - takenCount
+      - delayedCount
+      - scheduledCount
+      - deadCount
+      - oldestAtMs
+      - waitingWorkerCount
+      - controls
     properties:
       queue: { type: string }
       group: { type: string }
@@ -167,6 +176,7 @@ schemas:
       deadCount: { type: [integer, "null"], description: Jobs with the dead letters. Null for a queue that has none. }
       oldestAtMs: { type: [integer, "null"], description: When the oldest job that is not done was put. }
       waitingWorkerCount: { type: integer }
+      controls: { $ref: QueueControls }
   PutAnswer:
     type: object
     required: [id]

@@ -95,6 +95,11 @@ export interface AddPartitionsRequest {
   /** The new number of partitions, more than now. */
   total: number
 }
+export interface AlterQueueParameters {
+  queue: string
+  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  group?: string
+}
 export interface Balance {
   /** `idle`: nothing is moved until a broker joins or leaves, or somebody asks. `waiting`: for the obstacle to go. */
   state: 'idle' | 'balancing' | 'waiting' | 'paused'
@@ -142,6 +147,15 @@ export interface BatchFacts {
   compression: string
   leaderEpoch: number
   producerId: number | null
+}
+/** A job matches if its key and all listed headers do. */
+export interface Binding {
+  /** Words separated by dots, where `*` matches one word and `#` any number of words. Omitted: any key. */
+  key?: string
+  /** Headers that the job must have, with these values. Null matches any value. */
+  headers?: {
+    [k: string]: string | null
+  }
 }
 export interface Broker {
   brokerId: number
@@ -451,8 +465,11 @@ export interface GapLine {
 export interface Group {
   group: string
   state: 'empty' | 'reconciling' | 'stable'
+  /** Members, or the workers of a queue group. */
   memberCount: number
   topics: string[]
+  /** The queues that it works on; empty for a consumer group. Its lag is the number of unfinished jobs. */
+  queues: string[]
   lagRecords: number | null
   lagMs: number | null
   /** The longest, if it is stuck. */
@@ -474,6 +491,10 @@ export interface GroupDetails {
   groupEpoch: number
   assignor: string
   members: GroupMember[]
+  /** As in Group. */
+  queues: string[]
+  /** Connected workers of a queue group, which has no `members`. */
+  workerCount: number
   partitions: GroupPartition[]
   stalls: Stall[]
   /** Why the group or a partition of it makes no progress. */
@@ -581,6 +602,7 @@ export interface ListGroupsParameters {}
 export interface ListPartitionsParameters {
   topic: string
 }
+export interface ListQueuesParameters {}
 export interface ListQuotasParameters {}
 export interface ListTopicGroupsParameters {
   topic: string
@@ -748,6 +770,52 @@ export interface PutJobParameters {
   /** A job is dropped when one with its id was put in the last five minutes; one that is put later replaces the one that waits. */
   id: string
 }
+export interface QueueControls {
+  /** Workers receive no jobs; those that they hold can be finished. */
+  paused: boolean
+  rateLimit: RateLimit | null
+  /** The group receives only jobs that match at least one; without any, all jobs. */
+  bindings: Binding[]
+}
+/** At most `max` deliveries in any period, to all workers of the group together. */
+export interface RateLimit {
+  max: number
+  periodMs: number
+}
+export interface QueueControlsChange {
+  paused?: boolean
+  /** Null removes the limit. */
+  rateLimit?: RateLimit | null
+  /** Replaces all bindings; at most 100. */
+  bindings?: Binding[]
+}
+/** See QueueState. Counts are null while the coordinator or the leader of a partition is unavailable. */
+export interface QueueGroupSummary {
+  group: string
+  readyCount: number | null
+  takenCount: number | null
+  delayedCount: number | null
+  oldestAtMs: number | null
+  waitingWorkerCount: number | null
+  paused: boolean
+}
+export interface QueueList {
+  queues: QueueSummary[]
+  /** Why groups may be missing. */
+  errors: ApiError[]
+}
+export interface QueueSummary {
+  queue: string
+  partitionCount: number
+  /** Whether a job waits for the earlier jobs of its key. */
+  byKey: boolean
+  priorities: boolean
+  /** Delayed jobs and schedules. */
+  scheduledCount: number | null
+  /** Dead letters. Null also if it has no topic for them. */
+  deadCount: number | null
+  groups: QueueGroupSummary[]
+}
 export interface QueueState {
   queue: string
   group: string
@@ -764,6 +832,7 @@ export interface QueueState {
   /** When the oldest job that is not done was put. */
   oldestAtMs: number | null
   waitingWorkerCount: number
+  controls: QueueControls
 }
 export interface Quorum {
   leaderId: number | null
@@ -1164,6 +1233,11 @@ export interface ClusterOperations {
   undrainBroker: { parameters: UndrainBrokerParameters; body: null; answer: BrokerChange }
   decommissionBroker: { parameters: DecommissionBrokerParameters; body: null; answer: BrokerChange }
   keepBroker: { parameters: KeepBrokerParameters; body: null; answer: BrokerChange }
+}
+/** `null`: no body; as an answer also what is not JSON. */
+export interface ControlsOperations {
+  listQueues: { parameters: ListQueuesParameters; body: null; answer: QueueList }
+  alterQueue: { parameters: AlterQueueParameters; body: QueueControlsChange; answer: QueueControls }
 }
 /** `null`: no body; as an answer also what is not JSON. */
 export interface GroupsOperations {

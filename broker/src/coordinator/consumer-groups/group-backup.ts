@@ -3,7 +3,10 @@ import { StratalogError } from '@stratalog/proto'
 import { featureRefusal } from '../../config/feature-levels.ts'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
+import type { GroupControls } from '../queues/queue-types.ts'
+import { changeControls } from './control-requests.ts'
 import type { Group } from './group.ts'
+import { bindingBytes, hasControls } from './group-controls.ts'
 import { checkGroupId } from './group-limits.ts'
 import { type GroupRecord, type OpenJob, QUEUE_PAGE_OFFSETS } from './group-records.ts'
 import type { GroupTable } from './group-table.ts'
@@ -42,8 +45,14 @@ export interface QueueState {
   readonly openJobs: readonly OpenJob[]
 }
 
+export interface ControlsState {
+  readonly kind: 'controls'
+  readonly topicId: string
+  readonly controls: GroupControls
+}
+
 /** Offsets are imported by an ordinary commit. */
-export type ImportedState = ProtocolState | SettingsState | QueueState
+export type ImportedState = ProtocolState | SettingsState | QueueState | ControlsState
 
 export interface GroupStateEntry {
   readonly groupId: string
@@ -129,6 +138,8 @@ function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | 
       const openJobs = paged.filter(({ offset }) => offset < endOffset).sort((a, b) => a.offset - b.offset)
       return { kind: 'queue', topicId, partition, endOffset, openJobs }
     }
+    case 'queue-controls':
+      return { kind: 'controls', topicId: record.topicId, controls: record.value }
     // Exported with their `queue-end`.
     case 'queue-page':
     // Members join the restored group again.
@@ -146,12 +157,14 @@ function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | 
 
 /** The position of an entry in an export. Group ids contain no control characters, so keys sort by group first. */
 export function keyOf({ groupId, state }: GroupStateEntry): string {
-  const partition = 'topicId' in state ? `${state.topicId}/${state.partition}` : ''
-  return `${groupId}\0${state.kind}/${partition}`
+  const topicId = 'topicId' in state ? state.topicId : ''
+  const partition = 'partition' in state ? `/${state.partition}` : ''
+  return `${groupId}\0${state.kind}/${topicId}${partition}`
 }
 
 function bytesOf(state: GroupStateEntry['state']): number {
   if (state.kind === 'queue') return ENTRY_BYTES + OPEN_JOB_BYTES * state.openJobs.length
+  if (state.kind === 'controls') return ENTRY_BYTES + bindingBytes(state.controls.bindings)
   return ENTRY_BYTES + (state.kind === 'offset' ? state.metadata.length : 0)
 }
 
@@ -164,7 +177,13 @@ function importState(pending: PendingRecords, state: ImportedState): StratalogEr
       return importSettings(pending, state)
     case 'queue':
       return importQueue(pending, state)
+    case 'controls':
+      return importControls(pending, state)
   }
+}
+
+function importControls(pending: PendingRecords, { topicId, controls }: ControlsState): StratalogError | null {
+  return hasControls(pending.group.queues.controls(topicId)) ? null : changeControls(pending, topicId, controls)
 }
 
 function importProtocol(pending: PendingRecords, { isClassic, protocolType }: ProtocolState): null {

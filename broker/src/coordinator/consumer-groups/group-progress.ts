@@ -30,9 +30,10 @@ export interface GroupPosition {
   readonly stalls: readonly MemberStall[]
 }
 
-/** Null for groups that read no topics. */
+/** Null for groups that read no topics, or work on queues. */
 export function positionOf(group: Group): GroupPosition | null {
   const { groupId, state, memberCount, classic, value } = group
+  if (group.queues.size > 0) return null
   if (classic !== null && classic.members.size > 0 && classic.protocolType !== CONSUMER_PROTOCOL) return null
   const members = [...group.members.values()]
   const stalls = members.flatMap(({ memberId, lastHeartbeatMs, stalls }) =>

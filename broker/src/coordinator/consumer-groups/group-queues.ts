@@ -1,5 +1,6 @@
-/** How far a group has got with the jobs of its queues, as its records have it: see {@link QueueRecord}. */
-import type { OpenJob, QueueRecord } from './group-records.ts'
+/** The progress and the controls of a group on its queues, as its records have them: see {@link QueueRecord}. */
+import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
+import type { ControlsRecord, OpenJob, QueueRecord } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
 import { bytesOf } from './record-bytes.ts'
 
@@ -18,6 +19,8 @@ interface Progress {
 export class GroupQueues {
   readonly #groupId: string
   readonly #partitions = new PartitionMap<Progress>()
+  /** By topic id. A group has progress in each of these topics. */
+  readonly #controls = new Map<string, GroupControls>()
   #stateBytes = 0
 
   constructor(groupId: string) {
@@ -37,6 +40,14 @@ export class GroupQueues {
     return this.#partitions.topicIds()
   }
 
+  hasTopic(topicId: string): boolean {
+    return [...this.topicIds()].includes(topicId)
+  }
+
+  controls(topicId: string): GroupControls {
+    return this.#controls.get(topicId) ?? NO_CONTROLS
+  }
+
   /** Null for a partition of which nothing is stored. */
   get(topicId: string, partition: number): QueueProgress | null {
     const found = this.#partitions.get(topicId, partition)
@@ -52,7 +63,19 @@ export class GroupQueues {
     return first
   }
 
-  apply(record: QueueRecord): void {
+  apply(record: QueueRecord | ControlsRecord): void {
+    if (record.type === 'queue-controls') this.#applyControls(record)
+    else this.#applyProgress(record)
+  }
+
+  #applyControls({ topicId, value }: ControlsRecord): void {
+    const former = this.#controls.get(topicId) ?? null
+    this.#stateBytes += bytesOf.controls(this.#groupId, value) - bytesOf.controls(this.#groupId, former)
+    if (value === null) this.#controls.delete(topicId)
+    else this.#controls.set(topicId, value)
+  }
+
+  #applyProgress(record: QueueRecord): void {
     const { topicId, partition } = record
     const progress = this.#partitions.get(topicId, partition) ?? { endOffset: null, pages: new Map() }
     this.#stateBytes -= this.#bytesOf(progress)
@@ -65,7 +88,17 @@ export class GroupQueues {
   }
 
   /** In an order in which they can be applied. */
-  *records(): Generator<QueueRecord> {
+  *records(): Generator<QueueRecord | ControlsRecord> {
+    yield* this.#progressRecords()
+    yield* this.#controlsRecords()
+  }
+
+  *#controlsRecords(): Generator<ControlsRecord> {
+    for (const [topicId, value] of this.#controls)
+      yield { type: 'queue-controls', groupId: this.#groupId, topicId, value }
+  }
+
+  *#progressRecords(): Generator<QueueRecord> {
     for (const [topicId, partition, { endOffset, pages }] of this.#partitions) {
       const place = { groupId: this.#groupId, topicId, partition }
       for (const [page, jobs] of pages) yield { type: 'queue-page', ...place, page, value: { jobs } }
@@ -73,9 +106,9 @@ export class GroupQueues {
     }
   }
 
-  /** What removes the group's place in a topic; null = in all. */
-  removals(topicId: string | null): QueueRecord[] {
-    return [...this.records()]
+  /** Removes the group's controls and then its progress in a topic; null = in all. */
+  removals(topicId: string | null): (QueueRecord | ControlsRecord)[] {
+    return [...this.#controlsRecords(), ...this.#progressRecords()]
       .filter((record) => topicId === null || record.topicId === topicId)
       .map((record) => ({ ...record, value: null }))
   }

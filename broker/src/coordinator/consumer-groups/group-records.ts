@@ -6,6 +6,7 @@
  * anywhere, as long as their order stays. record-codec.ts has their bytes.
  */
 import type { ClassicValue } from '../classic-groups/classic-value.ts'
+import type { GroupControls } from '../queues/queue-types.ts'
 import type { Assignment } from './assignment.ts'
 
 export interface GroupValue {
@@ -168,7 +169,17 @@ export type GroupRecord =
   /** Null for a group that has no settings of its own. */
   | { readonly type: 'group-settings'; readonly groupId: string; readonly value: SettingsValue | null }
   | QueueRecord
+  | ControlsRecord
   | DelayedRecord
+
+/** Null for a group that is not paused and has neither a rate limit nor bindings on the queue. Feature level 3. */
+export interface ControlsRecord {
+  readonly type: 'queue-controls'
+  readonly groupId: string
+  /** 32 hexadecimal digits. */
+  readonly topicId: string
+  readonly value: GroupControls | null
+}
 
 /** Null when the transaction has ended. One that is committed has its offsets, and what has become of its jobs, in records before this one. */
 export interface StagedRecord {

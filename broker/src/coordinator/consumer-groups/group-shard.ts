@@ -10,6 +10,7 @@ import type { FeatureGate } from '../../config/feature-levels.ts'
 import { expireClassic } from '../classic-groups/classic-membership.ts'
 import { ClassicRequests } from '../classic-groups/classic-requests.ts'
 import { maybeBecomeClassic } from '../classic-groups/conversions.ts'
+import { ControlRequests } from './control-requests.ts'
 import { descriptionOf, summaryOf } from './description.ts'
 import type { Group } from './group.ts'
 import { GroupBackup } from './group-backup.ts'
@@ -33,6 +34,7 @@ import { handleHeartbeat, leave, removeOverdue, removeUnanswered } from './membe
 import { OffsetRequests } from './offset-requests.ts'
 import { checkEmpty, dropGroup, dropTopic, expire, nextExpiryMs } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
+import { type QueuePosition, storedPositions } from './queue-positions.ts'
 import { QueueRequests } from './queue-requests.ts'
 import { isSubscribed } from './subscriptions.ts'
 import { assignPartitions } from './targets.ts'
@@ -45,6 +47,7 @@ export class GroupShard {
   readonly offsets: OffsetRequests
   readonly classic: ClassicRequests
   readonly queues: QueueRequests
+  readonly controls: ControlRequests
   readonly backup: GroupBackup
   readonly #config: GroupConfig
   readonly #features: FeatureGate
@@ -60,6 +63,7 @@ export class GroupShard {
     this.offsets = new OffsetRequests(this.#table)
     this.classic = new ClassicRequests(this.#table)
     this.queues = new QueueRequests(this.#table)
+    this.controls = new ControlRequests(this.#table)
     this.backup = new GroupBackup(this.#table)
   }
 
@@ -228,15 +232,22 @@ export class GroupShard {
     return [...this.#table.groups.values()].flatMap((group) => positionOf(group) ?? [])
   }
 
+  /** Of the groups that work on queues. Leader only. @param groupId null = of all. */
+  queuePositions(groupId: string | null, nowMs: number): QueuePosition[] {
+    const { groups, context } = this.#table
+    const chosen = groupId === null ? [...groups.values()] : [groups.get(groupId) ?? []].flat()
+    return chosen.flatMap((group) => storedPositions(group, context.topics, nowMs))
+  }
+
   /** Whether a group works on a topic. Leader only. */
   hasBegunWith(groupId: string, topicId: string): boolean {
-    return [...(this.#table.groups.get(groupId)?.queues.topicIds() ?? [])].includes(topicId)
+    return this.#table.groups.get(groupId)?.queues.hasTopic(topicId) ?? false
   }
 
   /** Where each group that works on a topic has its first job that is not done, by partition; null where it has not begun. Leader only. */
   queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
     return [...this.#table.groups.values()].flatMap(({ queues }) => {
-      if (![...queues.topicIds()].includes(topicId)) return []
+      if (!queues.hasTopic(topicId)) return []
       return [Array.from({ length: partitionCount }, (_, partition) => queues.firstOpenOffset(topicId, partition))]
     })
   }

@@ -159,6 +159,7 @@ export class Group {
         break
       case 'queue-end':
       case 'queue-page':
+      case 'queue-controls':
         this.queues.apply(record)
         break
       case 'group-settings':

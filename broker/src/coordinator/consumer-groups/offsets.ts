@@ -161,7 +161,7 @@ export function dropGroup(pending: PendingRecords): void {
 
 /**
  * Deletes the offsets whose retention has passed since the group had members, and the group with the last of them. While transactions
- * have staged offsets, the group is in use.
+ * have staged offsets, the group is in use. Queue progress never expires, because the group's finished jobs would be redelivered.
  */
 export function expire(pending: PendingRecords): void {
   const { group, context, nowMs } = pending
@@ -170,13 +170,18 @@ export function expire(pending: PendingRecords): void {
   for (const [topicId, partition, value] of [...group.offsets]) {
     if (expiryMs(group, retentionMs, value.committedAtMs) <= nowMs) pending.putOffset(topicId, partition, null)
   }
-  if (group.offsets.size === 0 && group.hasRecord && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending)
+  if (isOnlyRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending)
+}
+
+/** Whether the group has its own record, and no position in any topic. */
+function isOnlyRecord({ hasRecord, offsets, queues }: Group): boolean {
+  return hasRecord && offsets.size === 0 && queues.size === 0
 }
 
 /** When the next offset, or the group without any, expires; Infinity while it has members or staged offsets. */
 export function nextExpiryMs(group: Group, retentionMs: number): number {
   if (group.memberCount > 0 || group.staged !== null) return Number.POSITIVE_INFINITY
-  if (group.offsets.size === 0) return group.hasRecord ? expiryMs(group, retentionMs) : Number.POSITIVE_INFINITY
+  if (isOnlyRecord(group)) return expiryMs(group, retentionMs)
   let next = Number.POSITIVE_INFINITY
   for (const [, , value] of group.offsets) next = Math.min(next, expiryMs(group, retentionMs, value.committedAtMs))
   return next

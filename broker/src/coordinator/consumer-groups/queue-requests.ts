@@ -5,12 +5,17 @@ import type { SettingsChange } from '../../config/stored-settings.ts'
 import type { Group } from './group.ts'
 import { checkGroupId } from './group-limits.ts'
 import type { QueueProgress } from './group-queues.ts'
-import type { DelayedRecord, GroupRecord, QueueRecord, StagedRecord } from './group-records.ts'
+import type { ControlsRecord, DelayedRecord, GroupRecord, QueueRecord, StagedRecord } from './group-records.ts'
 import type { GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import { type JobStaging, StagedJobRequests, stageJobs } from './staged-job-requests.ts'
 
-type SavedRecord = QueueRecord | DelayedRecord | StagedRecord | Extract<GroupRecord, { type: 'group-settings' }>
+type SavedRecord =
+  | QueueRecord
+  | ControlsRecord
+  | DelayedRecord
+  | StagedRecord
+  | Extract<GroupRecord, { type: 'group-settings' }>
 
 export class QueueRequests {
   readonly staged: StagedJobRequests
@@ -62,7 +67,9 @@ export class QueueRequests {
     const isMeant = (partition: number): boolean => starts?.has(partition) ?? true
     const removals = [
       ...(group.staged?.removals((id, partition) => id === topicId && isMeant(partition)) ?? []),
-      ...group.queues.removals(topicId).filter(({ partition }) => isMeant(partition)),
+      ...group.queues
+        .removals(topicId)
+        .filter((record) => ('partition' in record ? isMeant(record.partition) : starts === null)),
     ]
     const ends = [...(starts ?? [])].map(([partition, endOffset]): QueueRecord => {
       return { type: 'queue-end', groupId, topicId, partition, value: { endOffset } }

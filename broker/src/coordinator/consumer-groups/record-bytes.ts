@@ -3,7 +3,9 @@
  * few bytes for names in ASCII.
  */
 import { classicBytes } from '../classic-groups/classic-value.ts'
+import type { GroupControls } from '../queues/queue-types.ts'
 import type { Assignment } from './assignment.ts'
+import { bindingBytes } from './group-controls.ts'
 import type { CurrentValue, GroupValue, MemberValue, OffsetValue, OpenJob, StagedValue } from './group-records.ts'
 
 /** Lengths, deltas and tags around a record. */
@@ -16,6 +18,7 @@ const OFFSET_VALUE = 20
 const INTERRUPTION = 10
 const STAGED_KEY = 12
 const QUEUE_END = 6
+const CONTROLS = 12
 const OPEN_JOB = 4
 const STAGED_JOB = 6
 const TOPIC = 22
@@ -66,6 +69,9 @@ export const bytesOf = {
 
   settings: (groupId: string, settings: Readonly<Record<string, string>> | null): number =>
     settings === null ? 0 : FRAME + groupId.length + namesBytes(Object.entries(settings).flat()),
+
+  controls: (groupId: string, controls: GroupControls | null): number =>
+    controls === null ? 0 : FRAME + TOPIC + CONTROLS + groupId.length + bindingBytes(controls.bindings),
 
   queueEnd: (groupId: string): number => FRAME + OFFSET_KEY + QUEUE_END + groupId.length,
 

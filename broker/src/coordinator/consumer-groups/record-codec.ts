@@ -5,6 +5,7 @@
 import { stratalog } from '@stratalog/proto'
 import type { ClassicMemberValue, ClassicValue } from '../classic-groups/classic-value.ts'
 import { type Assignment, assignmentOf, checkAssignment } from './assignment.ts'
+import { controlsMessage, controlsOf } from './controls-codec.ts'
 import type {
   CheckpointMark,
   ClassicMembership,
@@ -34,6 +35,7 @@ const {
   JobDispatchValue: JobDispatchMessage,
   MemberValue: MemberMessage,
   OffsetValue: OffsetMessage,
+  QueueControls: ControlsMessage,
   QueueEndValue: QueueEndMessage,
   QueuePageValue: QueuePageMessage,
   StagedOffsetsValue: StagedMessage,
@@ -93,6 +95,8 @@ function keyOf(record: CoordinatorRecord): Key {
       const { groupId, topicId, partition, page } = record
       return { queuePage: { groupId, topicId: Buffer.from(topicId, 'hex'), partition, page } }
     }
+    case 'queue-controls':
+      return { queueControls: { groupId: record.groupId, topicId: Buffer.from(record.topicId, 'hex') } }
     case 'delayed-job':
       return { delayedJob: { groupId: record.groupId, jobId: record.jobId, dueMs: record.dueMs } }
     case 'job-dispatch':
@@ -142,6 +146,8 @@ function encodeGroupValue({ type, value }: LiveRecord): Uint8Array {
       return QueueEndMessage.encode(value).finish()
     case 'queue-page':
       return QueuePageMessage.encode(pageMessage(value.jobs)).finish()
+    case 'queue-controls':
+      return ControlsMessage.encode(controlsMessage(value)).finish()
     case 'delayed-job': {
       const { key, value: content, headers, ...times } = value
       return DelayedJobMessage.encode({
@@ -223,6 +229,11 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   if (key.queuePage) {
     const page = countOf(key.queuePage.page, 'page')
     return { type: 'queue-page', ...partitionKey(key.queuePage), page, value: value && { jobs: openJobs(page, value) } }
+  }
+  if (key.queueControls) {
+    const { groupId, topicId } = key.queueControls
+    const name = { groupId: idOf(groupId), topicId: topicIdOf(topicId ?? NO_BYTES) }
+    return { type: 'queue-controls', ...name, value: value && controlsOf(ControlsMessage.decode(value)) }
   }
   if (key.stagedOffsets) {
     const { groupId, producerId, producerEpoch } = key.stagedOffsets

@@ -22,6 +22,7 @@ import { Health } from './health.ts'
 import { bindMetadata } from './metadata.ts'
 import { bindProduceCalls } from './produce-calls.ts'
 import { ProduceStreamHandler } from './produce-stream-handler.ts'
+import { bindQueueControls } from './queue-controls.ts'
 import { bindQueues } from './queues.ts'
 import { addReflection } from './reflection.ts'
 import { bindSecurity } from './security.ts'
@@ -77,6 +78,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindFetchCalls(server, services.fetch, assertServing)
     bindGroups(server, services.groups)
     bindQueues(server, services.queues, assertServing)
+    bindQueueControls(server, services.queueAdmin)
     bindTransactions(server, services.transactions.api)
     bindAdmin(server, services.topics, services.cluster)
     bindBackup(server, services.backup, settings['limits.message.bytes.max'])

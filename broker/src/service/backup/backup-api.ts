@@ -191,6 +191,9 @@ function checkState(state: ImportedState): void {
     case 'settings':
       for (const [name, value] of Object.entries(state.settings)) checkGroupSetting(name, value)
       return
+    case 'controls':
+      // Checked by the coordinator, like any change of controls.
+      return
     case 'queue': {
       checkRange('end_offset', state.endOffset)
       let nextOffset = 0

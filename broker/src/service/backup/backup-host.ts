@@ -63,7 +63,7 @@ async function awaitStagedTransactions(active: ActiveCoordinator, clock: Clock, 
 
 async function importGroupState(options: BackupHostOptions, { groupId, state }: GroupImport): Promise<null> {
   const { coordinator, queues, lookup } = options
-  if (state.kind === 'queue') await lookup.topicOfId(state.topicId)
+  if ('topicId' in state) await lookup.topicOfId(state.topicId)
   await coordinator.run(groupId, (shard, nowMs) => {
     const result = shard.backup.import(groupId, state, nowMs)
     // An open queue would overwrite the imported progress with what it has in memory.

@@ -1,5 +1,6 @@
 /** The protobuf messages of the Backup service, which clients and peers share, and the peer requests that carry them to coordinators. */
 import { stratalog } from '@stratalog/proto'
+import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import type { GroupStateEntry, GroupStatePage, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
@@ -65,6 +66,11 @@ export function entryMessage({ groupId, state }: GroupStateEntry): EntryMessage 
       }
       return { groupId, queue }
     }
+    case 'controls':
+      return {
+        groupId,
+        controls: { topicId: Buffer.from(state.topicId, 'hex'), controls: controlsMessage(state.controls) },
+      }
   }
 }
 
@@ -83,7 +89,11 @@ export function groupImportOf(message: Omit<EntryMessage, 'state'>): GroupImport
     return { groupId, state: { kind: 'protocol', isClassic, protocolType } }
   }
   if (message.settings) return { groupId, state: { kind: 'settings', settings: { ...message.settings.settings } } }
-  if (!message.queue) throw invalidField('state', 'state is missing; it must be protocol, settings or queue')
+  if (message.controls) {
+    const { topicId, controls } = v1.GroupQueueControls.create(message.controls)
+    return { groupId, state: { kind: 'controls', topicId: hexOf(topicId), controls: controlsOf(controls) } }
+  }
+  if (!message.queue) throw invalidField('state', 'state is missing; it must be protocol, settings, queue or controls')
   const { topicId, partition, endOffset, openOffsets, attempts, notBeforeMs } = v1.QueueProgress.create(message.queue)
   if (attempts.length !== openOffsets.length || notBeforeMs.length !== openOffsets.length) {
     const text = `attempts and not_before_ms must each have ${openOffsets.length} entries, as open_offsets has`

@@ -18,7 +18,9 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   const states = new Map<string, number>(STATES.map((state) => [state, 0]))
   for (const { state } of groups) states.set(state, (states.get(state) ?? 0) + 1)
   for (const [state, count] of states) yield reading('stratalog_groups', count, { state })
-  const known = groups.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
+  // Queue groups have their own metrics and alerts.
+  const consumers = groups.filter(({ isForQueues }) => !isForQueues)
+  const known = consumers.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
   // Any text may be the id of a group.
   const shown = known.filter(({ group }) => group.groupId !== REST).slice(0, pairsMax)
   const shownGroups = new Set(shown.map(({ group }) => group))
@@ -29,7 +31,7 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   const rest = known.filter((each) => !isShown.has(each))
   const lagRecords = rest.reduce((sum, each) => sum + each.lagRecords, 0)
   yield* lagReadings(REST, REST, lagRecords, rest[0]!.lagMs)
-  const restGroups = groups.filter((group) => !shownGroups.has(group))
+  const restGroups = consumers.filter((group) => !shownGroups.has(group))
   if (restGroups.length > 0) yield* memberReadings(REST, restGroups, nowMs)
 }
 

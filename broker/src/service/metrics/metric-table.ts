@@ -109,6 +109,18 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
       'group',
     ),
   },
+  Queues: {
+    stratalog_queue_jobs: gauge(
+      'Unfinished jobs of a group: ready (the backlog), taken by a worker, or delayed until their retry.',
+      'queue',
+      'group',
+      'state',
+    ),
+    stratalog_queue_oldest_job_seconds: gauge('Age of its oldest unfinished job; 0 without any.', 'queue', 'group'),
+    stratalog_queue_workers: gauge('Its open worker streams and waiting requests for jobs.', 'queue', 'group'),
+    stratalog_queue_paused: gauge('1 while it is paused, else 0.', 'queue', 'group'),
+    stratalog_queue_dead_letters: gauge('Dead letters that were neither redriven nor removed.', 'queue'),
+  },
 }
 
 /** By name. */

@@ -15,6 +15,7 @@ import type { FetchMemory } from '../../runtime/fetch-memory.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { GroupApi } from '../group-api.ts'
 import type { ProduceApi } from '../produce-api.ts'
+import type { QueueBacklogs } from '../queues/queue-backlogs.ts'
 import type { Quotas } from '../quotas.ts'
 import type { RequestContext } from '../request-context.ts'
 import { brokerReadings } from './broker-readings.ts'
@@ -25,6 +26,7 @@ import { exposition, type MetricsFormat, type MetricsText } from './exposition.t
 import { groupReadings } from './group-readings.ts'
 import type { MetricsSettings } from './metrics-settings.ts'
 import { PartitionReadings } from './partition-readings.ts'
+import { queueReadings } from './queue-readings.ts'
 import { type Reading, reading } from './reading.ts'
 
 export interface MetricsApiOptions {
@@ -38,6 +40,7 @@ export interface MetricsApiOptions {
   readonly environment: PartitionContext
   readonly quotas: Quotas
   readonly groups: Pick<GroupApi, 'progress' | 'rebalanceCount'>
+  readonly queues: Pick<QueueBacklogs, 'own'>
   readonly produce: Pick<ProduceApi, 'refusals'>
   readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
   readonly connections: () => ConnectionFigures
@@ -79,6 +82,7 @@ export class MetricsApi {
 
   async #readAll(): Promise<readonly Reading[]> {
     const options = this.#options
+    const [groups, backlogs] = await Promise.all([options.groups.progress.own(), options.queues.own()])
     return [
       ...brokerReadings(options),
       ...callReadings(this.calls, options.produce.refusals),
@@ -86,7 +90,8 @@ export class MetricsApi {
       ...(await this.#partitions.read()),
       ...clusterReadings(options),
       reading('stratalog_group_rebalances_total', options.groups.rebalanceCount),
-      ...groupReadings(await options.groups.progress.own(), options.settings.groupsMax, options.clock.nowMs()),
+      ...groupReadings(groups, options.settings.groupsMax, options.clock.nowMs()),
+      ...queueReadings(backlogs, options.settings.groupsMax, options.clock.nowMs()),
     ]
   }
 }

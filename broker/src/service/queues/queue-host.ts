@@ -20,6 +20,7 @@ import type { DelayedJobs } from './delayed-jobs.ts'
 import type { DoneJobs } from './done-jobs.ts'
 import type { JobAnswers } from './job-answers.ts'
 import type { QueueTopic } from './job-reader.ts'
+import type { OpenQueues } from './open-queues.ts'
 import { Queue, type QueueOptions } from './queue.ts'
 import {
   CANCEL_JOB,
@@ -45,6 +46,7 @@ export interface QueueHostOptions extends Pick<QueueOptions, 'read' | 'warn'> {
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   readonly answers: Pick<JobAnswers, 'failed'>
   readonly doneJobs: DoneJobs
+  readonly openQueues: Pick<OpenQueues, 'add'>
   readonly delayed: DelayedJobs
   /** Topic configuration that the broker's settings replace. */
   readonly topicDefaults: TopicDefaults
@@ -94,7 +96,11 @@ export class QueueHost {
     requests.serve(SETTLE_JOBS, async (request) => {
       return (await this.openToWork(request)).settle(request.results, this.deadLetterCheck(request))
     })
-    requests.serve(DESCRIBE_QUEUE, async (name) => (await this.open(name)).describe())
+    requests.serve(DESCRIBE_QUEUE, async (name) => {
+      const stats = await (await this.open(name)).describe()
+      const { topicId } = await options.lookup.topic(name.queue)
+      return { ...stats, controls: options.coordinator.activeOf(name.groupId).controlsOf(name.groupId, topicId) }
+    })
     requests.serve(PEEK_JOBS, async ({ count, ...name }) => (await this.open(name)).peek(count))
     requests.serve(DELAY_JOBS, ({ queue, jobs }) => options.delayed.add(queue, jobs))
     requests.serve(CANCEL_JOB, ({ queue, jobId }) => options.delayed.cancel(queue, jobId))
@@ -131,7 +137,7 @@ export class QueueHost {
         if (groupId === name) void answers.failed(name, content.headers, dead.reason)
       },
       onDiscarded: this.#discardReporter({ queue: name, groupId }),
-    })
+    }).then((opened) => this.#options.openQueues.add(active, groupId, topicId, opened))
     this.#hosted.set(key, { active, queue, topic, followed, deletedEnds: partitions.map(() => 0), nextDeletionMs: 0 })
     queue.catch(() => {
       if (this.#hosted.get(key)?.queue === queue) this.#hosted.delete(key)

@@ -1,8 +1,16 @@
 /** Jobs as protobuf messages, which clients and other brokers get alike, and the requests about queues that brokers forward. */
 import * as v from '@badrap/valita'
 import { fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
+import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
-import type { Delivery, DeliveryId, JobError, JobResult, Outcome } from '../../coordinator/queues/queue-types.ts'
+import type {
+  Delivery,
+  DeliveryId,
+  GroupControls,
+  JobError,
+  JobResult,
+  Outcome,
+} from '../../coordinator/queues/queue-types.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { NewDelayedJob } from './delayed-queue.ts'
@@ -37,6 +45,10 @@ export interface TakeRequest extends QueueName, WorkerPermissions {
   readonly lockMs: number
   readonly count: number
   readonly waitMs: number
+}
+
+export interface QueueState extends QueueStats {
+  readonly controls: GroupControls
 }
 
 type Settled = readonly (StratalogError | null)[]
@@ -161,8 +173,13 @@ export function refusalMessages(errors: Settled): stratalog.v1.JobRefusal.$Prope
   return errors.flatMap((error, index) => (error === null ? [] : [{ index, error: toErrorDetail(error) }]))
 }
 
-export function statsMessage(stats: QueueStats): stratalog.v1.DescribeQueueResponse.$Properties {
-  return { ...stats, oldestAtMs: stats.oldestAtMs ?? -1, partitions: [...stats.partitions] }
+export function statsMessage({ controls, ...stats }: QueueState): stratalog.v1.DescribeQueueResponse.$Properties {
+  return {
+    ...stats,
+    oldestAtMs: stats.oldestAtMs ?? -1,
+    partitions: [...stats.partitions],
+    controls: controlsMessage(controls),
+  }
 }
 
 const JOBS: BodyCodec<readonly Delivery[]> = {
@@ -239,16 +256,18 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
   },
 }
 
-export const DESCRIBE_QUEUE: PeerRequestType<QueueName, QueueStats> = {
+export const DESCRIBE_QUEUE: PeerRequestType<QueueName, QueueState> = {
   kind: 'describe-queue',
   timeoutMs: TIMEOUT_MS,
   request: NAME,
   answer: {
     encode: (stats) => bytesOf(v1.DescribeQueueResponse.encode(statsMessage(stats))),
     decode: (bytes) => {
-      const { ready, taken, delayed, oldestAtMs, waitingWorkers, partitions } = v1.DescribeQueueResponse.decode(bytes)
+      const { ready, taken, delayed, oldestAtMs, waitingWorkers, partitions, controls } =
+        v1.DescribeQueueResponse.decode(bytes)
       return {
         ...{ ready, taken, delayed, waitingWorkers },
+        controls: controlsOf(controls),
         oldestAtMs: oldestAtMs === -1 ? null : oldestAtMs,
         partitions: partitions.map(({ partition, firstOpenOffset, endOffset }) => {
           return { partition: partition ?? 0, firstOpenOffset: firstOpenOffset ?? 0, endOffset: endOffset ?? 0 }

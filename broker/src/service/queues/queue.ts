@@ -13,6 +13,7 @@
 import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
+import { type PartitionPosition, partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type {
@@ -318,6 +319,13 @@ export class Queue {
   /** Resolves when jobs that have failed are with the dead letters, or after a while: they will be. */
   whenBuried(): Promise<void> {
     return this.#burials.settled(BURY_WAIT_MS)
+  }
+
+  /** For backlogs. Does no I/O. */
+  snapshot(): { partitions: readonly PartitionPosition[]; workerCount: number; waitingWorkerCount: number } {
+    const nowMs = this.#time.nowMs()
+    const partitions = this.#ledgers.map((ledger) => partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs))
+    return { partitions, workerCount: this.#workers.size, waitingWorkerCount: this.#dispatch.waitingCount }
   }
 
   /** By partition: everything below is done. */

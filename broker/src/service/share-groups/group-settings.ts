@@ -1,6 +1,5 @@
 /** What was set for single groups. Their coordinators keep it with them. */
 import * as v from '@badrap/valita'
-import { StratalogError } from '@stratalog/proto'
 import type { SettingsChange } from '../../config/stored-settings.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
@@ -12,7 +11,7 @@ type Texts = Readonly<Record<string, string>>
 export interface GroupSettingsOptions {
   readonly coordinator: Pick<GroupCoordinator, 'read' | 'run' | 'actives'>
   readonly coordinators: CoordinatorRequests
-  readonly locator: Pick<GroupLocator, 'placeOf' | 'coordinatorIds'>
+  readonly locator: Pick<GroupLocator, 'placeOf' | 'survey'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
 }
 
@@ -64,13 +63,14 @@ export class GroupSettings {
     return await coordinators.ask(groupId, GROUP_SETTINGS, { groupId })
   }
 
-  /** Groups for which something was set, by name. Errors: COORDINATOR_NOT_AVAILABLE while a part of the groups has no coordinator. */
+  /** Groups for which something was set, by name. Errors: COORDINATOR_NOT_AVAILABLE or COORDINATOR_LOAD_IN_PROGRESS while a part of the groups has no coordinator. */
   async list(): Promise<readonly string[]> {
     const { locator, requests } = this.#options
-    const ids = locator.coordinatorIds()
-    if (ids === null) throw new StratalogError('COORDINATOR_NOT_AVAILABLE')
-    const answers = await Promise.all(ids.map((id) => requests.ask(id, GROUPS_WITH_SETTINGS, null)))
-    return answers.flat().sort()
+    const { groups, errors } = await locator.survey.groups(async (brokerId) => {
+      return (await requests.ask(brokerId, GROUPS_WITH_SETTINGS, null)).map((groupId) => ({ groupId }))
+    })
+    if (errors[0] !== undefined) throw errors[0]
+    return groups.map(({ groupId }) => groupId)
   }
 
   /** Errors: INVALID_GROUP_ID; INVALID_REQUEST below the feature level; those of the coordinator. */

@@ -21,6 +21,7 @@ export const IMMEDIATE_GRPC: readonly string[] = names(`
   Metadata.DescribeHosts Produce.InitProducerId Produce.RestoreBatches Queues.CreateQueue Queues.SettleJobs
   Queues.CancelJob Queues.AnswerJob Queues.DescribeQueue Queues.PurgeQueue Transactions.End Transactions.List
   Transactions.Abort Transactions.Init Health.Check
+  QueueAdmin.ListQueues QueueAdmin.AlterQueue
 `)
 
 export const IMMEDIATE_KAFKA: readonly string[] = names(`
@@ -44,6 +45,7 @@ export const IMMEDIATE_HTTP: readonly string[] = names(`
   changeSharedSettings describeBrokerSettings changeBrokerSettings listTopics createTopic describeTopic deleteTopic
   describeTopicSettings changeTopicSettings listTopicGroups listPartitions addPartitions describePartition
   transferLeadership movePartition cancelMove deleteRecords
+  listQueues alterQueue
 `)
 
 /** Operations whose schema suggests a stream or a wait, and why they need no case. */

@@ -8,6 +8,7 @@ import {
   HealthService,
   MetadataService,
   ProduceService,
+  QueueAdminService,
   QueuesService,
   RESOURCE_TYPES,
   type RpcMethod,
@@ -206,6 +207,8 @@ const WORKS = [need(29, 'read topic'), need(30, 'read group')]
 const QUEUES: readonly GrpcRow[] = [
   row([QueuesService.createQueue], { queue: NEW_TOPIC }, [need(29, 'create cluster', 'create topic')]),
   row([QueuesService.createQueue, 'that is there'], { queue: TOPIC }, [need(29, 'describe topic')]),
+  row([QueueAdminService.alterQueue], { ...QUEUE, paused: false }, WORKS),
+  row([QueueAdminService.listQueues], {}, [need('left out', 'describe topic')], ({ queues }) => queues.length > 0),
   row([QueuesService.work], { start: QUEUE, stop: true }, WORKS),
   row([QueuesService.takeJobs], { start: QUEUE }, WORKS),
   row([QueuesService.settleJobs], QUEUE, WORKS),

@@ -116,6 +116,8 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   createTopic: { body: { name: NEW_TOPIC }, needs: [need(29, 'create cluster', 'create topic')] },
   changeTopicSettings: { body: { set: { 'retention.ms': '1000' } } },
   addPartitions: { body: { total: 9 } },
+  listQueues: { needs: SEES_TOPIC, isComplete: isListed('queues') },
+  alterQueue: { query: WORKERS, body: { paused: false }, needs: WORKS },
   describeQueue: { query: WORKERS, needs: [need(29, 'describe topic'), need(30, 'describe group')] },
   takeJobs: { query: WORKERS, needs: WORKS },
   peekJobs: { query: WORKERS, needs: WORKS },

@@ -1,10 +1,16 @@
-/** Saves and restores groups of every type: their protocol, settings, committed offsets and queue progress. */
+/** Saves and restores groups of every type: their protocol, settings, committed offsets, queue progress and queue controls. */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { BackupService, stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, itemError, listChosenTopics } from '../backup-run.ts'
 import { listed } from '../backup-summary.ts'
 import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
-import { type BackupGroup, type BackupOffset, type BackupQueueProgress, newGroup } from '../manifest.ts'
+import {
+  type BackupGroup,
+  type BackupOffset,
+  type BackupQueueControls,
+  type BackupQueueProgress,
+  newGroup,
+} from '../manifest.ts'
 import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
 
 const v1 = stratalog.v1
@@ -15,6 +21,7 @@ const TRANSACTION_WAIT_MS_MAX = 2000
 type GroupDraft = { -readonly [Field in keyof BackupGroup]: BackupGroup[Field] } & {
   offsets: BackupOffset[]
   queues: BackupQueueProgress[]
+  controls: BackupQueueControls[]
 }
 
 export async function saveGroups(run: BackupRun, pass: BackupPass): Promise<void> {
@@ -49,7 +56,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
   const groups = new Map<string, GroupDraft>()
   for (const entry of entries) {
     const groupId = entry.groupId ?? ''
-    const group = groups.get(groupId) ?? { ...newGroup(groupId), offsets: [], queues: [] }
+    const group = groups.get(groupId) ?? { ...newGroup(groupId), offsets: [], queues: [], controls: [] }
     groups.set(groupId, group)
     addEntry(group, entry, names)
   }
@@ -82,12 +89,12 @@ async function hiddenGroups(
 /** @param names of the run's topics, by id. State in other topics is ignored. */
 function addEntry(
   group: GroupDraft,
-  { protocol, settings, offset, queue }: stratalog.v1.GroupStateEntry.$Properties,
+  { protocol, settings, offset, queue, controls }: stratalog.v1.GroupStateEntry.$Properties,
   names: ReadonlyMap<string, string>,
 ): void {
   if (protocol) group.protocol = { isClassic: protocol.isClassic ?? false, protocolType: protocol.protocolType ?? '' }
   if (settings) group.settings = { ...settings.settings }
-  const topicId = Buffer.from((offset ?? queue)?.topicId ?? []).toString('hex')
+  const topicId = Buffer.from((offset ?? queue ?? controls)?.topicId ?? []).toString('hex')
   const topic = names.get(topicId)
   if (topic === undefined) return
   if (offset) {
@@ -99,6 +106,36 @@ function addEntry(
     const { partition, endOffset, openOffsets, attempts, notBeforeMs } = v1.QueueProgress.create(queue)
     const openJobs = openOffsets.map((each, index) => [each, attempts[index]!, notBeforeMs[index]!] as const)
     group.queues.push({ topic, topicId, partition, endOffset, openJobs })
+  }
+  if (controls) group.controls.push({ topic, topicId, ...savedControls(controls.controls ?? {}) })
+}
+
+function savedControls(
+  message: stratalog.v1.QueueControls.$Properties,
+): Omit<BackupQueueControls, 'topic' | 'topicId'> {
+  const { paused, rateLimit, bindings } = v1.QueueControls.create(message)
+  return {
+    paused,
+    rateLimit: rateLimit ? { max: rateLimit.max ?? 0, periodMs: rateLimit.periodMs ?? 0 } : null,
+    bindings: bindings.map(({ keyPattern, headers }) => ({
+      keyPattern: keyPattern ?? '',
+      headers: (headers ?? []).map(({ key, value }) => {
+        return { key: key ?? '', valueBase64: value ? Buffer.from(value).toString('base64') : null }
+      }),
+    })),
+  }
+}
+
+function controlsMessage({ paused, rateLimit, bindings }: BackupQueueControls): stratalog.v1.QueueControls.$Properties {
+  return {
+    paused,
+    rateLimit,
+    bindings: bindings.map(({ keyPattern, headers }) => ({
+      keyPattern,
+      headers: headers.map(({ key, valueBase64 }) => {
+        return { key, value: valueBase64 === null ? null : Buffer.from(valueBase64, 'base64') }
+      }),
+    })),
   }
 }
 
@@ -147,7 +184,12 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
   const groups = run.plan.groups.map((group) => {
     const isRestored = ({ topic }: { readonly topic: string }): boolean =>
       !run.skipped.has(topic) && !(originals.has(topic) && existing.has(group.groupId))
-    return { ...group, offsets: group.offsets.filter(isRestored), queues: group.queues.filter(isRestored) }
+    return {
+      ...group,
+      offsets: group.offsets.filter(isRestored),
+      queues: group.queues.filter(isRestored),
+      controls: group.controls.filter(isRestored),
+    }
   })
   // Done jobs are deleted once a queue's own group has begun, so every other group must have its progress by then.
   const isOwn = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
@@ -159,7 +201,7 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
 }
 
 async function restoreGroup({ client, targets, options }: RestoreRun, group: BackupGroup): Promise<void> {
-  const { groupId, protocol, settings, offsets, queues } = group
+  const { groupId, protocol, settings, offsets, queues, controls } = group
   const { signal } = options
   const importState = (state: stratalog.v1.ImportGroupStateRequest.$Properties): Promise<unknown> =>
     client.call(BackupService.importGroupState, { groupId, ...state }, { signal })
@@ -183,6 +225,10 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
       notBeforeMs: openJobs.map(([, , notBeforeMs]) => notBeforeMs),
     }
     await importState({ queue })
+  }
+  // After the progress: a bound group moves past the jobs that it does not match, even without a worker.
+  for (const each of controls) {
+    await importState({ controls: { topicId: targets.get(each.topic)!.topicId, controls: controlsMessage(each) } })
   }
 }
 

@@ -40,6 +40,10 @@ export const OBSERVATIONS: Readonly<Record<StateKind, Observation>> = {
     byTopic(topics, isQueue, ({ name }) =>
       Promise.all(groupsOf(name).map((group) => describeQueue(site, name, group))),
     ),
+  'queue-controls': (site, topics) =>
+    byTopic(topics, isQueue, ({ name }) =>
+      Promise.all(groupsOf(name).map((group) => queueControls(site, name, group))),
+    ),
   'dead-letter': (site, topics) => byTopic(topics, isDead, ({ name }) => describeQueue(site, name, name)),
   'delayed-job': (site, topics) => byTopic(topics, isQueue, ({ name }) => delayedJobs(site, name, false)),
   schedule: (site, topics) => byTopic(topics, isQueue, ({ name }) => delayedJobs(site, name, true)),
@@ -168,6 +172,18 @@ async function describeQueue({ client }: Site, queue: string, group: string): Pr
     return [delivery?.partition, delivery?.offset, delivery?.attempt, putAtMs, contentOf(job)]
   })
   return { ready, taken, delayed, scheduled, dead, open }
+}
+
+async function queueControls({ client }: Site, queue: string, group: string): Promise<unknown> {
+  const { paused, rateLimit, bindings } = (await client.call(QueuesService.describeQueue, { queue, group })).controls!
+  return {
+    paused,
+    rateLimit: [rateLimit?.max, rateLimit?.periodMs],
+    bindings: bindings!.map(({ keyPattern, headers }) => [
+      keyPattern,
+      headers!.map(({ key, value }) => [key, value ? Buffer.from(value).toString('hex') : null]),
+    ]),
+  }
 }
 
 /** With their due times, which only this call reveals. {@link observeJobs} shows what becomes of them. */

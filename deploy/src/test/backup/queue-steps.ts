@@ -1,6 +1,6 @@
 /** Steps of a random history that change queues. No lock, delay or retry ends while the history runs. */
 import assert from 'node:assert/strict'
-import { QueuesService, type stratalog } from '@stratalog/proto'
+import { QueueAdminService, QueuesService, type stratalog } from '@stratalog/proto'
 import { groupsOf, type History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { eventually } from './site.ts'
 
@@ -67,6 +67,20 @@ export async function changeQueue(history: History): Promise<void> {
   }
   const outcomes = [{ done: true }, { done: true }, { retry: { delayMs: 20 * HOUR_MS } }, null]
   await work(history, queue, group, () => history.pick(outcomes))
+}
+
+/** The rate limit is never reached. */
+export async function changeQueueControls(history: History): Promise<void> {
+  const queue = await someQueue(history)
+  const headers = [{ key: 'trace' }, { key: 'region', value: history.pick([Buffer.of(0xff, 0), Buffer.alloc(0)]) }]
+  const bindings = [{ keyPattern: history.pick(['ann', '*', '#']) }, { headers }]
+  await history.site.client.call(QueueAdminService.alterQueue, {
+    queue,
+    group: history.pick(groupsOf(queue)),
+    paused: history.chance(0.3),
+    rateLimit: { max: history.pick([0, 5000, 9000]), periodMs: history.pick([1000, HOUR_MS]) },
+    bindings: { bindings: bindings.slice(0, history.between(0, 2)) },
+  })
 }
 
 /** Fails jobs, and sometimes works on the dead letters. */

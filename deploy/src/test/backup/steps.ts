@@ -2,7 +2,7 @@
 import type { StateKind } from '@stratalog/proto'
 import { changeClassicGroup, changeConsumerGroup, changeShareGroup } from './group-steps.ts'
 import { type History, PASSWORDS, PLAIN_TOPICS, USERS } from './history.ts'
-import { addDeadLetters, changeDelayedJobs, changeQueue, changeSchedule } from './queue-steps.ts'
+import { addDeadLetters, changeDelayedJobs, changeQueue, changeQueueControls, changeSchedule } from './queue-steps.ts'
 import { changeCompactedTopic, changeTopic, runTransaction } from './topic-steps.ts'
 
 export const STEPS: Readonly<Record<StateKind, (history: History) => Promise<void>>> = {
@@ -13,6 +13,7 @@ export const STEPS: Readonly<Record<StateKind, (history: History) => Promise<voi
   'classic-group': changeClassicGroup,
   'share-group': changeShareGroup,
   queue: changeQueue,
+  'queue-controls': changeQueueControls,
   'dead-letter': addDeadLetters,
   'delayed-job': changeDelayedJobs,
   schedule: changeSchedule,

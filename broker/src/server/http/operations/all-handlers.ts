@@ -8,6 +8,7 @@ import { clusterHandlers } from './cluster.ts'
 import { groupHandlers } from './groups.ts'
 import { historyHandlers } from './history.ts'
 import { metricsHandlers } from './metrics.ts'
+import { queueControlHandlers } from './queue-controls.ts'
 import { queueHandlers } from './queues.ts'
 import { recordHandlers } from './records.ts'
 import { sessionHandlers } from './session.ts'
@@ -25,6 +26,7 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...historyHandlers(options),
     ...metricsHandlers(options),
     ...groupHandlers(options),
+    ...queueControlHandlers(options),
     ...queueHandlers(options),
     ...recordHandlers(options),
     ...sessionHandlers(options),

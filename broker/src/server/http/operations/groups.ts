@@ -2,6 +2,7 @@
 import type { Group, GroupDetails, GroupsOperations, Stall } from '@stratalog/proto/http-api'
 import type { GroupDetails as Details } from '../../../service/group-descriptions.ts'
 import type { GroupProgress } from '../../../service/group-progress.ts'
+import { QUEUE_PROTOCOL } from '../../../service/queues/queue-groups.ts'
 import { apiErrorOf } from '../error-answer.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import { readResetTarget } from './groups/reset-target.ts'
@@ -48,6 +49,7 @@ export function groupAsJson(progress: GroupProgress): Group {
     state,
     memberCount,
     topics: topics.map(({ topic }) => topic),
+    queues: progress.isForQueues ? topics.map(({ topic }) => topic) : [],
     lagRecords,
     lagMs: whole(lagMs),
     stall: longest === undefined ? null : stallAsJson(longest),
@@ -70,6 +72,8 @@ function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): Group
     members: members.map(({ memberId, instanceId, clientId, address, silentMs }) => {
       return { memberId, instanceId, clientId, address, silentMs: Math.round(silentMs) }
     }),
+    queues: details.protocolType === QUEUE_PROTOCOL ? [...new Set(partitions.map(({ topic }) => topic))] : [],
+    workerCount: details.workerCount,
     partitions: partitions.map((each) => ({
       topic: each.topic,
       partition: each.partition,

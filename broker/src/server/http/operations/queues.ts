@@ -7,6 +7,7 @@ import type { Delivery, JobResult } from '../../../service/queues/queue-messages
 import { whileAuthorized } from '../../../service/request-context.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
+import { controlsAsJson } from './queue-controls.ts'
 import { recordAsJson } from './records/record-json.ts'
 import { withTrace } from './records/trace-headers.ts'
 
@@ -45,6 +46,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
       return {
         ...{ queue, group: group === '' ? queue : group, readyCount: ready, takenCount: taken, delayedCount: delayed },
         ...{ scheduledCount: scheduled, deadCount: dead, oldestAtMs, waitingWorkerCount: waitingWorkers },
+        controls: controlsAsJson(state.controls),
       }
     },
     putJob: async (call, { queue, key, priority, delayMs, id, ...times }) => {

@@ -1,0 +1,67 @@
+/** Requests about the pause, rate limit and bindings of a group on a queue, while this broker coordinates the group. */
+import { StratalogError } from '@stratalog/proto'
+import { featureRefusal } from '../../config/feature-levels.ts'
+import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
+import { type ControlsChange, checkControls, hasControls, sameControls } from './group-controls.ts'
+import { checkGroupId } from './group-limits.ts'
+import type { GroupTable } from './group-table.ts'
+import type { Result } from './group-types.ts'
+import type { PendingRecords } from './pending-records.ts'
+import { refuseReaders } from './queue-requests.ts'
+
+export class ControlRequests {
+  readonly #table: GroupTable
+
+  constructor(table: GroupTable) {
+    this.#table = table
+  }
+
+  /** The group need not exist. */
+  of(groupId: string, topicId: string): GroupControls {
+    return this.#table.groups.get(groupId)?.queues.controls(topicId) ?? NO_CONTROLS
+  }
+
+  /** @returns the controls afterwards. Errors: INVALID_GROUP_ID; those of {@link changeControls}. */
+  alter(groupId: string, topicId: string, change: ControlsChange, nowMs: number): Result<GroupControls> {
+    const group = this.#table.groups.get(groupId) ?? checkGroupId(groupId) ?? this.#table.create(groupId)
+    if (group instanceof StratalogError) return group
+    const pending = this.#table.pendingOf(group, nowMs)
+    return this.#table.finish(pending, changeControls(pending, topicId, change) ?? group.queues.controls(topicId))
+  }
+}
+
+/**
+ * A group that gets controls or sets its bindings begins with the queue, so that its jobs are kept until its first worker connects.
+ * A change without effect writes nothing.
+ *
+ * Errors: INVALID_REQUEST, also below the feature level; UNKNOWN_TOPIC_ID; INCONSISTENT_GROUP_PROTOCOL for a consumer group.
+ */
+export function changeControls(
+  pending: PendingRecords,
+  topicId: string,
+  change: ControlsChange,
+): StratalogError | null {
+  const { group, context } = pending
+  const { groupId, queues } = group
+  if (!context.features.allows('queue-controls')) return featureRefusal('queue-controls')
+  const topic = context.topics.byId.get(topicId)
+  if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
+  const refusal = checkControls(change) ?? refuseReaders(group)
+  if (refusal !== null) return refusal
+  const former = queues.controls(topicId)
+  const controls = { ...former, ...change }
+  if (!queues.hasTopic(topicId) && (hasControls(controls) || change.bindings !== undefined)) {
+    for (let partition = 0; partition < topic.partitionCount; partition++) {
+      pending.put({ type: 'queue-end', groupId, topicId, partition, value: { endOffset: 0 } })
+    }
+  }
+  if (sameControls(former, controls)) return null
+  pending.put({ type: 'queue-controls', groupId, topicId, value: hasControls(controls) ? controls : null })
+  pending.events.push(`group ${groupId} on queue ${topic.name}: ${summaryOf(controls)}`)
+  return null
+}
+
+function summaryOf({ isPaused, rateLimit, bindings }: GroupControls): string {
+  const rate = rateLimit === null ? 'none' : `${rateLimit.max} per ${rateLimit.periodMs} ms`
+  return `${isPaused ? 'paused' : 'running'}, rate limit: ${rate}, bindings: ${bindings.length}`
+}

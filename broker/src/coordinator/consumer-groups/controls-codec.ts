@@ -1,0 +1,26 @@
+/** The controls of a group as protobuf messages, which records, backups, clients and peers share. */
+import type { stratalog } from '@stratalog/proto'
+import type { GroupControls } from '../queues/queue-types.ts'
+
+type ControlsMessage = stratalog.v1.QueueControls.$Properties
+
+export function controlsMessage({ isPaused, rateLimit, bindings }: GroupControls): ControlsMessage {
+  return {
+    paused: isPaused,
+    rateLimit,
+    bindings: bindings.map(({ keyPattern, headers }) => ({ keyPattern, headers: [...headers] })),
+  }
+}
+
+/** Copies the header values, which outlive the message. Checks no limits. */
+export function controlsOf(message: ControlsMessage | null | undefined): GroupControls {
+  const { paused, rateLimit, bindings } = message ?? {}
+  return {
+    isPaused: paused ?? false,
+    rateLimit: rateLimit?.max ? { max: rateLimit.max, periodMs: rateLimit.periodMs ?? 0 } : null,
+    bindings: (bindings ?? []).map(({ keyPattern, headers }) => ({
+      keyPattern: keyPattern ?? '',
+      headers: (headers ?? []).map(({ key, value }) => ({ key: key ?? '', value: value ? Buffer.from(value) : null })),
+    })),
+  }
+}

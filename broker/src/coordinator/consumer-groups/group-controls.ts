@@ -1,0 +1,72 @@
+/** The limits of a group's controls on a queue: pause, rate limit and bindings. Errors name the field and the limit. */
+import { StratalogError } from '@stratalog/proto'
+import { type Binding, PATTERN_WORDS_MAX } from '../queues/bindings.ts'
+import type { GroupControls } from '../queues/queue-types.ts'
+
+/** Missing fields keep their values. */
+export type ControlsChange = Partial<GroupControls>
+
+const RATE_MAX = 1_000_000_000
+const PERIOD_MS_MAX = 24 * 3_600_000
+const BINDINGS_MAX = 100
+const PATTERN_BYTES_MAX = 255
+const HEADERS_MAX = 16
+/** Of all bindings together. */
+const BINDING_BYTES_MAX = 64 * 1024
+
+/** Null if the change is within the limits, else INVALID_REQUEST. */
+export function checkControls({ rateLimit, bindings = [] }: ControlsChange): StratalogError | null {
+  const errors = [
+    rateLimit && checkRange('rate_limit', 'rate_limit.max', rateLimit.max, 1, RATE_MAX),
+    rateLimit && checkRange('rate_limit', 'rate_limit.period_ms', rateLimit.periodMs, 1, PERIOD_MS_MAX),
+    checkRange('bindings', 'the number of bindings', bindings.length, 0, BINDINGS_MAX),
+    ...bindings.slice(0, BINDINGS_MAX).map(checkBinding),
+    checkRange('bindings', 'the size of all bindings in bytes', bindingBytes(bindings), 0, BINDING_BYTES_MAX),
+  ]
+  return errors.find(Boolean) ?? null
+}
+
+/** Whether they differ from those of a new group. */
+export function hasControls({ isPaused, rateLimit, bindings }: GroupControls): boolean {
+  return isPaused || rateLimit !== null || bindings.length > 0
+}
+
+export function sameControls(left: GroupControls, right: GroupControls): boolean {
+  const isSameRate =
+    left.rateLimit?.max === right.rateLimit?.max && left.rateLimit?.periodMs === right.rateLimit?.periodMs
+  return left.isPaused === right.isPaused && isSameRate && textOf(left.bindings) === textOf(right.bindings)
+}
+
+export function bindingBytes(bindings: readonly Binding[]): number {
+  let bytes = 0
+  for (const { keyPattern, headers } of bindings) {
+    bytes += Buffer.byteLength(keyPattern)
+    for (const { key, value } of headers) bytes += Buffer.byteLength(key) + (value?.length ?? 0)
+  }
+  return bytes
+}
+
+function textOf(bindings: readonly Binding[]): string {
+  return JSON.stringify(
+    bindings.map(({ keyPattern, headers }) => [
+      keyPattern,
+      headers.map(({ key, value }) => [key, value?.toString('hex')]),
+    ]),
+  )
+}
+
+function checkBinding({ keyPattern, headers }: Binding, index: number): StratalogError | null {
+  const check = (what: string, value: number, min: number, max: number): StratalogError | null =>
+    checkRange('bindings', `${what} of bindings[${index}]`, value, min, max)
+  return (
+    check('the size in bytes of the key pattern', Buffer.byteLength(keyPattern), 0, PATTERN_BYTES_MAX) ??
+    check('the number of words in the key pattern', keyPattern.split('.').length, 1, PATTERN_WORDS_MAX) ??
+    check('the number of headers', headers.length, 0, HEADERS_MAX)
+  )
+}
+
+function checkRange(field: string, what: string, value: number, min: number, max: number): StratalogError | null {
+  if (Number.isInteger(value) && value >= min && value <= max) return null
+  const text = `${what} is ${value}; it must be ${min} to ${max}`
+  return new StratalogError('INVALID_REQUEST', text, { metadata: { field, limit: String(max) } })
+}

@@ -1,0 +1,74 @@
+/** The position of a group in the partitions of a queue, from which its backlog is computed. */
+import type { GroupControls } from '../queues/queue-types.ts'
+import type { Group } from './group.ts'
+import type { QueueProgress } from './group-queues.ts'
+import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'
+
+/** Counts the open jobs: those below `nextOffset` that are unfinished. */
+export interface PartitionPosition {
+  /** The first offset that was never dispatched. */
+  readonly nextOffset: number
+  /** Null without open jobs. */
+  readonly firstOpenOffset: number | null
+  readonly ready: number
+  readonly taken: number
+  /** Waiting for their retry backoff. */
+  readonly delayed: number
+}
+
+export interface QueuePosition {
+  readonly groupId: string
+  readonly topic: TopicSummary
+  readonly controls: GroupControls
+  /** By partition. */
+  readonly partitions: readonly PartitionPosition[]
+}
+
+interface OpenJobState {
+  readonly offset: number
+  readonly isTaken: boolean
+  /** For a job that is not taken: the earliest time of its delivery; Infinity while it waits for another job. */
+  readonly deadlineMs: number
+}
+
+/** Of a partition that a group has not begun with. */
+export const START_POSITION: PartitionPosition = {
+  nextOffset: 0,
+  firstOpenOffset: null,
+  ready: 0,
+  taken: 0,
+  delayed: 0,
+}
+
+/** O(open jobs). */
+export function partitionPosition(nextOffset: number, open: Iterable<OpenJobState>, nowMs: number): PartitionPosition {
+  const counts = { ready: 0, taken: 0, delayed: 0 }
+  let firstOpenOffset: number | null = null
+  for (const { offset, isTaken, deadlineMs } of open) {
+    firstOpenOffset = Math.min(firstOpenOffset ?? offset, offset)
+    if (isTaken) counts.taken++
+    else if (deadlineMs > nowMs && Number.isFinite(deadlineMs)) counts.delayed++
+    else counts.ready++
+  }
+  return { nextOffset, firstOpenOffset, ...counts }
+}
+
+/** As its records have them, which do not show deliveries in flight. */
+export function storedPositions({ groupId, queues }: Group, topics: TopicCatalog, nowMs: number): QueuePosition[] {
+  return [...new Set(queues.topicIds())].flatMap((topicId) => {
+    const topic = topics.byId.get(topicId)
+    if (topic === undefined) return []
+    const partitions = Array.from({ length: topic.partitionCount }, (_, partition) => {
+      return storedPosition(queues.get(topicId, partition), nowMs)
+    })
+    return [{ groupId, topic, controls: queues.controls(topicId), partitions }]
+  })
+}
+
+function storedPosition(progress: QueueProgress | null, nowMs: number): PartitionPosition {
+  if (progress === null || progress.endOffset === null) return START_POSITION
+  const { endOffset, pages } = progress
+  const open = [...pages.values()].flat().filter(({ offset }) => offset < endOffset)
+  const states = open.map(({ offset, notBeforeMs }) => ({ offset, isTaken: false, deadlineMs: notBeforeMs }))
+  return partitionPosition(endOffset, states, nowMs)
+}

@@ -1,0 +1,43 @@
+/** The queue groups that this broker reports. Those with the oldest jobs have series of their own, the others are summed up. */
+import { DEAD_SUFFIX } from '@stratalog/proto'
+import { type Backlog, type JobCounts, oldestAgeMs, totalCounts, unfinishedCount } from '../queues/backlog.ts'
+import { isDeadLetterQueue } from '../queues/dead-letters.ts'
+import { type Reading, reading } from './reading.ts'
+import { REST } from './topic-counters.ts'
+
+const STATES = ['ready', 'taken', 'delayed'] as const
+
+/** @param pairsMax pairs of queue and group with series of their own, and likewise queues with a series for their dead letters. */
+export function* queueReadings(backlogs: readonly Backlog[], pairsMax: number, nowMs: number): Generator<Reading> {
+  const isDeadLetters = ({ queue, groupId }: Backlog): boolean => isDeadLetterQueue(queue) && groupId === queue
+  const oldestOf = ({ counts }: Backlog): number => counts?.oldestAtMs ?? Number.MAX_SAFE_INTEGER
+  const groups = backlogs.filter((each) => !isDeadLetters(each)).sort((a, b) => oldestOf(a) - oldestOf(b))
+  for (const each of groups.slice(0, pairsMax)) yield* groupReadings(each.queue, each.groupId, [each], nowMs)
+  if (groups.length > pairsMax) yield* groupReadings(REST, REST, groups.slice(pairsMax), nowMs)
+  yield* deadLetterReadings(backlogs.filter(isDeadLetters), pairsMax)
+}
+
+function* groupReadings(queue: string, group: string, backlogs: readonly Backlog[], nowMs: number): Generator<Reading> {
+  const labels = { queue, group }
+  const workerCount = backlogs.reduce((sum, each) => sum + each.workerCount, 0)
+  yield reading('stratalog_queue_workers', workerCount, labels)
+  yield reading('stratalog_queue_paused', Number(backlogs.every(({ isPaused }) => isPaused)), labels)
+  const known: readonly JobCounts[] = backlogs.flatMap(({ counts }) => counts ?? [])
+  if (known.length === 0) return
+  const total = totalCounts(known)
+  for (const state of STATES) yield reading('stratalog_queue_jobs', total[state], { queue, group, state })
+  const ageMs = oldestAgeMs(total, nowMs)
+  if (ageMs !== null) yield reading('stratalog_queue_oldest_job_seconds', ageMs / 1000, labels)
+}
+
+function* deadLetterReadings(backlogs: readonly Backlog[], queuesMax: number): Generator<Reading> {
+  const queues = backlogs
+    .flatMap(({ queue, counts }) => (counts === null ? [] : [{ queue, count: unfinishedCount(counts) }]))
+    .sort((a, b) => b.count - a.count)
+  for (const { queue, count } of queues.slice(0, queuesMax)) {
+    yield reading('stratalog_queue_dead_letters', count, { queue: queue.slice(0, -DEAD_SUFFIX.length) })
+  }
+  if (queues.length <= queuesMax) return
+  const restCount = queues.slice(queuesMax).reduce((sum, { count }) => sum + count, 0)
+  yield reading('stratalog_queue_dead_letters', restCount, { queue: REST })
+}

@@ -1,0 +1,74 @@
+/**
+ * Computes backlogs from the positions of groups and the ends of their partitions. Opens no queue and writes nothing, so the result does not
+ * depend on a worker being connected.
+ */
+import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
+import type { PartitionPosition, QueuePosition } from '../../coordinator/consumer-groups/queue-positions.ts'
+import { type Backlog, type DetailedBacklog, type PartitionBacklog, totalCounts } from './backlog.ts'
+import type { FreshCount, FreshJobs, FreshRange } from './fresh-jobs.ts'
+
+export type GroupOnQueue = QueuePosition & Pick<Backlog, 'hasBegun' | 'workerCount' | 'waitingWorkerCount'>
+
+export interface BacklogReaderOptions {
+  readonly positions: Pick<LogPositions, 'ask'>
+  readonly freshJobs: Pick<FreshJobs, 'count'>
+}
+
+/** One request to each leader, in addition to the reads of {@link FreshJobs}. */
+export async function readBacklogs(
+  { positions, freshJobs }: BacklogReaderOptions,
+  groups: readonly GroupOnQueue[],
+): Promise<readonly DetailedBacklog[]> {
+  const cells = groups.flatMap((group) =>
+    group.partitions.map((position, partition) => ({ group, partition, position })),
+  )
+  const logs = await positions.ask(
+    cells.map(({ group, partition, position }) => {
+      return { topicId: group.topic.topicId, partition, offset: position.firstOpenOffset, timestampMs: null }
+    }),
+  )
+  const ranges = cells.map(({ group: { groupId, topic, controls }, partition, position }, i): FreshRange => {
+    const { logStartOffset = 0, visibleEnd = 0 } = logs[i] ?? {}
+    const startOffset = Math.max(position.nextOffset, logStartOffset)
+    return { groupId, topic, partition, bindings: controls.bindings, startOffset, endOffset: visibleEnd }
+  })
+  const fresh = await freshJobs.count(ranges)
+  let next = 0
+  return groups.map(
+    ({ groupId, topic, controls, partitions: byPartition, hasBegun, workerCount, waitingWorkerCount }) => {
+      const partitions = byPartition.map((position) => {
+        const i = next++
+        const log = logs[i] ?? null
+        return log === null ? null : partitionBacklog(position, log, fresh[i]!)
+      })
+      const known = partitions.filter((each) => each !== null)
+      return {
+        queue: topic.name,
+        topicId: topic.topicId,
+        groupId,
+        hasBegun,
+        isPaused: controls.isPaused,
+        workerCount,
+        waitingWorkerCount,
+        counts: known.length < partitions.length ? null : totalCounts(known),
+        partitions,
+      }
+    },
+  )
+}
+
+function partitionBacklog(position: PartitionPosition, log: LogPosition, fresh: FreshCount): PartitionBacklog {
+  const { nextOffset, firstOpenOffset, ready, taken, delayed } = position
+  const { logStartOffset, visibleEnd, recordTimestampMs } = log
+  const freshStart = fresh.count === 0 ? visibleEnd : Math.max(nextOffset, logStartOffset)
+  return {
+    ready: ready + fresh.count,
+    taken,
+    delayed,
+    oldestAtMs: recordTimestampMs ?? fresh.first?.timestampMs ?? null,
+    firstUnfinishedOffset: firstOpenOffset ?? fresh.first?.offset ?? freshStart,
+    logStartOffset,
+    endOffset: visibleEnd,
+    hasForeignJobNext: fresh.startsWithForeignJob,
+  }
+}

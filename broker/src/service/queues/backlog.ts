@@ -1,0 +1,60 @@
+/** The backlog of a group on a queue: its unfinished jobs, for operators. */
+
+export interface JobCounts {
+  /** Waiting for a worker, or for an earlier job of their key. */
+  readonly ready: number
+  readonly taken: number
+  /** Waiting for their retry backoff. */
+  readonly delayed: number
+  /** When the first unfinished job was put, ms since 1970; null if there is none, or its time is unknown. */
+  readonly oldestAtMs: number | null
+}
+
+export interface Backlog {
+  readonly queue: string
+  readonly groupId: string
+  /** False for a queue's own group before its first worker: the jobs are kept for it, although it does not exist yet. */
+  readonly hasBegun: boolean
+  readonly isPaused: boolean
+  /** Open streams and waiting requests. */
+  readonly workerCount: number
+  readonly waitingWorkerCount: number
+  /** Null while the leader of a partition is unavailable. */
+  readonly counts: JobCounts | null
+}
+
+export interface PartitionBacklog extends JobCounts {
+  /** All jobs of the group below it are finished. */
+  readonly firstUnfinishedOffset: number
+  readonly logStartOffset: number
+  readonly endOffset: number
+  /** Whether the next record to dispatch is not for the group. */
+  readonly hasForeignJobNext: boolean
+}
+
+export interface DetailedBacklog extends Backlog {
+  readonly topicId: string
+  /** By partition; null where the leader is unavailable. */
+  readonly partitions: readonly (PartitionBacklog | null)[]
+}
+
+export function unfinishedCount({ ready, taken, delayed }: JobCounts): number {
+  return ready + taken + delayed
+}
+
+/** 0 without unfinished jobs; null if it is unknown. */
+export function oldestAgeMs(counts: JobCounts, nowMs: number): number | null {
+  if (unfinishedCount(counts) === 0) return 0
+  return counts.oldestAtMs === null ? null : Math.max(0, nowMs - counts.oldestAtMs)
+}
+
+export function totalCounts(all: readonly JobCounts[]): JobCounts {
+  const total = { ready: 0, taken: 0, delayed: 0, oldestAtMs: null as number | null }
+  for (const { ready, taken, delayed, oldestAtMs } of all) {
+    total.ready += ready
+    total.taken += taken
+    total.delayed += delayed
+    if (oldestAtMs !== null) total.oldestAtMs = Math.min(total.oldestAtMs ?? oldestAtMs, oldestAtMs)
+  }
+  return total
+}

@@ -1,0 +1,160 @@
+/**
+ * Counts the fresh jobs of a group: those that were never dispatched. Offsets alone do not give that number, because control batches,
+ * aborted transactions and jobs for other groups have offsets too.
+ *
+ * The first records are read, and each offset beyond them counts as a job. A scan is reused until the group moves, so a queue that is empty or
+ * stalled costs no read.
+ */
+import { isStratalogError, JOB_HEADERS } from '@stratalog/proto'
+import { compileBindings } from '../../coordinator/queues/bindings.ts'
+import type { GroupControls, JobContent } from '../../coordinator/queues/queue-types.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
+
+export interface FreshRange {
+  readonly groupId: string
+  readonly topic: QueueTopic
+  readonly partition: number
+  readonly bindings: GroupControls['bindings']
+  readonly startOffset: number
+  readonly endOffset: number
+}
+
+export interface FreshCount {
+  /** An upper bound if the range was not read to its end. */
+  readonly count: number
+  /** Null if no job of the group was read. */
+  readonly first: { readonly offset: number; readonly timestampMs: number } | null
+  /** Whether the range starts with a job that is not for the group. */
+  readonly startsWithForeignJob: boolean
+}
+
+interface Scan {
+  readonly startOffset: number
+  readonly bindings: GroupControls['bindings']
+  /** Monotonic time of its last read. */
+  readAtMs: number
+  usedAtMs: number
+  endOffset: number
+  jobCount: number
+  first: FreshCount['first']
+  startsWithForeignJob: boolean
+}
+
+export interface FreshJobsOptions {
+  readonly read: ReadRecords
+  readonly clock: Clock
+}
+
+/** A scan ends with this many jobs of the group. */
+const JOB_COUNT_MAX = 1000
+/** Limits of one call. Ranges that it does not reach come first in the next. */
+const READS_MAX = 256
+const READS_PER_RANGE_MAX = 16
+const READ_MS_MAX = 2000
+const CONCURRENT_READS = 4
+const UNUSED_MS_MAX = 10 * 60_000
+
+export class FreshJobs {
+  readonly #options: FreshJobsOptions
+  /** By topic id, partition and group. */
+  readonly #scans = new Map<string, Scan>()
+
+  constructor(options: FreshJobsOptions) {
+    this.#options = options
+  }
+
+  /** One count for each range, in their order. */
+  async count(ranges: readonly FreshRange[]): Promise<readonly FreshCount[]> {
+    const scans = ranges.map((range) => ({ range, scan: this.#scanOf(range) }))
+    const pending = scans.filter(needsRead).sort((a, b) => a.scan.readAtMs - b.scan.readAtMs)
+    if (pending.length > 0) await this.#readAll(pending)
+    return scans.map(({ range, scan: { jobCount, endOffset, first, startsWithForeignJob } }) => {
+      return { count: jobCount + Math.max(0, range.endOffset - endOffset), first, startsWithForeignJob }
+    })
+  }
+
+  /** Drops the scans of groups and topics that are gone. To be called periodically. */
+  prune(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    for (const [key, { usedAtMs }] of this.#scans) if (nowMs - usedAtMs > UNUSED_MS_MAX) this.#scans.delete(key)
+  }
+
+  #scanOf({ groupId, topic, partition, bindings, startOffset }: FreshRange): Scan {
+    const key = `${topic.topicId}/${partition}/${groupId}`
+    const usedAtMs = this.#options.clock.monotonicMs()
+    const former = this.#scans.get(key)
+    if (former?.startOffset === startOffset && former.bindings === bindings) return Object.assign(former, { usedAtMs })
+    const scan = {
+      startOffset,
+      bindings,
+      readAtMs: former?.readAtMs ?? 0,
+      usedAtMs,
+      endOffset: startOffset,
+      jobCount: 0,
+      first: null,
+      startsWithForeignJob: false,
+    }
+    this.#scans.set(key, scan)
+    return scan
+  }
+
+  async #readAll(pending: readonly RangeScan[]): Promise<void> {
+    const deadline = new AbortController()
+    const cancel = this.#options.clock.schedule(READ_MS_MAX, () => deadline.abort())
+    let readCount = 0
+    try {
+      await runBounded(pending, CONCURRENT_READS, async (each) => {
+        for (let i = 0; i < READS_PER_RANGE_MAX && needsRead(each); i++) {
+          if (deadline.signal.aborted || ++readCount > READS_MAX || !(await this.#read(each, deadline.signal))) return
+        }
+      })
+    } finally {
+      cancel()
+    }
+  }
+
+  /** @returns whether the scan has advanced. */
+  async #read({ range, scan }: RangeScan, signal: AbortSignal): Promise<boolean> {
+    const { read, clock } = this.#options
+    const { groupId, topic, partition, bindings } = range
+    const fromOffset = scan.endOffset
+    const positions = new Array<number>(topic.partitionCount).fill(fromOffset)
+    scan.readAtMs = clock.monotonicMs()
+    const [result] = await new JobReader({ topic, read, clock }, signal)
+      .read([partition], positions, { count: JOB_COUNT_MAX, waitMs: 0 })
+      .catch((error: unknown) => {
+        if (!isStratalogError(error) && !signal.aborted) throw error
+        return []
+      })
+    // A concurrent call has counted these jobs.
+    if (scan.endOffset !== fromOffset) return true
+    if (result === undefined || result.error !== null || result.nextOffset <= fromOffset) return false
+    const isBound = compileBindings(bindings)
+    for (const { offset, content } of result.jobs) {
+      if (offset < fromOffset) continue
+      if (isForGroup(content, groupId, isBound)) {
+        scan.jobCount++
+        scan.first ??= { offset, timestampMs: content.timestampMs }
+      } else if (scan.first === null) scan.startsWithForeignJob = true
+    }
+    scan.endOffset = result.nextOffset
+    return true
+  }
+}
+
+interface RangeScan {
+  readonly range: FreshRange
+  readonly scan: Scan
+}
+
+/** Without bindings, the offsets beyond the first jobs are a good estimate. */
+function needsRead({ range, scan }: RangeScan): boolean {
+  return scan.endOffset < range.endOffset && (scan.jobCount < JOB_COUNT_MAX || range.bindings.length > 0)
+}
+
+function isForGroup(content: JobContent, groupId: string, isBound: (content: JobContent) => boolean): boolean {
+  const only = content.headers.find(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString()
+  return only === undefined ? isBound(content) : only === groupId
+}

@@ -1,0 +1,56 @@
+/** The queues that are open on this broker. Keeps them in step with changes to the records of their groups. */
+import { StratalogError } from '@stratalog/proto'
+import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
+import type { GroupRecord } from '../../coordinator/consumer-groups/group-records.ts'
+import { NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
+import type { Queue } from './queue.ts'
+
+export class OpenQueues {
+  /** By coordinator term, then by topic id and group. */
+  readonly #queues = new Map<ActiveCoordinator, Map<string, Queue>>()
+
+  /** Applies the group's controls to a queue that was just opened, now and whenever they change. @returns the queue. */
+  add(active: ActiveCoordinator, groupId: string, topicId: string, queue: Queue): Queue {
+    let queues = this.#queues.get(active)
+    if (queues === undefined) {
+      queues = new Map()
+      this.#queues.set(active, queues)
+      active.onCommand((records) => {
+        for (const record of records) this.#follow(active, record)
+      })
+    }
+    queues.set(keyOf(groupId, topicId), queue)
+    queue.setControls(active.controlsOf(groupId, topicId))
+    return queue
+  }
+
+  /** Null unless it is open. */
+  find(active: ActiveCoordinator, groupId: string, topicId: string): Queue | null {
+    const queue = this.#queues.get(active)?.get(keyOf(groupId, topicId))
+    return queue === undefined || queue.isClosed ? null : queue
+  }
+
+  /** Releases closed queues. To be called periodically. */
+  prune(): void {
+    for (const [active, queues] of this.#queues) {
+      for (const [key, { isClosed }] of queues) if (isClosed) queues.delete(key)
+      if (active.isOver) this.#queues.delete(active)
+    }
+  }
+
+  #follow(active: ActiveCoordinator, record: GroupRecord): void {
+    if (record.type === 'queue-end' && record.value === null) {
+      // Otherwise it would continue from the progress in its memory, and store only a part of it again.
+      const error = new StratalogError('NOT_COORDINATOR', `the progress of group ${record.groupId} was deleted`)
+      this.find(active, record.groupId, record.topicId)?.close(error)
+    } else if (record.type === 'queue-controls') {
+      const queue = this.find(active, record.groupId, record.topicId)
+      // A group that is being deleted must not receive the jobs that its controls held back.
+      if (active.hasBegunWith(record.groupId, record.topicId)) queue?.setControls(record.value ?? NO_CONTROLS)
+    }
+  }
+}
+
+function keyOf(groupId: string, topicId: string): string {
+  return `${topicId}/${groupId}`
+}

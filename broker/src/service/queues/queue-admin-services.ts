@@ -1,0 +1,67 @@
+/** The services with which operators observe and control queues, and their periodic work. */
+import { isStratalogError } from '@stratalog/proto'
+import type { EventLog } from '../../runtime/event-log.ts'
+import { FreshJobs, type FreshJobsOptions } from './fresh-jobs.ts'
+import type { OpenQueues } from './open-queues.ts'
+import { QueueBacklogs, type QueueBacklogsOptions } from './queue-backlogs.ts'
+import { QueueControlsApi, type QueueControlsOptions } from './queue-controls-api.ts'
+import type { QueueHost } from './queue-host.ts'
+import { QueueList, type QueueListOptions } from './queue-list.ts'
+
+export type QueueAdminOptions = FreshJobsOptions &
+  QueueControlsOptions &
+  Omit<QueueBacklogsOptions, 'freshJobs'> &
+  Omit<QueueListOptions, 'backlogs'> & {
+    readonly openQueues: OpenQueues
+    readonly host: Pick<QueueHost, 'openToWork'>
+    readonly logger: EventLog
+  }
+
+const SWEEP_MS = 5000
+
+export class QueueAdminServices {
+  readonly controls: QueueControlsApi
+  readonly list: QueueList
+  readonly backlogs: QueueBacklogs
+  readonly #options: QueueAdminOptions
+  readonly #stopSweeping: () => void
+  #isAdvancing = false
+
+  constructor(options: QueueAdminOptions) {
+    const freshJobs = new FreshJobs(options)
+    this.#options = options
+    this.controls = new QueueControlsApi(options)
+    this.backlogs = new QueueBacklogs({ ...options, freshJobs })
+    this.list = new QueueList({ ...options, backlogs: this.backlogs })
+    this.#stopSweeping = options.clock.every(SWEEP_MS, () => {
+      options.openQueues.prune()
+      freshJobs.prune()
+      void this.#advanceBoundGroups()
+    })
+  }
+
+  close(): void {
+    this.#stopSweeping()
+  }
+
+  /** Only an open queue moves past the jobs that its bindings exclude. Without a worker, a bound group would keep them from being deleted. */
+  async #advanceBoundGroups(): Promise<void> {
+    if (this.#isAdvancing) return
+    const { host, logger } = this.#options
+    const report = (err: unknown): void => {
+      // The next sweep repeats it.
+      if (!isStratalogError(err)) logger.warn({ err }, 'a bound group could not skip the jobs of other groups')
+    }
+    this.#isAdvancing = true
+    try {
+      const backlogs = await this.backlogs.ofBoundGroups()
+      for (const { queue, groupId, partitions } of backlogs) {
+        if (partitions.some((each) => each?.hasForeignJobNext)) await host.openToWork({ queue, groupId }).catch(report)
+      }
+    } catch (error) {
+      report(error)
+    } finally {
+      this.#isAdvancing = false
+    }
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * The backlogs that this broker reports: those of the groups that it coordinates, including the own group of a queue that has no worker yet.
+ *
+ * Invariant: each pair of queue and group is reported by one broker. Until the offsets topic exists there are no coordinators, and the
+ * leader of the queue's first partition reports it.
+ */
+import { DEAD_SUFFIX } from '@stratalog/proto'
+import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
+import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
+import { type QueuePosition, START_POSITION } from '../../coordinator/consumer-groups/queue-positions.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import { NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import { GatheredRuns } from '../../runtime/gathered-runs.ts'
+import type { GroupLocator } from '../group-locator.ts'
+import type { DetailedBacklog } from './backlog.ts'
+import { type BacklogReaderOptions, type GroupOnQueue, readBacklogs } from './backlog-reader.ts'
+import { QUEUE_BACKLOGS, WORKED_TOPICS } from './controls-messages.ts'
+import type { DeadLetterAccess } from './dead-letter-access.ts'
+import { isDeadLetterQueue } from './dead-letters.ts'
+import type { OpenQueues } from './open-queues.ts'
+
+export interface QueueBacklogsOptions extends BacklogReaderOptions {
+  readonly brokerId: number
+  readonly image: () => MetadataImage
+  readonly cluster: Pick<PartitionLeaders, 'leaderOf'>
+  readonly coordinator: Pick<GroupCoordinator, 'actives' | 'activeOf' | 'activePartitions'>
+  readonly locator: Pick<GroupLocator, 'placeOf' | 'coordinatorsByPartition'>
+  readonly openQueues: Pick<OpenQueues, 'find'>
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
+  /** Members of a Kafka share group, which are no workers between two fetches. */
+  readonly shareMemberCount: (groupId: string) => number
+  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly clock: Clock
+}
+
+export class QueueBacklogs {
+  readonly #options: QueueBacklogsOptions
+  #latest: readonly DetailedBacklog[] = []
+  readonly #reads = new GatheredRuns(async () => {
+    const begun = this.#begun()
+    const awaited = await this.#awaited(begun, (topic) => this.#isReportedHere(topic))
+    this.#latest = await readBacklogs(this.#options, [...begun, ...awaited])
+  })
+
+  constructor(options: QueueBacklogsOptions) {
+    const { requests, coordinator, clock } = options
+    this.#options = options
+    requests.serve(QUEUE_BACKLOGS, async () => (await this.own()).map(({ partitions: _, ...backlog }) => backlog))
+    requests.serve(WORKED_TOPICS, () => {
+      const positions = [...coordinator.actives()].flatMap((active) => active.queuePositions(null, clock.nowMs()))
+      return [...new Set(positions.map(({ topic }) => topic.name))]
+    })
+  }
+
+  /** Not older than the call. Concurrent calls share one read. */
+  async own(): Promise<readonly DetailedBacklog[]> {
+    await this.#reads.run()
+    return this.#latest
+  }
+
+  /** Of all queues of a cluster that has no offsets topic, and therefore no group. */
+  async beforeFirstGroup(): Promise<readonly DetailedBacklog[]> {
+    return await readBacklogs(this.#options, await this.#awaited([], () => true))
+  }
+
+  /** Empty for a consumer group. Errors: those of the coordinator. */
+  async ofGroup(groupId: string): Promise<readonly DetailedBacklog[]> {
+    return await readBacklogs(this.#options, this.#positions(this.#options.coordinator.activeOf(groupId), groupId))
+  }
+
+  /** Of the groups with bindings that this broker coordinates. */
+  async ofBoundGroups(): Promise<readonly DetailedBacklog[]> {
+    const bound = this.#begun().filter(({ controls }) => controls.bindings.length > 0)
+    return await readBacklogs(this.#options, bound)
+  }
+
+  /** By group, for the groups that this broker coordinates. Does no I/O. */
+  workerCounts(): ReadonlyMap<string, number> {
+    const counts = new Map<string, number>()
+    for (const { groupId, workerCount } of this.#begun()) counts.set(groupId, (counts.get(groupId) ?? 0) + workerCount)
+    return counts
+  }
+
+  #begun(): GroupOnQueue[] {
+    return [...this.#options.coordinator.actives()].flatMap((active) => this.#positions(active, null))
+  }
+
+  /** An open queue is ahead of its records, and knows which jobs are taken. */
+  #positions(active: ActiveCoordinator, groupId: string | null): GroupOnQueue[] {
+    const { openQueues, shareMemberCount, clock } = this.#options
+    const counted = new Set<string>()
+    return active.queuePositions(groupId, clock.nowMs()).map((stored: QueuePosition) => {
+      const live = openQueues.find(active, stored.groupId, stored.topic.topicId)?.snapshot()
+      const memberCount = shareMemberCount(stored.groupId)
+      // The members of a share group are counted once, although they work on all of its topics.
+      const members = counted.has(stored.groupId) ? 0 : memberCount
+      counted.add(stored.groupId)
+      return {
+        ...stored,
+        partitions: stored.partitions.map((position, partition) => live?.partitions[partition] ?? position),
+        hasBegun: true,
+        workerCount: memberCount > 0 ? members : (live?.workerCount ?? 0),
+        waitingWorkerCount: live?.waitingWorkerCount ?? 0,
+      }
+    })
+  }
+
+  /** The own groups that have not begun, of the topics that keep their jobs for them. */
+  async #awaited(begun: readonly GroupOnQueue[], isMeant: (topic: TopicImage) => boolean): Promise<GroupOnQueue[]> {
+    const { image, deadLetterAccess } = this.#options
+    const withOwnGroup = new Set(begun.flatMap(({ groupId, topic }) => (groupId === topic.name ? [groupId] : [])))
+    let lookup: Promise<ReadonlySet<string>> | null = null
+    const isWorkedOn = async (name: string): Promise<boolean> => {
+      lookup ??= this.#workedTopics()
+      return (await lookup).has(name)
+    }
+    const awaited: GroupOnQueue[] = []
+    for (const topic of image().topicsByName.values()) {
+      const { name, configs } = topic
+      const isDead = isDeadLetterQueue(name)
+      if (isInternalTopic(name) || withOwnGroup.has(name) || !(isDead || deadLetterAccess.isQueue(name))) continue
+      if (!isMeant(topic)) continue
+      const source = name.slice(0, -DEAD_SUFFIX.length)
+      // Consumers have dead-letter topics too. A topic that is no dedicated queue may never get a group with its name.
+      const isAwaited = isDead
+        ? deadLetterAccess.isQueue(source) || (await isWorkedOn(source))
+        : configs.get('queue.done.jobs') === 'delete' || !(await isWorkedOn(name))
+      if (isAwaited) awaited.push(atStart(topic))
+    }
+    return awaited
+  }
+
+  #isReportedHere({ name, topicId }: TopicImage): boolean {
+    const { brokerId, cluster, coordinator, locator } = this.#options
+    const place = locator.placeOf(name)
+    if (place === null) return cluster.leaderOf(topicId, 0).leaderId === brokerId
+    return coordinator.activePartitions().includes(place.partition)
+  }
+
+  /** Names of the topics on which any group has begun, as far as the coordinators respond. */
+  async #workedTopics(): Promise<ReadonlySet<string>> {
+    const { locator, requests } = this.#options
+    const brokerIds = [...new Set(locator.coordinatorsByPartition() ?? [])]
+    const results = await Promise.allSettled(brokerIds.map((id) => requests.ask(id, WORKED_TOPICS, null)))
+    return new Set(results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])))
+  }
+}
+
+function atStart({ name, topicId, partitions }: TopicImage): GroupOnQueue {
+  return {
+    groupId: name,
+    topic: { name, topicId, partitionCount: partitions.length, racks: null },
+    controls: NO_CONTROLS,
+    partitions: partitions.map(() => START_POSITION),
+    hasBegun: false,
+    workerCount: 0,
+    waitingWorkerCount: 0,
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * Pauses and resumes the groups of queues, and changes their rate limits and bindings, on any broker.
+ *
+ * A change needs the permissions of a worker, Read on the topic and on the group, because a worker can already hold or finish every job of
+ * its group. Workers can therefore declare their own bindings and rate limit.
+ */
+import { featureGate, featureRefusal } from '../../config/feature-levels.ts'
+import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
+import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import { ALTER_QUEUE, type ControlsChange, type GroupControls } from './controls-messages.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
+import type { QueueTopics } from './queue-topics.ts'
+
+export interface QueueControlsOptions {
+  readonly access: Pick<AccessControl, 'assert'>
+  readonly image: () => Pick<MetadataImage, 'featureLevel'>
+  readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
+  readonly queueTopics: Pick<QueueTopics, 'ensureToWork'>
+  readonly coordinator: Pick<GroupCoordinator, 'run'>
+  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly requests: Pick<PeerRequests, 'serve'>
+}
+
+export class QueueControlsApi {
+  readonly #options: QueueControlsOptions
+
+  constructor(options: QueueControlsOptions) {
+    const { requests, lookup, coordinator } = options
+    this.#options = options
+    requests.serve(ALTER_QUEUE, async ({ queue, groupId, change }) => {
+      await this.#assertFeatureLevel()
+      const { topicId } = await lookup.topic(queue)
+      return await coordinator.run(groupId, (shard, nowMs) => shard.controls.alter(groupId, topicId, change, nowMs))
+    })
+  }
+
+  /**
+   * @param group empty = the group with the queue's name. @returns the controls afterwards, once they are committed.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_GROUP_ID, UNKNOWN_TOPIC_OR_PARTITION;
+   * INCONSISTENT_GROUP_PROTOCOL for a consumer group; those of the coordinator.
+   */
+  async alter(context: RequestContext, queue: string, group: string, change: ControlsChange): Promise<GroupControls> {
+    const { access, lookup, queueTopics, coordinators } = this.#options
+    if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
+    const groupId = group || queue
+    access.assert(context, 'read', 'topic', queue)
+    access.assert(context, 'read', 'group', groupId)
+    if (isInternalTopic(queue)) throw internalTopic(queue)
+    const error = checkGroupId(groupId) ?? checkControls(change)
+    if (error !== null) throw error
+    await this.#assertFeatureLevel()
+    // Like a worker, a binding may precede the first job.
+    await (change.bindings === undefined ? lookup.topic(queue) : queueTopics.ensureToWork(context, queue))
+    return await coordinators.ask(groupId, ALTER_QUEUE, { queue, groupId, change })
+  }
+
+  /** The level may have been raised through another broker a moment ago. */
+  async #assertFeatureLevel(): Promise<void> {
+    const { image, lookup } = this.#options
+    const gate = featureGate(() => image().featureLevel)
+    if (!gate.allows('queue-controls')) await lookup.catchUp()
+    if (!gate.allows('queue-controls')) throw featureRefusal('queue-controls')
+  }
+}

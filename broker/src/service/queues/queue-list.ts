@@ -1,0 +1,143 @@
+/** Lists the queues of the cluster with the backlogs of their groups, on any broker. Creates nothing, not even the offsets topic. */
+import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import type { CoordinatorSurvey, Survey } from '../coordinator-survey.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import { type Backlog, unfinishedCount } from './backlog.ts'
+import { QUEUE_BACKLOGS } from './controls-messages.ts'
+import type { DeadLetterAccess } from './dead-letter-access.ts'
+import { isDeadLetterQueue } from './dead-letters.ts'
+import type { QueueBacklogs } from './queue-backlogs.ts'
+import { COUNT_DELAYED_JOBS } from './queue-messages.ts'
+
+export interface QueueListOptions {
+  readonly access: Pick<AccessControl, 'allows'>
+  readonly image: () => MetadataImage
+  readonly lookup: Pick<TopicLookup, 'catchUp'>
+  readonly survey: Pick<CoordinatorSurvey, 'groups'>
+  readonly backlogs: Pick<QueueBacklogs, 'beforeFirstGroup'>
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
+  readonly requests: Pick<PeerRequests, 'ask'>
+  readonly topicDefaults: TopicDefaults
+}
+
+export interface ListedGroup extends Pick<Backlog, 'groupId' | 'isPaused' | 'counts'> {
+  /** Null while its coordinator is unavailable. */
+  readonly waitingWorkerCount: number | null
+}
+
+export interface ListedQueue {
+  readonly queue: string
+  readonly partitionCount: number
+  readonly byKey: boolean
+  readonly priorities: boolean
+  /** Delayed jobs and schedules; null = unknown. */
+  readonly scheduled: number | null
+  /** Null = unknown, or there is no topic for them. */
+  readonly dead: number | null
+  /** By name. */
+  readonly groups: readonly ListedGroup[]
+}
+
+export interface ListedQueues {
+  /** By name. */
+  readonly queues: readonly ListedQueue[]
+  /** Why groups may be missing. */
+  readonly errors: readonly StratalogError[]
+}
+
+const CONCURRENT_REQUESTS = 16
+const COUNT_TIMEOUT_MS = 3000
+
+export class QueueList {
+  readonly #options: QueueListOptions
+
+  constructor(options: QueueListOptions) {
+    this.#options = options
+  }
+
+  /** Topics that are configured as queues or have a queue group, and their groups, as far as the caller may describe them. */
+  async list(context: RequestContext): Promise<ListedQueues> {
+    const { access, image, lookup, deadLetterAccess, topicDefaults } = this.#options
+    // A queue may have been created through another broker a moment ago.
+    await lookup.catchUp()
+    const hasGroups = image().topicsByName.has(OFFSETS_TOPIC)
+    const survey = await this.#survey(hasGroups)
+    const byQueue = new Map<string, Backlog[]>()
+    for (const backlog of survey.groups) byQueue.set(backlog.queue, [...(byQueue.get(backlog.queue) ?? []), backlog])
+    const topics = [...image().topicsByName.values()]
+      .filter(({ name }) => !isInternalTopic(name) && !isDeadLetterQueue(name))
+      .filter(({ name }) => byQueue.has(name) || deadLetterAccess.isQueue(name))
+      .filter(({ name }) => access.allows(context, 'describe', 'topic', name))
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
+    const scheduled = hasGroups ? await this.#countScheduled(topics, survey) : null
+    const queues = topics.map(({ name, partitions, configs }): ListedQueue => {
+      const { queueOrder, queuePriorities } = resolveTopicConfig(configs, topicDefaults)
+      const isUnavailable = hasGroups && survey.coordinatorOf(name) === null
+      const groups = [...(byQueue.get(name) ?? []), ...(isUnavailable ? [unknownGroup(name)] : [])]
+      return {
+        queue: name,
+        partitionCount: partitions.length,
+        byKey: queueOrder === 'key',
+        priorities: queuePriorities === 'yes',
+        scheduled: scheduled === null ? 0 : (scheduled.get(name) ?? null),
+        dead: this.#deadCount(context, name, byQueue.get(name + DEAD_SUFFIX) ?? []),
+        groups: this.#visible(context, groups),
+      }
+    })
+    return { queues, errors: survey.errors }
+  }
+
+  async #survey(hasGroups: boolean): Promise<Survey<Backlog>> {
+    const { survey, backlogs, requests } = this.#options
+    if (!hasGroups) return { groups: await backlogs.beforeFirstGroup(), errors: [], coordinatorOf: () => null }
+    return await survey.groups((brokerId) => requests.ask(brokerId, QUEUE_BACKLOGS, null))
+  }
+
+  /** By queue, without those whose coordinator is unavailable. */
+  async #countScheduled(topics: readonly TopicImage[], survey: Survey<Backlog>): Promise<ReadonlyMap<string, number>> {
+    const counts = new Map<string, number>()
+    const silent = new Set<number>()
+    await runBounded(topics, CONCURRENT_REQUESTS, async ({ name: queue }) => {
+      const brokerId = survey.coordinatorOf(queue)
+      if (brokerId === null || silent.has(brokerId)) return
+      try {
+        const request = { queue, groupId: queue }
+        counts.set(queue, await this.#options.requests.ask(brokerId, COUNT_DELAYED_JOBS, request, COUNT_TIMEOUT_MS))
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        if (error.code === 'REQUEST_TIMED_OUT') silent.add(brokerId)
+      }
+    })
+    return counts
+  }
+
+  /** With the permissions of DescribeQueue. */
+  #deadCount(context: RequestContext, queue: string, backlogs: readonly Backlog[]): number | null {
+    const { access, deadLetterAccess } = this.#options
+    const name = queue + DEAD_SUFFIX
+    if (!deadLetterAccess.isQueue(queue) && !access.allows(context, 'describe', 'topic', name)) return null
+    const counts = backlogs.find(({ groupId }) => groupId === name)?.counts ?? null
+    return counts === null ? null : unfinishedCount(counts)
+  }
+
+  /** As in the list of groups, Describe on the cluster shows all of them. */
+  #visible(context: RequestContext, groups: readonly ListedGroup[]): readonly ListedGroup[] {
+    const { access } = this.#options
+    const seesAll = access.allows(context, 'describe', 'cluster', CLUSTER)
+    return groups
+      .filter(({ groupId }) => seesAll || access.allows(context, 'describe', 'group', groupId))
+      .sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
+  }
+}
+
+function unknownGroup(groupId: string): ListedGroup {
+  return { groupId, isPaused: false, counts: null, waitingWorkerCount: null }
+}
