@@ -51,18 +51,20 @@ export type {
   StartPosition,
 } from './positions.ts'
 export type { IterationOptions } from './pull-iterator.ts'
+export type { Binding, QueueControls, RateLimit } from './queue/control-options.ts'
+export type { DeadLetter, DeadLetterQueue, RedriveOptions } from './queue/dead-letter-queue.ts'
 export { Job, type RetryOptions } from './queue/job.ts'
-export { createQueue, type DeadLetterQueue, type PeekedJob, Queue, type QueueStats } from './queue/queue.ts'
-export type {
-  FailureDecision,
-  Priority,
-  PutOptions,
-  QueueOptions,
-  TakeOptions,
-  TransactionalWorkOptions,
-  WorkOptions,
-} from './queue/queue-options.ts'
+export type { JobInfo, JobState, PeekedJob, ScheduledJob } from './queue/job-info.ts'
+export type { JobError } from './queue/job-messages.ts'
+export type { JobTrace } from './queue/job-tracing.ts'
+export { listQueues, type QueueGroupSummary, type QueueSummary } from './queue/list-queues.ts'
+export type { QueueCallOptions } from './queue/option-checks.ts'
+export type { JobBackoff, Priority, PutOptions } from './queue/put-options.ts'
+export { createQueue, Queue } from './queue/queue.ts'
+export type { ListJobsOptions, QueueStats } from './queue/queue-backlog.ts'
+export type { QueueOptions, TakeOptions } from './queue/queue-options.ts'
 export type { RequestOptions } from './queue/request.ts'
+export type { FailureDecision, TransactionalWorkOptions, WorkOptions } from './queue/work-options.ts'
 export { type ClusterSourceOptions, clusterSource } from './replay/cluster/cluster-source.ts'
 export { type ReplayCheckpoint, readCheckpoint } from './replay/engine/journal.ts'
 export type { ReplayProgress } from './replay/engine/progress.ts'

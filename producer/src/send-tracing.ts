@@ -16,7 +16,7 @@ export interface SendTrace {
   readonly topic: string
   /** A copy of the application's record. Subscribers of `start` may add to `headers`, or put another record here. */
   record: unknown
-  /** The acknowledgement; false when `enqueue` found the buffer full and did not take the record; of a transaction undefined. */
+  /** The acknowledgement; false when `enqueue` found the buffer full and did not take the record; undefined in a transaction, and for jobs that a queue sends without a producer. */
   result?: unknown
   error?: unknown
 }
@@ -49,7 +49,7 @@ export class TracedRecord<K, V> {
     this.record = trace.record as ProducerRecord<K, V>
   }
 
-  settled(result: RecordAck | false): void {
+  settled(result: RecordAck | false | undefined): void {
     this.#trace.result = result
     this.#end()
   }

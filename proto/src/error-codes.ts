@@ -389,6 +389,9 @@ export const ERRORS = {
   TRANSACTION_OUTCOME_UNKNOWN: { code: 1119, scope: 'client', grpcStatus: 'UNAVAILABLE', retriable: false,
     text: 'No broker has said whether the transaction is committed. It is there as a whole, or not at all.',
     whatToDo: 'Ask `error.outcome()` before you repeat anything.' },
+  HANDLER_TIMED_OUT: { code: 1120, scope: 'client', grpcStatus: 'DEADLINE_EXCEEDED', retriable: true,
+    text: 'The handler of a job did not finish within the timeoutMs of run. The attempt counts as failed.',
+    whatToDo: "Stop the work when the job's signal aborts. Find out what the handler waits for, or raise timeoutMs." },
 } as const satisfies Record<string, ErrorEntry>
 
 /** Stable name of an error. */

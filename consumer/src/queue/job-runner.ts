@@ -1,207 +1,209 @@
 /**
- * Gives jobs to a handler, as many at a time as is allowed, and says what became of them.
+ * One call of `run`: requests jobs, starts as many handlers as `concurrency` allows, and stops in an orderly way.
  *
- * The next job begins while the end of the last one is being stored: many ends then share a commit.
+ * The next job starts while the result of the last one is being stored, so that many results share a commit.
  */
-import type { Logger } from '@stratalog/client'
-import { isStratalogError, type StratalogError, withResolvers } from '@stratalog/proto'
-import type { Job } from './job.ts'
-import { type JobOutputs, type JobSeries, openJobSeries } from './job-series.ts'
-import { JobsAhead } from './jobs-ahead.ts'
-import type { AnyWorkOptions, FailureDecision, WorkOptions } from './queue-options.ts'
-import type { JobMessage, WorkLine } from './work-line.ts'
+import { onAbort } from '@stratalog/client'
+import { type StratalogError, withResolvers } from '@stratalog/proto'
+import { ChangeSignal } from '../change-signal.ts'
+import { CloseDeadline } from './close-deadline.ts'
+import { Job, type JobOrigin } from './job.ts'
+import { type ExecutorContext, JobExecutor } from './job-executor.ts'
+import type { JobMessage } from './job-messages.ts'
+import { JobPrefetch } from './job-prefetch.ts'
+import { type JobSeries, openJobSeries } from './job-series.ts'
+import type { ResolvedWorkOptions } from './work-options.ts'
+import type { WorkStream, WorkStreamOptions } from './work-stream.ts'
 
-export interface RunnerPort<T> {
-  readonly open: (onJobs: (jobs: readonly JobMessage[]) => void, onFailed: (error: StratalogError) => void) => WorkLine
-  readonly job: (message: JobMessage, line: WorkLine) => Job<T>
-  /** Sends what the handler has returned to whoever has asked for it. */
-  readonly answer: (job: Job<T>, value: unknown) => Promise<void>
-  readonly logger: Logger
-  /** For the last transaction of a run. */
-  readonly endTimeoutMs: number
-  readonly queue: string
+export interface RunnerContext<T> extends ExecutorContext {
+  /** Resolves when the queue exists. */
+  readonly createQueue: (signal: AbortSignal) => Promise<void>
+  readonly openStream: (handlers: Pick<WorkStreamOptions, 'onJobs' | 'onEnded'>) => JobOrigin<T>
+  /** Limits the wait for results to be stored after the run's signal; undefined = the default. */
+  readonly closeTimeoutMs: number | undefined
 }
 
-/** Jobs whose end is being stored, beyond which no new one begins: so many, and so many for each that may be under way. */
-const ENDING = { count: 1000, factor: 16 }
-/** That a worker may ask for. */
+/** No job starts while this many results are being stored: the larger of `count`, and `factor` times the concurrency. */
+const STORING_MAX = { count: 1000, factor: 16 }
+/** The most jobs that a worker may request. */
 const WANT_MAX = 10_000
 const STUCK_MS = 100
+/** Handlers that never wait would otherwise keep the event loop from renewing locks and sending results. */
+const TURN_MS_MAX = 50
 
 export class JobRunner<T> {
-  readonly #options: AnyWorkOptions<T>
-  readonly #concurrency: number
-  readonly #port: RunnerPort<T>
-  readonly #line: WorkLine
-  readonly #ahead: JobsAhead
+  readonly #options: ResolvedWorkOptions<T>
+  readonly #context: RunnerContext<T>
+  readonly #origin: JobOrigin<T>
+  readonly #stream: WorkStream
+  readonly #prefetch: JobPrefetch
+  readonly #executor: JobExecutor<T>
   readonly #over = withResolvers<void>()
-  /** Handlers at work. */
+  readonly #ending = new AbortController()
+  readonly #changed = new ChangeSignal()
   #runningCount = 0
-  /** Jobs whose end is being stored. */
-  #endingCount = 0
+  #storingCount = 0
   /** Null without transactions. */
   #series: JobSeries | null = null
-  #isAwaitingRoom = false
+  /** No job starts until the run has started, the transaction has capacity, or the event loop has turned. */
+  #isSuspended = true
+  /** When the first handler of this turn of the event loop started. */
+  #turnStartMs: number | null = null
   #stopping: Promise<void> | null = null
-  readonly #closing = new AbortController()
-  /** Called when a job is over, or its end is stored. */
-  #onChange: (() => void) | null = null
 
-  constructor(options: AnyWorkOptions<T>, concurrency: number, port: RunnerPort<T>) {
+  constructor(options: ResolvedWorkOptions<T>, context: RunnerContext<T>) {
     this.#options = options
-    this.#concurrency = concurrency
-    this.#port = port
-    this.#line = port.open(
-      (jobs) => {
-        for (const job of jobs) this.#ahead.add(job)
-        this.#fill()
-      },
-      (error) => (error.code === 'CLIENT_CLOSED' ? this.#over.resolve() : this.#over.reject(error)),
-    )
-    this.#ahead = new JobsAhead(this.#line, WANT_MAX - concurrency)
+    this.#context = context
+    this.#origin = context.openStream({
+      onJobs: (jobs) => this.#onJobs(jobs),
+      onEnded: (error) => (error.code === 'CLIENT_CLOSED' ? this.#over.resolve() : this.#over.reject(error)),
+    })
+    this.#stream = this.#origin.stream
+    this.#prefetch = new JobPrefetch(this.#stream, WANT_MAX - options.concurrency)
+    this.#executor = new JobExecutor(options, context, this.#over.reject)
   }
 
+  /** Resolves when the runner has stopped, or was aborted. */
   async run(): Promise<void> {
-    const { signal, transactions } = this.#options
-    const onAbort = (): void => void this.stop()
-    if (signal?.aborted) return
-    signal?.addEventListener('abort', onAbort, { once: true })
-    const checks = setInterval(() => this.#ahead.giveBackIfStuck(), STUCK_MS).unref()
+    const stopListening = onAbort(this.#options.signal, () => void this.#stopOnSignal())
+    const checks = setInterval(() => this.#prefetch.giveBackIfStuck(), STUCK_MS).unref()
     try {
-      if (transactions !== undefined) {
-        const onFailed = (error: StratalogError): void => this.#over.reject(error)
-        this.#series = await openJobSeries({ transactions, onFailed, signal: this.#closing.signal })
-      }
-      this.#fill()
+      if (this.#stopping === null) this.#start().catch(this.#over.reject)
       await this.#over.promise
     } finally {
-      // Others get what this worker still has.
-      this.#line.close()
-      this.#closing.abort()
+      this.abort()
       clearInterval(checks)
-      signal?.removeEventListener('abort', onAbort)
+      stopListening()
     }
   }
 
-  /** Finishes the jobs under way; those that have not begun go to others. */
+  /** Finishes the jobs in progress, and returns those that have not started. Resolves when their results are stored. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop()
     return this.#stopping
   }
 
+  /** Ends the run now. Running handlers see their signals abort, and their jobs are redelivered. */
+  abort(): void {
+    this.#ending.abort()
+    this.#stream.close()
+    this.#executor.close()
+    this.#changed.notify()
+  }
+
+  async #start(): Promise<void> {
+    const { transactions } = this.#options
+    const { signal } = this.#ending
+    await this.#context.createQueue(signal)
+    if (transactions !== undefined && this.#stopping === null) {
+      const onFailed = (error: StratalogError): void => this.#over.reject(error)
+      this.#series = await openJobSeries({ transactions, onFailed, signal })
+    }
+    this.#resume()
+  }
+
   async #stop(): Promise<void> {
-    await this.#line.stop()
-    await this.#ahead.giveBack()
-    while (this.#runningCount > 0) await this.#changed()
-    await this.#series?.end(this.#port.endTimeoutMs)
-    while (this.#endingCount > 0) await this.#changed()
-    this.#line.close()
+    this.#stream.stop()
+    void this.#prefetch.giveBack()
+    await this.#until(() => this.#runningCount === 0)
+    await this.#series?.end(this.#context.client.options.requestTimeoutMs)
+    await this.#until(() => this.#storingCount === 0)
+    await this.#stream.drained()
+    this.#stream.close()
   }
 
-  #changed(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#onChange = resolve
-    })
+  /** Handlers may take as long as they need, but an outage must not keep the run from ending. */
+  async #stopOnSignal(): Promise<void> {
+    const { client, group, closeTimeoutMs } = this.#context
+    const stopped = this.stop()
+    await this.#until(() => this.#runningCount === 0)
+    await new CloseDeadline(client, group, closeTimeoutMs).limit(Promise.race([stopped, this.#until(() => false)]))
+    this.abort()
   }
 
-  /** Begins jobs for which there is room, and asks for more. */
+  /** Also resolves when the run has ended. */
+  async #until(condition: () => boolean): Promise<void> {
+    while (!condition() && !this.#ending.signal.aborted) await this.#changed.wait()
+  }
+
+  #onJobs(jobs: readonly JobMessage[]): void {
+    for (const job of jobs) this.#prefetch.add(job)
+    if (this.#stopping === null) this.#fill()
+    else void this.#prefetch.giveBack()
+  }
+
+  #resume(): void {
+    this.#isSuspended = false
+    this.#fill()
+  }
+
+  /** Starts jobs while there is capacity, and requests more. */
   #fill(): void {
-    if (this.#stopping !== null || this.#isAwaitingRoom) return
-    const room = this.#series?.room() ?? null
-    if (room !== null) {
-      this.#isAwaitingRoom = true
-      void room.then(() => {
-        this.#isAwaitingRoom = false
-        this.#fill()
-      })
+    if (!this.#isActive()) return
+    const capacity = this.#series?.room() ?? null
+    if (capacity !== null) {
+      this.#isSuspended = true
+      void capacity.then(() => this.#resume())
       return
     }
-    const endingMax = Math.max(ENDING.count, ENDING.factor * this.#concurrency)
-    while (this.#runningCount < this.#concurrency && this.#endingCount < endingMax) {
-      const message = this.#ahead.take()
+    const { concurrency } = this.#options
+    if (this.#storingCount >= Math.max(STORING_MAX.count, STORING_MAX.factor * concurrency)) return
+    while (this.#runningCount < concurrency) {
+      const message = this.#prefetch.take()
       if (message === null) break
-      void this.#work(this.#port.job(message, this.#line))
+      void this.#work(message)
+      // A handler may have stopped the run, or used up this turn.
+      if (!this.#isActive()) return
     }
-    if (this.#endingCount >= endingMax) return
-    const { wantCount, wantAheadCount } = this.#line
-    const count = this.#concurrency - this.#runningCount - wantCount
-    const aheadCount = this.#ahead.missingCount - wantAheadCount
-    if (count > 0 || aheadCount > 0) this.#line.want(Math.max(0, count), Math.max(0, aheadCount))
+    const count = concurrency - this.#runningCount - this.#stream.wantCount
+    const aheadCount = this.#prefetch.missingCount - this.#stream.wantAheadCount
+    if (count > 0 || aheadCount > 0) this.#stream.want(Math.max(0, count), Math.max(0, aheadCount))
+  }
+
+  #isActive(): boolean {
+    return !this.#isSuspended && this.#stopping === null && !this.#ending.signal.aborted
+  }
+
+  /** Called before each handler. Suspends the runner for the rest of a turn of the event loop that has lasted too long. */
+  #countTurn(nowMs: number): void {
+    if (this.#turnStartMs === null) {
+      this.#turnStartMs = nowMs
+      setImmediate(() => {
+        this.#turnStartMs = null
+      })
+    } else if (nowMs - this.#turnStartMs >= TURN_MS_MAX) {
+      this.#isSuspended = true
+      setImmediate(() => this.#resume())
+    }
   }
 
   /** Never rejects. */
-  async #work(job: Job<T>): Promise<void> {
+  async #work(message: JobMessage): Promise<void> {
     this.#runningCount++
+    const job = new Job(this.#origin, message)
     const outputs = this.#series?.begin(job) ?? null
     const startMs = performance.now()
-    let end: () => Promise<void>
+    this.#countTurn(startMs)
+    let stored: Promise<void> | null = null
     try {
-      const answer = await this.#handle(job, outputs)
-      end = () => this.#done(job, answer, outputs)
+      const result = await this.#executor.handle(job, message, outputs)
+      if (job.isEnded) outputs?.drop()
+      else stored = this.#executor.succeeded(job, result, outputs)
     } catch (error) {
       outputs?.drop()
-      end = () => this.#failed(job, error)
+      // After the run has ended, the handler has probably just obeyed its signal.
+      if (!this.#ending.signal.aborted) stored = this.#executor.failed(job, error)
     }
-    this.#ahead.handled(startMs, performance.now())
+    this.#prefetch.handled(startMs, performance.now())
     this.#runningCount--
-    this.#endingCount++
-    this.#onChange?.()
-    if (job.isEnded) outputs?.drop()
-    const stored = job.isEnded ? null : this.#stored(job, end)
+    this.#storingCount++
+    this.#changed.notify()
     this.#fill()
-    // There is nothing to gather for the next transaction.
+    // No further job can join the next transaction.
     if (this.#runningCount === 0) outputs?.hurry()
     await stored
-    this.#endingCount--
-    this.#onChange?.()
+    this.#storingCount--
+    this.#changed.notify()
     this.#fill()
-  }
-
-  async #handle(job: Job<T>, outputs: JobOutputs | null): Promise<unknown> {
-    const { handler } = this.#options
-    if (outputs === null) return await (handler as WorkOptions<T>['handler'])(job, job)
-    const answer = await handler(job, outputs)
-    await outputs.tx.end()
-    return answer
-  }
-
-  async #done(job: Job<T>, answer: unknown, outputs: JobOutputs | null): Promise<void> {
-    // Who waits for an answer says so in a header.
-    const mayBeAwaited = job.headers.length > 0
-    if (outputs === null) {
-      if (mayBeAwaited) await this.#port.answer(job, answer)
-      await job.done()
-      return
-    }
-    if (mayBeAwaited) outputs.hurry()
-    try {
-      if (!(await outputs.commit())) return
-    } catch (error) {
-      await this.#failed(job, error)
-      return
-    }
-    if (mayBeAwaited) await this.#port.answer(job, answer)
-  }
-
-  async #stored(job: Job<T>, end: () => Promise<void>): Promise<void> {
-    try {
-      await end()
-    } catch (error) {
-      if (!isStratalogError(error)) {
-        this.#over.reject(error)
-        return
-      }
-      const facts = { queue: this.#port.queue, job: job.id, err: error }
-      this.#port.logger.warn(facts, 'the end of a job was not stored: it may come again')
-    }
-  }
-
-  async #failed(job: Job<T>, error: unknown): Promise<void> {
-    const { onError = 'retry' } = this.#options
-    const decision: FailureDecision = typeof onError === 'function' ? await onError(error, job) : onError
-    const { logger, queue } = this.#port
-    logger.warn({ queue, job: job.id, attempt: job.attempt, err: error }, 'the handler of a job has failed')
-    if (decision === 'fail') await job.fail(error)
-    else await job.retry(decision === 'retry' ? {} : { delayMs: decision.retryAfterMs })
   }
 }

@@ -1,134 +1,190 @@
-/** A job that this worker has: others get it only if the worker gives it back, or is gone. */
+/** A job that is locked for this worker: others receive it only if the worker returns it, or is gone. */
 import { type BackoffOptions, backoffDelayMs, type Deserialize, delay, type TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
-import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
+import { checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
-import type { Held, JobDelivery, JobMessage, JobOutcome, WorkLine } from './work-line.ts'
+import type { HeldJob } from './job-locks.ts'
+import {
+  attemptOf,
+  bufferOf,
+  deserializeValue,
+  headersOf,
+  idOf,
+  type JobMessage,
+  type JobOutcome,
+  jobErrorOf,
+  putIdOf,
+} from './job-messages.ts'
+import { checkedRetryDelay, invalidValue } from './option-checks.ts'
+import { queueDeleted, type WorkStream } from './work-stream.ts'
 
 export interface RetryOptions {
-  /** When it may come again; default: 1 s after the first attempt, then twice as long each time, up to a minute. */
+  /** Delay before the redelivery; default: the job's `backoff`, or 1 s after the first attempt, doubling up to a minute. */
   readonly delayMs?: number
+  /** Why this attempt failed. If it was the last one, the dead letter records the error's name, message and stack. */
+  readonly error?: unknown
 }
 
-const REASON_LENGTH_MAX = 4096
+/** Shared by all jobs of a stream. */
+export interface JobOrigin<T> {
+  readonly queue: string
+  readonly stream: WorkStream
+  readonly serde: Deserialize<T>
+  /** Whether a run commits the end of a job together with what its handler sends. */
+  readonly isTransactional: boolean
+  /** Null if the cluster is known to support the feature; otherwise rejects with INVALID_REQUEST unless it does by now. */
+  readonly checkFeature: (feature: string) => Promise<void> | null
+}
+
+const RETRY: OptionNames<RetryOptions> = { delayMs: true, error: true }
 const STAGE_BACKOFF: BackoffOptions = { initialMs: 5, maxMs: 500 }
+const PROGRESS_BYTES_MAX = 4096
+
+/** Aborts the job's signal while the worker keeps its lock. Not for applications. */
+export let abortJob: (job: Job<unknown>, reason: StratalogError) => void
 
 export class Job<T> {
-  /** The same for each attempt: partition and offset. */
+  /** Partition and offset, the same for each attempt. */
   readonly id: string
+  /** The id with which the job or its schedule was put; null if it has none. */
+  readonly putId: string | null
   readonly key: string | null
   readonly headers: readonly RecordHeader[]
-  /** 1 when it is handed out for the first time. */
+  /** 1 for the first attempt. Deliveries that no handler received do not count. */
   readonly attempt: number
   /** When it was put, ms since 1970. */
   readonly putAt: number
-  readonly #queue: string
-  readonly #line: WorkLine
-  readonly #held: Held
+  readonly #origin: JobOrigin<T>
+  readonly #topicId: string | null
+  readonly #held: HeldJob
   readonly #bytes: Buffer | null
-  readonly #deserializer: Deserialize<T>
-  readonly #isTransactional: boolean
   #isEnded = false
-  /** Made when somebody asks for the signal. */
-  #losing: AbortController | null = null
+  /** Created when the signal is first used. */
+  #aborting: AbortController | null = null
+  #abortReason: StratalogError | null = null
   #loss: StratalogError | null = null
 
-  /** @param isTransactional whether a run commits its end together with what its handler sends. */
-  constructor(
-    queue: string,
-    message: JobMessage,
-    line: WorkLine,
-    deserializer: Deserialize<T>,
-    isTransactional = false,
-  ) {
+  static {
+    abortJob = (job, reason) => job.#abort(reason)
+  }
+
+  constructor(origin: JobOrigin<T>, message: JobMessage) {
     const delivery = message.delivery ?? {}
-    this.#queue = queue
-    this.#line = line
-    this.#deserializer = deserializer
-    this.#isTransactional = isTransactional
+    this.#origin = origin
+    this.#topicId = origin.stream.topicId
     this.#bytes = bufferOf(message.value)
     this.#held = { delivery, lose: (error) => this.#lose(error) }
     this.id = idOf(delivery)
     this.key = bufferOf(message.key)?.toString() ?? null
-    this.headers = (message.headers ?? []).map(({ key, value }) => ({ key: key ?? '', value: bufferOf(value) }))
-    this.attempt = delivery.attempt ?? 0
+    this.headers = headersOf(message.headers)
+    this.putId = putIdOf(this.headers)
+    this.attempt = attemptOf(message)
     this.putAt = message.putAtMs ?? 0
-    line.hold(this.#held)
+    origin.stream.hold(this.#held)
   }
 
   /** Errors: SERIALIZATION_FAILED. */
   get value(): T {
-    if (this.#bytes === null) return null as T
-    try {
-      return this.#deserializer.deserialize(this.#bytes, this.#queue)
-    } catch (cause) {
-      const text = `job ${this.id} of ${this.#queue} cannot be read: ${messageOf(cause)}`
-      throw new StratalogError('SERIALIZATION_FAILED', text, { cause })
-    }
+    return deserializeValue(this.#origin.serde, this.#bytes, this.#origin.queue, this.id)
   }
 
-  /** Aborts when others get the job, as its lock was lost: stop working on it. */
+  /** Aborts when work on the job should stop: with LOCK_LOST, also when the queue is closed, or with HANDLER_TIMED_OUT. */
   get signal(): AbortSignal {
-    this.#losing ??= new AbortController()
-    if (this.#loss !== null) this.#losing.abort(this.#loss)
-    return this.#losing.signal
+    this.#aborting ??= new AbortController()
+    if (this.#abortReason !== null) this.#aborting.abort(this.#abortReason)
+    return this.#aborting.signal
   }
 
-  /** Whether it was ended with one of the next three. */
+  /** Whether `done`, `retry` or `fail` was called. */
   get isEnded(): boolean {
     return this.#isEnded
   }
 
-  /**
-   * It is done, and never comes again. Resolves when that is stored. Errors: LOCK_LOST, JOB_ENDED; INVALID_REQUEST in a run with transactions.
-   */
+  /** Acknowledges the job. Resolves when that is durable. Errors: LOCK_LOST, JOB_ENDED; INVALID_REQUEST in a run with transactions. */
   async done(): Promise<void> {
-    if (this.#isTransactional) {
-      const text = `job ${this.id} of ${this.#queue} is done together with what its handler sends, once the handler has returned`
+    if (this.#origin.isTransactional) {
+      const text = `job ${this.id} of ${this.#origin.queue} is done together with what its handler sends, once the handler has returned`
       throw new StratalogError('INVALID_REQUEST', text)
     }
     await this.#end({ done: true })
   }
 
-  /** It comes again, to any worker. Errors: as {@link done}. */
-  retry({ delayMs }: RetryOptions = {}): Promise<void> {
-    return this.#end({ retry: delayMs === undefined ? {} : { delayMs } })
+  /** Has the job redelivered, to any worker. Errors: as {@link done}; INVALID_CONFIG. */
+  async retry(options: RetryOptions = {}): Promise<void> {
+    checkOptions('retry', options, RETRY)
+    const { delayMs, error } = options
+    const retry = delayMs === undefined ? {} : { delayMs: checkedRetryDelay('delayMs', delayMs) }
+    await this.#end(error === undefined ? { retry } : { retry, error: jobErrorOf(error) })
   }
 
-  /** It goes to the dead letters, with the first 4,096 characters of the reason. Errors: as {@link done}. */
+  /** Moves the job to the dead letters. @param reason a text or an error; 4,096 characters are kept. Errors: as {@link done}. */
   fail(reason: unknown): Promise<void> {
-    return this.#end({ fail: messageOf(reason).slice(0, REASON_LENGTH_MAX) })
+    const error = jobErrorOf(reason)
+    return this.#end(typeof reason === 'string' ? { fail: error.message } : { fail: error.message, error })
+  }
+
+  /**
+   * Reports progress, which `getJob` and `jobs` show during this attempt. The result need not be awaited. Requires feature level 3.
+   * @param value at most 4,096 bytes as JSON. Errors: INVALID_CONFIG, INVALID_REQUEST, LOCK_LOST, JOB_ENDED.
+   */
+  progress(value: unknown): Promise<void> {
+    const progress = progressText(value)
+    if (progress === null) {
+      return Promise.reject(invalidValue('progress', value, `at most ${PROGRESS_BYTES_MAX} bytes as JSON`))
+    }
+    const report = async (): Promise<void> => {
+      if (this.#isEnded) throw this.#endedBefore()
+      if (this.#loss !== null) throw this.#loss
+      await this.#settle({ progress })
+    }
+    const reported = this.#origin.checkFeature('job progress')?.then(report) ?? report()
+    // A lost lock also aborts the signal, and must not crash a process that does not await its reports.
+    reported.catch(() => undefined)
+    return reported
   }
 
   /** For `tx.done` of a producer's transaction. Errors: JOB_ENDED. */
   transactionJob(): TransactionOffsets {
     if (this.#isEnded) throw this.#endedBefore()
+    const { stream } = this.#origin
     return {
-      groupId: this.#line.group,
+      groupId: stream.group,
       isIndependent: true,
       stage: (transaction, timeoutMs) => this.#stage(transaction, performance.now() + timeoutMs),
       committed: () => {
         this.#isEnded = true
-        this.#line.letGo(this.#held)
+        stream.release(this.#held)
       },
     }
   }
 
-  /** Begins its lock anew. Not needed while this process runs: that is done for all its jobs. Errors: LOCK_LOST. */
+  /** Renews its lock. Rarely needed, because all locks are renewed while the process runs. Errors: LOCK_LOST. */
   extend(): Promise<void> {
-    return this.#line.settle(this.#held.delivery, { extend: true })
+    return this.#settle({ extend: true })
+  }
+
+  #abort(reason: StratalogError): void {
+    this.#abortReason ??= reason
+    this.#aborting?.abort(reason)
   }
 
   #lose(error: StratalogError): void {
     this.#loss = error
-    this.#losing?.abort(error)
+    this.#abort(error)
   }
 
-  /** Waits while another transaction may still be committed that has had the job. Errors: LOCK_LOST, CLIENT_CLOSED. */
+  #settle(outcome: JobOutcome): Promise<void> {
+    const { stream, queue } = this.#origin
+    // In a re-created queue, the same partition and offset are another job.
+    if (stream.topicId !== this.#topicId) return Promise.reject(queueDeleted(queue))
+    return stream.settle(this.#held.delivery, outcome)
+  }
+
+  /** Waits while an earlier transaction that had the job may still commit. Errors: LOCK_LOST, CLIENT_CLOSED. */
   async #stage(transaction: TransactionId, deadlineMs: number): Promise<void> {
     for (let failureCount = 1; this.#loss === null; failureCount++) {
       try {
-        await this.#line.settle(this.#held.delivery, { doneWith: transaction })
+        await this.#settle({ doneWith: transaction })
         break
       } catch (error) {
         if (isStratalogError(error, 'LOCK_LOST')) this.#lose(error)
@@ -140,25 +196,26 @@ export class Job<T> {
   }
 
   #endedBefore(): StratalogError {
-    return new StratalogError('JOB_ENDED', `job ${this.id} of ${this.#queue} was ended before`)
+    return new StratalogError('JOB_ENDED', `job ${this.id} of ${this.#origin.queue} was ended before`)
   }
 
   async #end(outcome: JobOutcome): Promise<void> {
     if (this.#isEnded) throw this.#endedBefore()
     this.#isEnded = true
     try {
-      await this.#line.settle(this.#held.delivery, outcome)
+      await this.#settle(outcome)
     } finally {
-      this.#line.letGo(this.#held)
+      this.#origin.stream.release(this.#held)
     }
   }
 }
 
-export function idOf({ partition, offset }: JobDelivery): string {
-  return `${partition ?? 0}@${offset ?? 0}`
-}
-
-export function bufferOf(bytes: Uint8Array | null | undefined): Buffer | null {
-  if (Buffer.isBuffer(bytes)) return bytes
-  return bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) : null
+/** Null if the value has no JSON form, or is too large. */
+function progressText(value: unknown): string | null {
+  try {
+    const text = JSON.stringify(value)
+    return text !== undefined && Buffer.byteLength(text) <= PROGRESS_BYTES_MAX ? text : null
+  } catch {
+    return null
+  }
 }

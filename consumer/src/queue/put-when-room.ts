@@ -1,28 +1,28 @@
 /** Puts a job into a queue that may be full, for as long as its caller waits. */
 import type { Client, PlainAck } from '@stratalog/client'
-import type { RecordBytes } from '@stratalog/proto/records'
+import type { StratalogError } from '@stratalog/proto'
 import { retrying } from '../retrying.ts'
+import { headerMessages } from './job-messages.ts'
+import type { JobRecord } from './job-tracing.ts'
 
-export interface NewJob {
-  readonly topic: string
-  readonly partition?: number
-  readonly key: string | null
-  readonly value: RecordBytes
-  readonly headers: Readonly<Record<string, string | Uint8Array>>
-}
-
-/** Errors: QUEUE_FULL after `timeoutMs`, and then it was not put; any other at once, as the job may have been. */
+/** Errors: QUEUE_FULL after `timeoutMs`, and then it was not put. The request is not idempotent, so it is repeated only if nothing was written. */
 export async function putWhenRoom(
   client: Client,
-  { topic, partition, key, value, headers }: NewJob,
+  { topic, partition, key = null, value, headers }: JobRecord,
   timeoutMs: number,
-  signal: AbortSignal | undefined,
+  signal: AbortSignal,
 ): Promise<PlainAck> {
-  const record = { key, value, headers: Object.entries(headers).map(([name, text]) => ({ key: name, value: text })) }
+  const records = [{ key, value, headers: headerMessages(headers) }]
   const put = async (): Promise<PlainAck> => {
-    const [ack] = await client.admin.produceRecords({ topic, partition, records: [record] }, { signal })
+    const [ack] = await client.admin.produceRecords({ topic, partition, records }, { signal })
     if (ack!.error !== null) throw ack!.error
     return ack!
   }
-  return await retrying(timeoutMs, signal, put, ({ code }) => code === 'QUEUE_FULL')
+  const putWhenReachable = (): Promise<PlainAck> => retrying(client.options.requestTimeoutMs, signal, put, isUnsent)
+  return await retrying(timeoutMs, signal, putWhenReachable, ({ code }) => code === 'QUEUE_FULL')
+}
+
+/** Whether the error shows that the job reached no broker that could have stored it. */
+export function isUnsent({ code }: StratalogError): boolean {
+  return code === 'BROKER_NOT_AVAILABLE' || code === 'LEADER_NOT_AVAILABLE' || code === 'OVERLOADED'
 }

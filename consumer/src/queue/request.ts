@@ -1,84 +1,89 @@
-/** Asks the workers of a queue, and answers for a worker. The broker that the caller asks passes the answer on; see Queues.RequestJob. */
-import { type Client, checkedInteger, delay, jsonSerde, type NumberRange } from '@stratalog/client'
-import { checkOptions, isStratalogError, messageOf, type OptionNames, QueuesService } from '@stratalog/proto'
-import type { RecordBytes } from '@stratalog/proto/records'
+/** Request and response over a queue. The broker that the caller is connected to relays the response; see Queues.RequestJob. */
+import { type Client, checkedInteger, jsonSerde, type NumberRange } from '@stratalog/client'
+import { checkOptions, messageOf, type OptionNames, QueuesService } from '@stratalog/proto'
+import { retrying } from '../retrying.ts'
 import type { Job } from './job.ts'
-import { type PutOptions, resolvePutOptions } from './queue-options.ts'
+import { bytesOf, headerMessages, headerText } from './job-messages.ts'
+import type { JobRecord } from './job-tracing.ts'
+import { type PutOptions, type ResolvedPutOptions, resolvePutOptions } from './put-options.ts'
+import { isUnsent } from './put-when-room.ts'
 
-export interface RequestOptions extends Pick<PutOptions, 'key' | 'headers' | 'ttlMs' | 'signal'> {
-  /** How long to wait for the answer, ms. Default 30,000; 1 h at most. */
+export interface RequestOptions
+  extends Pick<PutOptions, 'key' | 'headers' | 'ttlMs' | 'attempts' | 'backoff' | 'signal'> {
+  /** How long to wait for the response, ms. Default 30,000; at most 1 h. */
   readonly timeoutMs?: number
 }
 
-const REQUEST: OptionNames<RequestOptions> = { key: true, headers: true, ttlMs: true, signal: true, timeoutMs: true }
+interface RequestLimits {
+  readonly timeoutMs: number
+  /** When `timeoutMs` is over, by `performance.now()`. */
+  readonly deadlineMs: number
+  readonly signal: AbortSignal | undefined
+}
+
+const REQUEST: OptionNames<RequestOptions> = {
+  key: true,
+  headers: true,
+  ttlMs: true,
+  attempts: true,
+  backoff: true,
+  signal: true,
+  timeoutMs: true,
+}
 const TIMEOUT_MS: NumberRange = { default: 30_000, min: 1, max: 3_600_000 }
-/** The broker is to say first that time is up. */
+/** Lets the broker report the timeout first. */
 const NETWORK_MS = 2000
-/** For brokers that fail while an answer is on its way. */
-const ANSWER_MS = 10_000
-const RETRY_MS = 100
-const ANSWERS = jsonSerde<unknown>()
+/** How long a worker retries its response while brokers fail. */
+const RESPONSE_RETRY_MS = 10_000
+const RESPONSES = jsonSerde<unknown>()
+
+/** Errors: INVALID_CONFIG. */
+export function resolveRequestOptions(options: RequestOptions): {
+  readonly put: ResolvedPutOptions
+  readonly timeoutMs: number
+} {
+  checkOptions('request', options, REQUEST)
+  const { timeoutMs, ...put } = options
+  return { put: resolvePutOptions(put, 1), timeoutMs: checkedInteger('timeoutMs', timeoutMs, TIMEOUT_MS) }
+}
 
 /**
- * Errors: JOB_FAILED with the reason when the job went to the dead letters; REQUEST_TIMED_OUT, CANCELLED, NETWORK_EXCEPTION and
- * SESSION_ENDED, after which it may be done all the same.
+ * Waits for a broker until the deadline, and sends the job once. Errors: JOB_FAILED with the reason when the job went to the dead letters;
+ * REQUEST_TIMED_OUT, CANCELLED, NETWORK_EXCEPTION and SESSION_ENDED, after which it may still be processed.
  */
-export async function requestJob(
-  client: Client,
-  queue: string,
-  value: RecordBytes,
-  options: RequestOptions,
-): Promise<unknown> {
-  checkOptions('request', options, REQUEST)
-  const { key, signal, timeoutMs: _, ...rest } = options
-  const timeoutMs = checkedInteger('timeoutMs', options.timeoutMs, TIMEOUT_MS)
-  const headers = Object.entries(resolvePutOptions(rest).headers).map(([name, text]) => ({
-    key: name,
-    value: bytesOf(text),
-  }))
-  const job = { value: bytesOf(value), ...(key === undefined ? {} : { key: bytesOf(key) }), headers }
-  const call = { signal, timeoutMs: timeoutMs + NETWORK_MS }
-  const answer = await client.call(QueuesService.requestJob, { queue, ...job, timeoutMs }, call)
-  return answer.value ? ANSWERS.deserialize(Buffer.from(answer.value), queue) : undefined
+export async function requestJob(client: Client, record: JobRecord, limits: RequestLimits): Promise<unknown> {
+  const { deadlineMs, signal } = limits
+  const queue = record.topic
+  const job = { queue, key: bytesOf(record.key), value: bytesOf(record.value), headers: headerMessages(record.headers) }
+  let isRetry = false
+  const send = (): Promise<{ readonly value?: Uint8Array | null }> => {
+    const timeoutMs = isRetry ? Math.max(1, Math.ceil(deadlineMs - performance.now())) : limits.timeoutMs
+    isRetry = true
+    return client.call(QueuesService.requestJob, { ...job, timeoutMs }, { signal, timeoutMs: timeoutMs + NETWORK_MS })
+  }
+  const { value } = await retrying(deadlineMs - performance.now(), signal, send, isUnsent)
+  return value ? RESPONSES.deserialize(Buffer.from(value), queue) : undefined
 }
 
-/** Sends what the handler has returned to whoever waits for it, if anybody does. Never rejects: the work is done. */
-export async function answerJob(client: Client, queue: string, job: Job<unknown>, value: unknown): Promise<void> {
-  const [replyTo, correlationId] = ['reply-to', 'correlation-id'].map((name) => {
-    return job.headers.findLast(({ key }) => key === name)?.value?.toString()
-  })
+/** Sends the handler's result to the caller of `request`, if the job has one. Never rejects, because the work is done. */
+export async function respondTo(client: Client, queue: string, job: Job<unknown>, result: unknown): Promise<void> {
+  const replyTo = headerText(job.headers, 'reply-to')
+  const correlationId = headerText(job.headers, 'correlation-id')
   if (!replyTo || !correlationId) return
+  const response = { queue, replyTo, correlationId, ...contentOf(result, queue) }
   try {
-    const answer = contentOf(value, queue)
-    await repeated(() => client.call(QueuesService.answerJob, { queue, replyTo, correlationId, ...answer }))
+    // The first response that arrives counts.
+    await retrying(RESPONSE_RETRY_MS, undefined, () => client.call(QueuesService.answerJob, response))
   } catch (error) {
-    client.options.logger.warn({ queue, job: job.id, err: error }, 'the answer to a job did not reach its caller')
+    client.options.logger.warn({ queue, job: job.id, err: error }, 'the response to a job did not reach its caller')
   }
 }
 
-/** Again through other brokers when one fails: the first answer counts. */
-async function repeated(send: () => Promise<unknown>): Promise<void> {
-  const untilMs = performance.now() + ANSWER_MS
-  for (;;) {
-    try {
-      await send()
-      return
-    } catch (error) {
-      if (!isStratalogError(error) || !error.retriable || performance.now() >= untilMs) throw error
-      await delay(RETRY_MS)
-    }
-  }
-}
-
-function contentOf(value: unknown, queue: string): { readonly value?: Uint8Array; readonly failure?: string } {
-  if (value === undefined) return {}
+function contentOf(result: unknown, queue: string): { readonly value?: Uint8Array; readonly failure?: string } {
+  if (result === undefined) return {}
   try {
-    return { value: bytesOf(ANSWERS.serialize(value, queue)) ?? Buffer.from('null') }
+    return { value: bytesOf(RESPONSES.serialize(result, queue)) ?? Buffer.from('null') }
   } catch (error) {
     return { failure: `the job is done, but its answer is no JSON: ${messageOf(error)}` }
   }
-}
-
-function bytesOf(content: RecordBytes): Uint8Array | null {
-  return typeof content === 'string' ? Buffer.from(content) : content
 }

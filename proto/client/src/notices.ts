@@ -10,6 +10,7 @@ export type NoticeCode =
   | 'HOOK_FAILED'
   | 'LOGIN_NOT_ENCRYPTED'
   | 'OFFSETS_NOT_COMMITTED'
+  | 'QUEUE_SETTINGS'
   | 'TIMESTAMP_UNIT'
 
 export interface Notice {

@@ -83,7 +83,8 @@ test('a job whose handler throws comes again, and after the fifth attempt is wit
   assert.equal(await jobs.dead.retry(), 1)
   assert.equal((await jobs.stats()).dead, 0)
   const again = await jobs.take()
-  assert.deepEqual([again.value, again.attempt, again.headers], ['page', 1, []])
+  const letterHeaders = again.headers.filter(({ key }) => key.startsWith('stratalog.dead-letter.'))
+  assert.deepEqual([again.value, again.attempt, letterHeaders], ['page', 1, []])
   await again.done()
 })
 

@@ -3,7 +3,9 @@
  *
  * There are as many as it does in {@link AHEAD_MS}: others could have them. When handlers take long there are none.
  */
-import type { Held, JobDelivery, JobMessage, WorkLine } from './work-line.ts'
+import type { HeldJob } from './job-locks.ts'
+import type { JobDelivery, JobMessage } from './job-messages.ts'
+import type { WorkStream } from './work-stream.ts'
 
 const AHEAD_MS = 50
 const COUNT_MAX = 1000
@@ -15,7 +17,7 @@ const WINDOW_MS = 10
 /** The last so many jobs count for the averages. */
 const AVERAGE_OF = 16
 
-class WaitingJob implements Held {
+class WaitingJob implements HeldJob {
   readonly message: JobMessage
   readonly delivery: JobDelivery
   readonly #onLost: () => void
@@ -33,8 +35,8 @@ class WaitingJob implements Held {
   }
 }
 
-export class JobsAhead {
-  readonly #line: Pick<WorkLine, 'hold' | 'letGo' | 'giveBack'>
+export class JobPrefetch {
+  readonly #stream: Pick<WorkStream, 'hold' | 'release' | 'giveBack'>
   readonly #countMax: number
   /** Some may be lost. */
   readonly #jobs: WaitingJob[] = []
@@ -51,8 +53,8 @@ export class JobsAhead {
   /** How many there should be. */
   #target = 0
 
-  constructor(line: Pick<WorkLine, 'hold' | 'letGo' | 'giveBack'>, countMax: number) {
-    this.#line = line
+  constructor(stream: Pick<WorkStream, 'hold' | 'release' | 'giveBack'>, countMax: number) {
+    this.#stream = stream
     this.#countMax = Math.min(COUNT_MAX, countMax)
   }
 
@@ -63,7 +65,7 @@ export class JobsAhead {
 
   add(message: JobMessage): void {
     const job = new WaitingJob(message, this.#onLost)
-    this.#line.hold(job)
+    this.#stream.hold(job)
     this.#jobs.push(job)
     this.#jobBytes += ((message.value?.length ?? 0) - this.#jobBytes) / AVERAGE_OF
   }
@@ -76,7 +78,7 @@ export class JobsAhead {
         continue
       }
       this.#takenCount++
-      this.#line.letGo(job)
+      this.#stream.release(job)
       return job.message
     }
     return null
@@ -106,7 +108,7 @@ export class JobsAhead {
   async giveBack(): Promise<void> {
     this.#target = 0
     const given: Promise<void>[] = []
-    for (let message = this.take(); message !== null; message = this.take()) given.push(this.#line.giveBack(message))
+    for (let message = this.take(); message !== null; message = this.take()) given.push(this.#stream.giveBack(message))
     await Promise.all(given)
   }
 }

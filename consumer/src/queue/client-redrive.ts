@@ -1,0 +1,101 @@
+/**
+ * Redrives dead letters from the client, for brokers of release 0.2.0, which lack RedriveJobs.
+ *
+ * A letter is acknowledged after its job is durable, so a failure in between can duplicate the job but not lose it.
+ */
+import { withAbort } from '@stratalog/client'
+import { createProducer, type Producer } from '@stratalog/producer'
+import { DEAD_SUFFIX, JOB_HEADERS } from '@stratalog/proto'
+import { DEAD_LETTER_HEADERS } from '../group/run/dead-letter.ts'
+import type { HeldJob } from './job-locks.ts'
+import { headersOf, headerText, idOf, type JobDelivery, type JobMessage } from './job-messages.ts'
+import type { JobRecord } from './job-tracing.ts'
+import { PRIORITIES } from './put-options.ts'
+import type { QueueCalls } from './queue-calls.ts'
+import { QueueSetup } from './queue-setup.ts'
+import { WorkStream } from './work-stream.ts'
+
+export interface ClientRedrive {
+  readonly queue: string
+  /** How many of the oldest letters to consider. */
+  readonly count: number
+  /** Null = all of them. */
+  readonly ids: ReadonlySet<string> | null
+}
+
+const BATCH_COUNT = 100
+const LOCK_MS = 30_000
+/** For letters that were just counted: the coordinator may still be reading them, or another client has taken them. */
+const TAKE_WAIT_MS = 2000
+/** A renewal covers all locks of a stream, so one entry stands for all letters. */
+const ALL_LETTERS: HeldJob = { delivery: {}, lose: () => undefined }
+const NO_LAYOUT = { partitionCount: undefined, order: undefined, priorities: undefined }
+const REPLACED_HEADERS: ReadonlySet<string> = new Set([JOB_HEADERS.ttlMs, JOB_HEADERS.onlyGroup, JOB_HEADERS.redriven])
+
+/** @returns how many letters were redriven. */
+export async function redriveInClient(calls: QueueCalls, request: ClientRedrive, signal: AbortSignal): Promise<number> {
+  const { client } = calls
+  const name = request.queue + DEAD_SUFFIX
+  const target = new QueueSetup(calls, request.queue, NO_LAYOUT)
+  await target.ensure({ signal })
+  const letters = new QueueSetup(calls, name, NO_LAYOUT)
+  const stream = new WorkStream({
+    client,
+    queue: name,
+    group: name,
+    lockMs: LOCK_MS,
+    exclusive: false,
+    prepare: async (closing) => (await letters.lookUp(closing))?.topicId.toString('hex') ?? null,
+    onJobs: () => undefined,
+    onEnded: () => undefined,
+  })
+  const producer = createProducer(client)
+  try {
+    return await withAbort(move(stream, producer, request, target.hasPriorities), signal)
+  } finally {
+    stream.close()
+    await producer.close({ timeoutMs: 0 })
+  }
+}
+
+async function move(
+  stream: WorkStream,
+  producer: Producer,
+  { queue, count, ids }: ClientRedrive,
+  hasPriorities: boolean,
+): Promise<number> {
+  const skipped: JobDelivery[] = []
+  let movedCount = 0
+  for (let left = count; left > 0 && movedCount !== ids?.size; ) {
+    const untilMs = performance.now() + TAKE_WAIT_MS
+    const letters = await stream.take({ count: Math.min(left, BATCH_COUNT), untilMs, signal: undefined })
+    if (letters.length === 0) break
+    left -= letters.length
+    stream.hold(ALL_LETTERS)
+    const chosen: JobMessage[] = []
+    for (const letter of letters) {
+      const delivery = letter.delivery ?? {}
+      if (ids?.has(idOf(delivery)) ?? true) chosen.push(letter)
+      // These stay locked, so that the next take passes them.
+      else skipped.push(delivery)
+    }
+    if (chosen.length > 0) await producer.sendBatch(chosen.map((letter) => recordOf(letter, queue, hasPriorities)))
+    await Promise.all(chosen.map(({ delivery }) => stream.settle(delivery ?? {}, { done: true })))
+    movedCount += chosen.length
+  }
+  await Promise.all(skipped.map((delivery) => stream.giveBack({ delivery })))
+  return movedCount
+}
+
+function recordOf(letter: JobMessage, topic: string, hasPriorities: boolean): JobRecord {
+  const all = headersOf(letter.headers)
+  const headers = all.filter(({ key }) => !key.startsWith('stratalog.dead-letter.') && !REPLACED_HEADERS.has(key))
+  const origin = Number(headerText(all, DEAD_LETTER_HEADERS.partition))
+  // A delayed job that the topic rejected has partition -1, and has failed for all groups.
+  const group = origin < 0 ? null : headerText(all, DEAD_LETTER_HEADERS.group)
+  // These take effect once the brokers are upgraded.
+  headers.push({ key: JOB_HEADERS.redriven, value: Buffer.from('1') })
+  if (group !== null) headers.push({ key: JOB_HEADERS.onlyGroup, value: Buffer.from(group) })
+  const partition = hasPriorities ? (origin in PRIORITIES ? origin : 0) : undefined
+  return { topic, key: letter.key ?? null, value: letter.value ?? null, headers, partition }
+}

@@ -1,0 +1,89 @@
+/** The controls of a group (pause, rate limit, bindings) as applications state them, and as the protocol does. */
+import { isUtf8 } from 'node:buffer'
+import { checkedInteger, type NumberRange } from '@stratalog/client'
+import { checkOptions, type OptionNames, type stratalog } from '@stratalog/proto'
+import { headerMessages, headersOf } from './job-messages.ts'
+import { checkedHeaders, checkedName, invalidValue, type JobHeaders, UINT32_MAX } from './option-checks.ts'
+
+/** At most `max` deliveries in any `periodMs`, to all workers of the group together. */
+export interface RateLimit {
+  readonly max: number
+  readonly periodMs: number
+}
+
+/** A job matches if its key and all listed headers do. */
+export interface Binding {
+  /** Words separated by dots, where `*` matches one word and `#` any number of words: `orders.eu.*`. Default: any key, or none. */
+  readonly key?: string
+  readonly headers?: JobHeaders
+}
+
+export interface QueueControls {
+  readonly paused: boolean
+  readonly rateLimit: RateLimit | null
+  /** The group receives only jobs that match at least one. Empty = all jobs. */
+  readonly bindings: readonly Binding[]
+}
+
+/** Absent fields keep their values. */
+export type ControlChange = Pick<stratalog.v1.AlterQueueRequest.$Properties, 'paused' | 'rateLimit' | 'bindings'>
+
+const RATE_LIMIT: OptionNames<RateLimit> = { max: true, periodMs: true }
+const BINDING: OptionNames<Binding> = { key: true, headers: true }
+const POSITIVE: NumberRange = { default: 0, min: 1, max: UINT32_MAX }
+
+/** Errors: INVALID_CONFIG. */
+export function controlChangeOf({ rateLimit, bindings }: Partial<Omit<QueueControls, 'paused'>>): ControlChange {
+  return {
+    ...(rateLimit !== undefined && rateLimitChange(rateLimit)),
+    ...(bindings !== undefined && bindingsChange(bindings)),
+  }
+}
+
+/** Errors: INVALID_CONFIG. */
+export function rateLimitChange(limit: RateLimit | null): ControlChange {
+  if (limit === null) return { rateLimit: { max: 0, periodMs: 0 } }
+  if (limit?.max === undefined || limit.periodMs === undefined) {
+    throw invalidValue('rateLimit', limit, '{ max, periodMs } or null')
+  }
+  checkOptions('rateLimit', limit, RATE_LIMIT)
+  const max = checkedInteger('rateLimit.max', limit.max, POSITIVE)
+  return { rateLimit: { max, periodMs: checkedInteger('rateLimit.periodMs', limit.periodMs, POSITIVE) } }
+}
+
+/** Errors: INVALID_CONFIG. */
+export function bindingsChange(bindings: readonly Binding[]): ControlChange {
+  if (!Array.isArray(bindings)) throw invalidValue('bindings', bindings, 'a list of { key, headers }')
+  return { bindings: { bindings: Array.from(bindings, bindingMessage) } }
+}
+
+function bindingMessage(binding: Binding, index: number): stratalog.v1.Binding.$Properties {
+  const name = `bindings[${index}]`
+  checkOptions(name, binding, BINDING)
+  const { key, headers = {} } = binding
+  return {
+    keyPattern: key === undefined ? '' : checkedName(`${name}.key`, key),
+    headers: headerMessages(checkedHeaders(`${name}.headers`, headers)),
+  }
+}
+
+export function controlsOf(message: stratalog.v1.QueueControls.$Properties | null | undefined): QueueControls {
+  const limit = message?.rateLimit
+  return {
+    paused: message?.paused ?? false,
+    rateLimit: limit?.max ? { max: limit.max, periodMs: limit.periodMs ?? 0 } : null,
+    bindings: (message?.bindings ?? []).map(bindingOf),
+  }
+}
+
+function bindingOf({ keyPattern, headers }: stratalog.v1.Binding.$Properties): Binding {
+  const entries = headersOf(headers).map(({ key, value }) => [key, textOrBytes(value ?? Buffer.alloc(0))])
+  return {
+    ...(keyPattern ? { key: keyPattern } : {}),
+    ...(entries.length > 0 && { headers: Object.fromEntries(entries) }),
+  }
+}
+
+function textOrBytes(bytes: Buffer): string | Buffer {
+  return isUtf8(bytes) ? bytes.toString() : bytes
+}

@@ -1,0 +1,138 @@
+/** The dead letters of a queue: jobs that failed permanently or expired. They are the jobs of a second queue, `NAME.dead`. */
+import { BYTES_SERDE } from '@stratalog/client'
+import { checkOptions, DEAD_SUFFIX, type OptionNames, QueueAdminService } from '@stratalog/proto'
+import { DEAD_LETTER_HEADERS } from '../group/run/dead-letter.ts'
+import { redriveInClient } from './client-redrive.ts'
+import type { PeekedJob } from './job-info.ts'
+import { headerText, type JobError } from './job-messages.ts'
+import { checkedSignal, invalidValue, type QueueCallOptions, signalOf } from './option-checks.ts'
+import { QueueBacklog } from './queue-backlog.ts'
+import { isUnimplemented, type QueueCalls } from './queue-calls.ts'
+
+/** Its headers also record where and when it failed: see DEAD_LETTER_HEADERS. */
+export interface DeadLetter extends PeekedJob<Buffer> {
+  /** What the handler threw last. If it threw nothing, `message` is the reason and the other fields are empty. */
+  readonly error: JobError
+  /** The group in which it failed. */
+  readonly group: string
+  /** The attempts that it had there. */
+  readonly attempts: number
+}
+
+export interface RedriveOptions extends QueueCallOptions {
+  /** Ids of dead letters, as `peek` returns them. Unknown ones are skipped. Default: all that exist now. */
+  readonly ids?: readonly string[] | undefined
+}
+
+const REDRIVE: OptionNames<RedriveOptions> = { ids: 'list', signal: true }
+const STACK_HEADER = 'stratalog.dead-letter.stack'
+const LETTER_ID = /^\d+@\d+$/
+/** Of one request. */
+const REDRIVE_COUNT_MAX = 1000
+
+export class DeadLetterQueue<_Value = unknown> {
+  readonly #calls: QueueCalls
+  readonly #source: string
+  readonly #letters: QueueBacklog<Buffer>
+
+  constructor(calls: QueueCalls, source: string) {
+    this.#calls = calls
+    this.#source = source
+    this.#letters = new QueueBacklog(calls, source + DEAD_SUFFIX, source + DEAD_SUFFIX, BYTES_SERDE)
+  }
+
+  /** The oldest ones. @param count default 10; at most 1,000. */
+  peek(count?: number, options: QueueCallOptions = {}): Promise<DeadLetter[]> {
+    return this.#calls.track(async () => (await this.#letters.peek(count, options)).map(letterOf))
+  }
+
+  /** All of them, oldest first. */
+  async *jobs(options: QueueCallOptions = {}): AsyncGenerator<DeadLetter> {
+    for await (const job of this.#letters.jobs({ signal: signalOf('jobs', options) })) yield letterOf(job)
+  }
+
+  count(options: QueueCallOptions = {}): Promise<number> {
+    return this.#calls.track(() => this.#count(signalOf('count', options)))
+  }
+
+  /** Redrives dead letters: each returns to the queue with its priority, for the group in which it failed. @returns how many. */
+  retry(options: RedriveOptions = {}): Promise<number> {
+    return this.#calls.track(async () => {
+      checkOptions('retry', options, REDRIVE)
+      const signal = checkedSignal(options.signal)
+      const ids = options.ids === undefined ? null : checkedIds(options.ids)
+      // Letters that fail again during the call are left for the next one.
+      const count = ids?.length === 0 ? 0 : await this.#count(signal)
+      if (count === 0) return 0
+      try {
+        return await (ids === null ? this.#redriveOldest(count, signal) : this.#redriveIds(ids, signal))
+      } catch (error) {
+        if (!isUnimplemented(error)) throw error
+        const request = { queue: this.#source, count, ids: ids && new Set(ids) }
+        return await this.#calls.abortable(signal, (either) => redriveInClient(this.#calls, request, either))
+      }
+    })
+  }
+
+  /** Drops one dead letter. @returns false if it does not exist. */
+  removeJob(id: string, options: QueueCallOptions = {}): Promise<boolean> {
+    return this.#calls.track(() => this.#letters.removeJob(id, options))
+  }
+
+  purge(options: QueueCallOptions = {}): Promise<void> {
+    return this.#calls.track(() => this.#letters.purge(options))
+  }
+
+  async #count(signal: AbortSignal | undefined): Promise<number> {
+    const { ready, taken, delayed } = await this.#letters.stats({ signal })
+    return ready + taken + delayed
+  }
+
+  async #redriveOldest(total: number, signal: AbortSignal | undefined): Promise<number> {
+    let doneCount = 0
+    while (doneCount < total) {
+      const request = { queue: this.#source, count: Math.min(REDRIVE_COUNT_MAX, total - doneCount) }
+      const { redrivenCount } = await this.#calls.call(QueueAdminService.redriveJobs, request, signal)
+      if (redrivenCount === 0) break
+      doneCount += redrivenCount
+    }
+    return doneCount
+  }
+
+  async #redriveIds(ids: readonly string[], signal: AbortSignal | undefined): Promise<number> {
+    let doneCount = 0
+    for (let start = 0; start < ids.length; start += REDRIVE_COUNT_MAX) {
+      const request = { queue: this.#source, ids: ids.slice(start, start + REDRIVE_COUNT_MAX) }
+      doneCount += (await this.#calls.call(QueueAdminService.redriveJobs, request, signal)).redrivenCount
+    }
+    return doneCount
+  }
+}
+
+function checkedIds(ids: readonly string[]): string[] {
+  if (ids === null) throw invalidValue('ids', ids, 'a list of ids of dead letters')
+  return Array.from(new Set(ids), (id) => {
+    if (typeof id === 'string' && LETTER_ID.test(id)) return id
+    throw invalidValue('ids', id, "a list of ids of dead letters, such as '0@12'")
+  })
+}
+
+function letterOf({ id, putId, key, value, headers, attempt, putAt }: PeekedJob<Buffer>): DeadLetter {
+  const text = (name: string): string => headerText(headers, name) ?? ''
+  return {
+    id,
+    putId,
+    key,
+    value,
+    headers,
+    attempt,
+    putAt,
+    error: {
+      name: text(DEAD_LETTER_HEADERS.error),
+      message: text(DEAD_LETTER_HEADERS.message),
+      stack: text(STACK_HEADER),
+    },
+    group: text(DEAD_LETTER_HEADERS.group),
+    attempts: Number(text(DEAD_LETTER_HEADERS.attempts)),
+  }
+}

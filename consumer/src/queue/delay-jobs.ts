@@ -1,0 +1,99 @@
+/** Sends delayed jobs, schedules and jobs with an id to the queue's coordinator, so that a retry does not duplicate them. */
+import { randomUUID } from 'node:crypto'
+import { type ErrorName, isStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
+import { retrying } from '../retrying.ts'
+import { bytesOf, headerMessages } from './job-messages.ts'
+import type { JobRecord } from './job-tracing.ts'
+import type { JobTiming } from './put-options.ts'
+import { isUnsent } from './put-when-room.ts'
+import type { QueueCalls } from './queue-calls.ts'
+
+type DelayedJob = stratalog.v1.DelayedJob.$Properties
+
+export interface DelayRequest {
+  readonly queue: string
+  readonly records: readonly JobRecord[]
+  readonly timing: JobTiming
+  /** 0 = normal, 1 = high, 2 = low. */
+  readonly priority: number
+  /** Whether the cluster recognizes a repeated request, as it does from feature level 3 on. */
+  readonly isDeduplicated: boolean
+  readonly signal: AbortSignal | undefined
+}
+
+/** Limits of one request; the broker accepts 4 MiB. */
+const REQUEST_MAX = { count: 1000, bytes: 3 * 1024 * 1024 }
+const JOB_OVERHEAD_BYTES = 200
+/** How long a put waits for a job that is due to be enqueued, for example in a full queue. The job is durable either way. */
+const PENDING_MS_MAX = 120_000
+/** The broker remembers a request for five minutes. */
+const RETRY_MS_MAX = 120_000
+const NO_COORDINATOR: ReadonlySet<ErrorName> = new Set([
+  'COORDINATOR_LOAD_IN_PROGRESS',
+  'COORDINATOR_NOT_AVAILABLE',
+  'NOT_COORDINATOR',
+] as const)
+
+/** @returns the ids of the jobs. Errors: if the first jobs of a long list were stored, `metadata.storedCount` has their number. */
+export async function delayJobs(calls: QueueCalls, request: DelayRequest): Promise<string[]> {
+  const { records, timing, priority } = request
+  const jobs = records.map(({ key, value, headers }) => {
+    return { ...timing, priority, key: bytesOf(key), value: bytesOf(value), headers: headerMessages(headers) }
+  })
+  const ids: string[] = []
+  try {
+    for (const part of partsOf(jobs)) {
+      ids.push(...(await calls.abortable(request.signal, (signal) => send(calls, request, part, signal))))
+    }
+    return ids
+  } catch (error) {
+    if (ids.length === 0 || !isStratalogError(error)) throw error
+    const text = `the first ${ids.length} of ${jobs.length} jobs were stored; then: ${error.message}`
+    const metadata = { ...error.metadata, storedCount: String(ids.length) }
+    throw new StratalogError(error.code, text, { cause: error, hint: error.hint, metadata })
+  }
+}
+
+async function send(
+  { client }: QueueCalls,
+  { queue, timing, isDeduplicated }: DelayRequest,
+  jobs: DelayedJob[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  const request = { queue, jobs, requestId: randomUUID() }
+  const isSchedule = timing.everyMs > 0 || timing.cron !== ''
+  const isIdempotent = isDeduplicated || timing.unlessPut || (isSchedule && timing.id !== '')
+  const mayRetry = (error: StratalogError): boolean =>
+    isIdempotent ? error.retriable : isUnsent(error) || NO_COORDINATOR.has(error.code)
+  const patienceMs = Math.min(client.options.requestTimeoutMs, RETRY_MS_MAX)
+  const untilMs = performance.now() + PENDING_MS_MAX
+  for (;;) {
+    const call = (): Promise<{ ids: string[]; pending?: boolean }> =>
+      client.call(QueuesService.delayJobs, request, { signal })
+    const { ids, pending } = await retrying(patienceMs, signal, call, mayRetry)
+    // Until a due job is in the log, a later put of its key would overtake it.
+    if (!pending || !isIdempotent || performance.now() >= untilMs) return ids
+  }
+}
+
+function* partsOf(jobs: readonly DelayedJob[]): Generator<DelayedJob[]> {
+  let part: DelayedJob[] = []
+  let partBytes = 0
+  for (const job of jobs) {
+    const bytes = sizeOf(job)
+    if (part.length === REQUEST_MAX.count || (part.length > 0 && partBytes + bytes > REQUEST_MAX.bytes)) {
+      yield part
+      part = []
+      partBytes = 0
+    }
+    part.push(job)
+    partBytes += bytes
+  }
+  yield part
+}
+
+function sizeOf({ key, value, headers }: DelayedJob): number {
+  let bytes = JOB_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  for (const header of headers ?? []) bytes += Buffer.byteLength(header.key ?? '') + (header.value?.length ?? 0)
+  return bytes
+}

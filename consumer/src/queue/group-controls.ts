@@ -1,0 +1,48 @@
+/** Changes the controls of a group, and applies those that were options of `createQueue`. */
+import { QueueAdminService } from '@stratalog/proto'
+import { type ControlChange, controlsOf, type QueueControls } from './control-options.ts'
+import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
+import type { QueueSetup } from './queue-setup.ts'
+
+export class GroupControls {
+  readonly #calls: QueueCalls
+  readonly #setup: QueueSetup
+  readonly #target: { readonly queue: string; readonly group: string }
+  #declared: ControlChange
+  /** The topic to which the declared controls were applied. */
+  #appliedTopicId: string | null = null
+
+  constructor(calls: QueueCalls, setup: QueueSetup, queue: string, group: string, declared: ControlChange) {
+    this.#calls = calls
+    this.#setup = setup
+    this.#target = { queue, group }
+    this.#declared = declared
+  }
+
+  /** Creates the queue if necessary, so that a group can be paused or bound before the first job. @param feature for errors. */
+  async change(feature: string, change: ControlChange, signal: AbortSignal | undefined): Promise<QueueControls> {
+    const alter = () => this.#calls.call(QueueAdminService.alterQueue, { ...this.#target, ...change }, signal)
+    await this.#setup.requireFeature(feature, signal)
+    const { controls } = await alter().catch(async (error: unknown) => {
+      if (!isQueueMissing(error)) throw error
+      await this.#setup.ensure({ signal, isFresh: true })
+      return await alter()
+    })
+    // An option must not undo a later call.
+    const { rateLimit, bindings } = this.#declared
+    this.#declared = {
+      ...(rateLimit && { rateLimit: change.rateLimit ?? rateLimit }),
+      ...(bindings && { bindings: change.bindings ?? bindings }),
+    }
+    return controlsOf(controls)
+  }
+
+  /** Once for each topic, so that a reconnecting worker does not undo an operator's change. */
+  async applyDeclared(topicId: string, signal: AbortSignal): Promise<void> {
+    const [option] = Object.keys(this.#declared)
+    if (option === undefined || topicId === this.#appliedTopicId) return
+    await this.#setup.requireFeature(`option ${option}`, signal)
+    await this.#calls.call(QueueAdminService.alterQueue, { ...this.#target, ...this.#declared }, signal)
+    this.#appliedTopicId = topicId
+  }
+}

@@ -1,0 +1,151 @@
+/** Calls the handler of a run for one job, and reports the outcome: done, retry or fail. */
+import type { Client } from '@stratalog/client'
+import { messageOf, StratalogError, withResolvers } from '@stratalog/proto'
+import { callWithin, hookWithin } from '../call-scope.ts'
+import { abortJob, type Job } from './job.ts'
+import type { JobMessage } from './job-messages.ts'
+import type { JobOutputs } from './job-series.ts'
+import { isHandlerTraced, traceHandler } from './job-tracing.ts'
+import { respondTo } from './request.ts'
+import { checkedDecision, type FailureDecision, type ResolvedWorkOptions, type WorkOptions } from './work-options.ts'
+
+export interface ExecutorContext {
+  readonly client: Client
+  readonly queue: string
+  readonly group: string
+  /** Identifies calls that are made from handlers and hooks: see call-scope.ts. */
+  readonly scope: object
+}
+
+export class JobExecutor<T> {
+  readonly #options: ResolvedWorkOptions<T>
+  readonly #context: ExecutorContext
+  readonly #onHookFailed: (error: unknown) => void
+  readonly #timers = new Set<NodeJS.Timeout>()
+
+  /** @param onHookFailed called with what `onError` has thrown. */
+  constructor(options: ResolvedWorkOptions<T>, context: ExecutorContext, onHookFailed: (error: unknown) => void) {
+    this.#options = options
+    this.#context = context
+    this.#onHookFailed = onHookFailed
+  }
+
+  /** Resolves with the handler's result. Errors: the handler's; HANDLER_TIMED_OUT. */
+  async handle(job: Job<T>, message: JobMessage, outputs: JobOutputs | null): Promise<unknown> {
+    let isOver = false
+    const call = (): unknown => (this.#options.timeoutMs === 0 ? this.#call(job, outputs) : this.#timed(job, outputs))
+    try {
+      const work = isHandlerTraced() ? () => traceHandler(this.#context, message, job, call) : call
+      return await callWithin(this.#context.scope, () => isOver, work)
+    } finally {
+      isOver = true
+    }
+  }
+
+  /** Acknowledges the job. Never rejects. */
+  async succeeded(job: Job<T>, result: unknown, outputs: JobOutputs | null): Promise<void> {
+    const { client, queue, group } = this.#context
+    // A request is marked by headers. Only the queue's own group responds.
+    const mayBeRequest = job.headers.length > 0 && group === queue
+    if (outputs === null) {
+      if (mayBeRequest) await respondTo(client, queue, job, result)
+      await job.done().catch((error: unknown) => this.#warnUnstored(job, error))
+      return
+    }
+    if (mayBeRequest) outputs.hurry()
+    try {
+      if ((await outputs.commit()) && mayBeRequest) await respondTo(client, queue, job, result)
+    } catch (error) {
+      await this.failed(job, error)
+    }
+  }
+
+  /** Retries or fails the job, as `onError` decides. Never rejects. */
+  async failed(job: Job<T>, error: unknown): Promise<void> {
+    const { client, queue } = this.#context
+    client.options.logger.warn(
+      { queue, job: job.id, attempt: job.attempt, err: error },
+      'the handler of a job has failed',
+    )
+    if (job.isEnded) return
+    const hookErrors: unknown[] = []
+    const decision = await this.#decide(job, error).catch((thrown: unknown): FailureDecision => {
+      hookErrors.push(thrown)
+      return 'retry'
+    })
+    // The hook may have ended the job itself.
+    if (!job.isEnded) await report(job, decision, error).catch((cause: unknown) => this.#warnUnstored(job, cause))
+    if (hookErrors.length > 0) this.#onHookFailed(hookErrors[0])
+  }
+
+  /** Leaves no timer that would keep the process alive. */
+  close(): void {
+    for (const timer of this.#timers) clearTimeout(timer)
+  }
+
+  #call(job: Job<T>, outputs: JobOutputs | null): unknown {
+    const { handler } = this.#options
+    return outputs === null ? (handler as WorkOptions<T>['handler'])(job, job) : this.#callWithOutputs(job, outputs)
+  }
+
+  async #callWithOutputs(job: Job<T>, outputs: JobOutputs): Promise<unknown> {
+    const { handler } = this.#options
+    const result = await handler(job, outputs)
+    await outputs.tx.end()
+    return result
+  }
+
+  async #timed(job: Job<T>, outputs: JobOutputs | null): Promise<unknown> {
+    const { timeoutMs } = this.#options
+    const { queue } = this.#context
+    const timeout = withResolvers<never>()
+    const timer = setTimeout(() => {
+      const text = `the handler of job ${job.id} of ${queue} did not finish within ${timeoutMs} ms`
+      const error = new StratalogError('HANDLER_TIMED_OUT', text, { topic: queue })
+      // First, so that it wins over whatever the handler does in response to its signal.
+      timeout.reject(error)
+      abortJob(job, error)
+    }, timeoutMs)
+    this.#timers.add(timer)
+    try {
+      return await Promise.race([timeout.promise, this.#call(job, outputs)])
+    } finally {
+      clearTimeout(timer)
+      this.#timers.delete(timer)
+    }
+  }
+
+  /** Errors: what `onError` throws. */
+  async #decide(job: Job<T>, error: unknown): Promise<FailureDecision> {
+    const { onError } = this.#options
+    if (typeof onError !== 'function') return onError
+    let decision: unknown
+    await hookWithin(this.#context.scope, async () => {
+      decision = await onError(error, job)
+    })?.()
+    // A hook that only logs returns whatever its last call does.
+    const isMeant = typeof decision === 'string' || (typeof decision === 'object' && decision !== null)
+    try {
+      return isMeant ? checkedDecision('onError()', decision) : 'retry'
+    } catch (invalid) {
+      const { client, queue } = this.#context
+      client.notices.reportOnce(`onError of ${queue}`, {
+        code: 'HOOK_FAILED',
+        message: `${messageOf(invalid)}; the job of ${queue} is retried`,
+        hint: "Return 'retry', 'fail', { retryAfterMs } or nothing from onError.",
+      })
+      return 'retry'
+    }
+  }
+
+  #warnUnstored(job: Job<T>, error: unknown): void {
+    const { client, queue } = this.#context
+    client.options.logger.warn({ queue, job: job.id, err: error }, 'the end of a job was not stored: it may come again')
+  }
+}
+
+function report(job: Job<unknown>, decision: FailureDecision, thrown: unknown): Promise<void> {
+  const error = thrown ?? String(thrown)
+  if (decision === 'fail') return job.fail(error)
+  return job.retry(decision === 'retry' ? { error } : { error, delayMs: decision.retryAfterMs })
+}

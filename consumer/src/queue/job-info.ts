@@ -1,0 +1,120 @@
+/** Jobs as they are shown without being taken: by `peek`, `getJob` and the listings. */
+import type { Deserialize } from '@stratalog/client'
+import { stratalog } from '@stratalog/proto'
+import type { Job } from './job.ts'
+import { attemptOf, bufferOf, deserializeValue, headersOf, idOf, type JobMessage, putIdOf } from './job-messages.ts'
+import { PRIORITIES, type Priority } from './put-options.ts'
+
+/** `value` throws SERIALIZATION_FAILED if it cannot be read. `attempt` is the number of attempts so far. */
+export interface PeekedJob<T>
+  extends Pick<Job<T>, 'id' | 'putId' | 'value' | 'key' | 'headers' | 'attempt' | 'putAt'> {}
+
+/** `ready`: waits for a worker, or for an earlier job of its key. `taken`: a worker holds it. `delayed`: waits for its retry backoff. */
+export type JobState = 'ready' | 'taken' | 'delayed'
+
+/** A job that is in the queue and not finished. */
+export interface JobInfo<T> extends PeekedJob<T> {
+  readonly state: JobState
+  /** When a delayed job is redelivered, ms since 1970. */
+  readonly retryAt: number | null
+  /** What its current worker last passed to `job.progress`; null if nothing. */
+  readonly progress: unknown
+  /** The error of its last failed attempt, if that is known. */
+  readonly lastError: string | null
+}
+
+/** A schedule, or a delayed job that is not due. */
+export interface ScheduledJob<T> extends Pick<Job<T>, 'value' | 'key' | 'headers'> {
+  readonly state: 'scheduled'
+  /** As `put` returned it. */
+  readonly id: string
+  readonly priority: Priority
+  /** The time of its next run, ms since 1970. */
+  readonly runAt: number
+  readonly everyMs: number | null
+  readonly cron: string | null
+  readonly timeZone: string | null
+  /** The user whose permissions the runs of a schedule use. */
+  readonly owner: string | null
+}
+
+const { JobState: JobStateMessage } = stratalog.v1
+
+export const JOB_STATES: Readonly<Record<JobState, stratalog.v1.JobState>> = {
+  ready: JobStateMessage.JOB_STATE_READY,
+  taken: JobStateMessage.JOB_STATE_TAKEN,
+  delayed: JobStateMessage.JOB_STATE_DELAYED,
+}
+
+export class JobDecoder<T> {
+  readonly #queue: string
+  readonly #serde: Deserialize<T>
+
+  constructor(queue: string, serde: Deserialize<T>) {
+    this.#queue = queue
+    this.#serde = serde
+  }
+
+  peeked(message: JobMessage): PeekedJob<T> {
+    const headers = headersOf(message.headers)
+    const fields = {
+      id: idOf(message.delivery ?? {}),
+      putId: putIdOf(headers),
+      key: bufferOf(message.key)?.toString() ?? null,
+      headers,
+      attempt: attemptOf(message),
+      putAt: message.putAtMs ?? 0,
+    }
+    return this.#withValue(fields, message.value)
+  }
+
+  info({ job, state, retryAtMs, progress, lastError }: stratalog.v1.JobStatus.$Properties): JobInfo<T> {
+    const name = state === JOB_STATES.taken ? 'taken' : state === JOB_STATES.delayed ? 'delayed' : 'ready'
+    return Object.assign(this.peeked(job ?? {}), {
+      state: name,
+      retryAt: name === 'delayed' ? (retryAtMs ?? null) : null,
+      progress: progress ? parseProgress(progress) : null,
+      lastError: lastError || null,
+    } as const)
+  }
+
+  scheduled({ job, owner }: stratalog.v1.DelayedJobStatus.$Properties): ScheduledJob<T> {
+    const fields = {
+      state: 'scheduled',
+      id: job?.id ?? '',
+      key: bufferOf(job?.key)?.toString() ?? null,
+      headers: headersOf(job?.headers),
+      priority: PRIORITIES[job?.priority ?? 0] ?? 'normal',
+      runAt: job?.atMs ?? 0,
+      everyMs: job?.everyMs || null,
+      cron: job?.cron || null,
+      timeZone: job?.timeZone || null,
+      owner: owner || null,
+    } as const
+    return this.#withValue(fields, job?.value)
+  }
+
+  /** A value that cannot be read throws only when it is used, so that the job can still be listed and removed. */
+  #withValue<Fields extends { readonly id: string }>(
+    fields: Fields,
+    bytes: Uint8Array | null | undefined,
+  ): Fields & { readonly value: T } {
+    try {
+      return { ...fields, value: deserializeValue(this.#serde, bufferOf(bytes), this.#queue, fields.id) }
+    } catch (error) {
+      const get = (): never => {
+        throw error
+      }
+      return Object.defineProperty(fields, 'value', { get }) as Fields & { readonly value: T }
+    }
+  }
+}
+
+/** Workers in other languages may report text that is not JSON. */
+function parseProgress(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return text
+  }
+}

@@ -1,0 +1,66 @@
+/** The jobs that a worker holds, and the timer that renews their locks. */
+import { StratalogError } from '@stratalog/proto'
+import type { JobDelivery } from './job-messages.ts'
+
+export interface HeldJob {
+  readonly delivery: JobDelivery
+  lose(error: StratalogError): void
+}
+
+/** A lock survives three late or lost renewals. */
+const RENEWALS_PER_LOCK = 4
+
+export class JobLocks {
+  readonly #held = new Set<HeldJob>()
+  readonly #intervalMs: number
+  readonly #renew: () => void
+  #timer: NodeJS.Timeout | null = null
+
+  /** @param renew renews all locks of the worker. */
+  constructor(lockMs: number, renew: () => void) {
+    this.#intervalMs = lockMs / RENEWALS_PER_LOCK
+    this.#renew = renew
+  }
+
+  hold(job: HeldJob): void {
+    this.#held.add(job)
+    this.#timer ??= setInterval(() => this.#tick(), this.#intervalMs).unref()
+  }
+
+  release(job: HeldJob): void {
+    this.#held.delete(job)
+  }
+
+  /** The broker has taken these jobs back. */
+  expire(deliveries: readonly JobDelivery[]): void {
+    const names = new Set(deliveries.map(nameOf))
+    const lost = [...this.#held].filter(({ delivery }) => names.has(nameOf(delivery)))
+    this.#lose(lost, 'the lock expired, or the job was removed, before the job was acknowledged')
+  }
+
+  loseAll(reason: string): void {
+    this.#lose([...this.#held], reason)
+    this.#stopTimer()
+  }
+
+  #lose(jobs: readonly HeldJob[], reason: string): void {
+    for (const job of jobs) {
+      this.#held.delete(job)
+      job.lose(new StratalogError('LOCK_LOST', reason))
+    }
+  }
+
+  #tick(): void {
+    if (this.#held.size > 0) this.#renew()
+    else this.#stopTimer()
+  }
+
+  #stopTimer(): void {
+    if (this.#timer !== null) clearInterval(this.#timer)
+    this.#timer = null
+  }
+}
+
+function nameOf({ partition, offset, attempt, epoch }: JobDelivery): string {
+  return `${partition ?? 0}/${offset ?? 0}/${attempt ?? 0}/${epoch ?? 0}`
+}

@@ -1,0 +1,93 @@
+/** Conversions between the protocol's job messages and the values that applications use. */
+import { inspect } from 'node:util'
+import type { Deserialize, Serialize } from '@stratalog/client'
+import { headerList, type RecordHeaders } from '@stratalog/producer'
+import { isStratalogError, JOB_HEADERS, messageOf, StratalogError, type stratalog } from '@stratalog/proto'
+import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
+import { isBytes } from './option-checks.ts'
+
+export type JobMessage = stratalog.v1.Job.$Properties
+export type JobDelivery = stratalog.v1.JobDelivery.$Properties
+export type JobOutcome = Omit<stratalog.v1.JobResult.$Properties, 'delivery'>
+type HeaderMessage = stratalog.v1.JobHeader.$Properties
+
+/** What a handler threw, as a dead letter records it. */
+export interface JobError {
+  /** The code of a StratalogError, the name of another Error, or the type of any other value. */
+  readonly name: string
+  readonly message: string
+  /** Empty if there is none. */
+  readonly stack: string
+}
+
+const ERROR_LENGTH_MAX = { name: 255, message: 4096, stack: 8192 }
+
+export function idOf({ partition, offset }: JobDelivery): string {
+  return `${partition ?? 0}@${offset ?? 0}`
+}
+
+/** Brokers before release 0.3.0 count every delivery. */
+export function attemptOf({ countedAttempts, delivery }: JobMessage): number {
+  return countedAttempts ?? delivery?.attempt ?? 0
+}
+
+export function bufferOf(bytes: Uint8Array | null | undefined): Buffer | null {
+  if (Buffer.isBuffer(bytes)) return bytes
+  return bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) : null
+}
+
+export function bytesOf(content: RecordBytes | undefined): Uint8Array | null {
+  return typeof content === 'string' ? Buffer.from(content) : (content ?? null)
+}
+
+export function headersOf(messages: readonly HeaderMessage[] | null | undefined): RecordHeader[] {
+  return (messages ?? []).map(({ key, value }) => ({ key: key ?? '', value: bufferOf(value) }))
+}
+
+export function headerMessages(headers: RecordHeaders | undefined): { key: string; value: Uint8Array | null }[] {
+  return (headerList(headers) ?? []).map(({ key, value }) => ({ key, value: bytesOf(value) }))
+}
+
+/** The value of the last header with this name. */
+export function headerText(headers: readonly RecordHeader[], name: string): string | null {
+  return headers.findLast(({ key }) => key === name)?.value?.toString() ?? null
+}
+
+export function putIdOf(headers: readonly RecordHeader[]): string | null {
+  return headers.length === 0 ? null : headerText(headers, JOB_HEADERS.putId)
+}
+
+/** Errors: SERIALIZATION_FAILED. */
+export function serializeValue<T>(serde: Serialize<T>, value: T, queue: string): RecordBytes {
+  try {
+    const bytes = serde.serialize(value, queue)
+    if (isBytes(bytes)) return bytes
+    throw new TypeError(`the serializer returned ${typeof bytes} instead of a string, a Uint8Array or null`)
+  } catch (cause) {
+    const text = `a job for ${queue} cannot be serialized: ${messageOf(cause)}`
+    throw new StratalogError('SERIALIZATION_FAILED', text, { cause, topic: queue })
+  }
+}
+
+/** Errors: SERIALIZATION_FAILED. */
+export function deserializeValue<T>(serde: Deserialize<T>, bytes: Buffer | null, queue: string, id: string): T {
+  if (bytes === null) return null as T
+  try {
+    return serde.deserialize(bytes, queue)
+  } catch (cause) {
+    const text = `job ${id} of ${queue} cannot be read: ${messageOf(cause)}`
+    throw new StratalogError('SERIALIZATION_FAILED', text, { cause, topic: queue })
+  }
+}
+
+/** Accepts any thrown value, including errors of other realms and objects that cannot be converted to a string. */
+export function jobErrorOf(thrown: unknown): JobError {
+  const { name, message, stack } = Object(thrown) as Partial<Record<keyof JobError, unknown>>
+  const kind = isStratalogError(thrown) ? thrown.code : typeof name === 'string' ? name : typeof thrown
+  const text = typeof message === 'string' ? message : typeof thrown === 'string' ? thrown : inspect(thrown)
+  return {
+    name: kind.slice(0, ERROR_LENGTH_MAX.name),
+    message: text.slice(0, ERROR_LENGTH_MAX.message),
+    stack: typeof stack === 'string' ? stack.slice(0, ERROR_LENGTH_MAX.stack) : '',
+  }
+}

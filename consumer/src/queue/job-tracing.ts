@@ -1,0 +1,72 @@
+/**
+ * Reports jobs on the tracing channels of records: `stratalog:producer:send` around each put, and `stratalog:consumer:process` around each
+ * call of a handler. A header such as `traceparent` that a subscriber adds to the first is visible in the second.
+ */
+import { tracingChannel } from 'node:diagnostics_channel'
+import { isSendTraced, type ProducerRecord, TracedRecord } from '@stratalog/producer'
+import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
+import type { Job } from './job.ts'
+import { bufferOf, type JobMessage } from './job-messages.ts'
+
+export type JobRecord = ProducerRecord<NonNullable<RecordBytes>, NonNullable<RecordBytes>>
+
+/** The message of `stratalog:consumer:process` for a job; the same object in every event of an attempt. */
+export interface JobTrace {
+  readonly group: string
+  /** The job as a record that a consumer without deserializers would receive. */
+  readonly record: {
+    readonly topic: string
+    readonly partition: number
+    readonly offset: number
+    readonly timestamp: number
+    readonly key: Buffer | null
+    readonly value: Buffer | null
+    readonly headers: readonly RecordHeader[]
+  }
+  readonly job: Job<unknown>
+  /** 1 = the first attempt. */
+  readonly attempt: number
+  error?: unknown
+}
+
+const PROCESS = tracingChannel<unknown, JobTrace>('stratalog:consumer:process')
+
+/** Traces jobs that are not sent by a producer. @param send receives the records as subscribers have changed them. */
+export async function tracePut<Result>(
+  records: readonly JobRecord[],
+  send: (records: readonly JobRecord[]) => Promise<Result>,
+): Promise<Result> {
+  if (!isSendTraced()) return await send(records)
+  const traced = records.map((record) => new TracedRecord(record))
+  try {
+    const result = await send(traced.map(({ record }) => record))
+    for (const each of traced) each.settled(undefined)
+    return result
+  } catch (error) {
+    for (const each of traced) each.failed(error)
+    throw error
+  }
+}
+
+export function isHandlerTraced(): boolean {
+  return PROCESS.hasSubscribers
+}
+
+/** Runs the handler within the stores that subscribers have bound. */
+export function traceHandler(
+  { queue, group }: { readonly queue: string; readonly group: string },
+  message: JobMessage,
+  job: Job<unknown>,
+  handle: () => unknown,
+): Promise<unknown> {
+  const record = {
+    topic: queue,
+    partition: message.delivery?.partition ?? 0,
+    offset: message.delivery?.offset ?? 0,
+    timestamp: job.putAt,
+    key: bufferOf(message.key),
+    value: bufferOf(message.value),
+    headers: job.headers,
+  }
+  return PROCESS.tracePromise(async () => await handle(), { group, record, job, attempt: job.attempt })
+}

@@ -1,0 +1,161 @@
+/** Puts jobs, each by the route that its options require: the producer, the queue's coordinator, or a single produce request. */
+import { invalidOption, type Serialize, withAbort } from '@stratalog/client'
+import { createProducer, type Producer, SendBatchError } from '@stratalog/producer'
+import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
+import { delayJobs } from './delay-jobs.ts'
+import { idOf, serializeValue } from './job-messages.ts'
+import { type JobRecord, tracePut } from './job-tracing.ts'
+import { KeyOrder } from './key-order.ts'
+import { PRIORITIES, type PutOptions, type ResolvedPutOptions, resolvePutOptions } from './put-options.ts'
+import { putWhenRoom } from './put-when-room.ts'
+import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
+import type { QueueSetup, SetupRequest } from './queue-setup.ts'
+import { type RequestOptions, requestJob, resolveRequestOptions } from './request.ts'
+
+/** How often a put follows a queue that is deleted or replaced while it is in flight. */
+const RECREATIONS_MAX = 3
+const NORMAL_PARTITION = PRIORITIES.indexOf('normal')
+const DEFAULTS = resolvePutOptions({}, 1)
+
+export class JobWriter<T> {
+  readonly #calls: QueueCalls
+  readonly #setup: QueueSetup
+  readonly #queue: string
+  readonly #serde: Serialize<T>
+  readonly #order = new KeyOrder()
+  #producer: Producer | null = null
+
+  constructor(calls: QueueCalls, setup: QueueSetup, queue: string, serde: Serialize<T>) {
+    this.#calls = calls
+    this.#setup = setup
+    this.#queue = queue
+    this.#serde = serde
+  }
+
+  /** @returns the ids of the jobs. */
+  async put(values: readonly T[], given: PutOptions | undefined): Promise<string[]> {
+    const options = given === undefined ? DEFAULTS : resolvePutOptions(given, values.length)
+    const records = Array.from(values, (value) => this.#recordOf(value, options))
+    const { key, signal } = options
+    const turn = key === null ? null : this.#order.enter(String(key), routeOf(options))
+    try {
+      if (turn?.start) await withAbort(turn.start, signal)
+      for (let attempt = 0; ; attempt++) {
+        await this.#setup.ensure(this.#setupRequest(options, attempt > 0))
+        this.#checkSupport(options)
+        try {
+          const ids = await this.#send(records, options)
+          // The producer may have followed the topic to its successor, which is not configured as a queue yet.
+          if (!this.#setup.isCurrent) await this.#setup.ensure({ signal }).catch(() => undefined)
+          return ids
+        } catch (error) {
+          if (attempt === RECREATIONS_MAX || !wasQueueMissing(error)) throw error
+        }
+      }
+    } finally {
+      turn?.end()
+    }
+  }
+
+  /** Follows the earlier puts of its key. Later ones do not wait for its response, because its handler may be their caller. */
+  async request(value: T, given: RequestOptions): Promise<unknown> {
+    const { put, timeoutMs } = resolveRequestOptions(given)
+    const record = this.#recordOf(value, put)
+    const deadlineMs = performance.now() + timeoutMs
+    const earlier = put.key === null ? null : this.#order.ended(String(put.key))
+    this.#calls.checkOpen()
+    if (earlier !== null) await withAbort(earlier, put.signal)
+    return await tracePut([record], async ([traced]) => {
+      for (let attempt = 0; ; attempt++) {
+        const patienceMs = deadlineMs - performance.now()
+        await this.#setup.ensure({ ...this.#setupRequest(put, attempt > 0), patienceMs })
+        this.#checkSupport(put)
+        try {
+          return await requestJob(this.#calls.client, traced!, { timeoutMs, deadlineMs, signal: put.signal })
+        } catch (error) {
+          if (attempt === RECREATIONS_MAX || !isQueueMissing(error)) throw error
+        }
+      }
+    })
+  }
+
+  /** Fails the jobs that are not acknowledged yet. */
+  async close(): Promise<void> {
+    await this.#producer?.close({ timeoutMs: 0 })
+  }
+
+  #recordOf(value: T, { key, headers }: ResolvedPutOptions): JobRecord {
+    const topic = this.#queue
+    return { topic, key, value: serializeValue(this.#serde, value, topic), headers }
+  }
+
+  /** Records of normal priority are placed later, by {@link #normalPartition}. */
+  #placed(
+    records: readonly JobRecord[],
+    { key, headers, priority = 'normal' }: ResolvedPutOptions,
+  ): readonly JobRecord[] {
+    if (priority === 'normal') return records
+    const { partition, priorityHeader } = jobPlacement(
+      PRIORITIES.indexOf(priority),
+      key !== null && this.#setup.isByKey,
+    )
+    const all = priorityHeader === null ? headers : { ...headers, [JOB_HEADERS.priority]: priorityHeader }
+    return records.map((record) => ({ ...record, partition, headers: all }))
+  }
+
+  #setupRequest({ priority, gatedOption, signal }: ResolvedPutOptions, wasMissing: boolean): SetupRequest {
+    return {
+      signal,
+      priorities: priority === undefined ? undefined : priority === 'normal' ? 'preferred' : 'required',
+      isFresh: wasMissing || (gatedOption !== null && !this.#setup.hasFeatures),
+    }
+  }
+
+  #checkSupport({ priority = 'normal', gatedOption }: ResolvedPutOptions): void {
+    if (this.#calls.ended.aborted) throw this.#calls.ended.reason
+    if (gatedOption !== null) this.#setup.assertFeature(gatedOption)
+    if (priority !== 'normal' && !this.#setup.hasPriorities) {
+      throw invalidOption('priority', priority, `normal, as the queue '${this.#queue}' was created without priorities`)
+    }
+  }
+
+  async #send(records: readonly JobRecord[], options: ResolvedPutOptions): Promise<string[]> {
+    const { timing, roomTimeoutMs, signal } = options
+    const { client } = this.#calls
+    if (records.length === 0) return []
+    if (timing !== null) {
+      const priority = PRIORITIES.indexOf(options.priority ?? 'normal')
+      const request = { queue: this.#queue, timing, priority, isDeduplicated: this.#setup.hasFeatures, signal }
+      return await tracePut(records, (traced) => delayJobs(this.#calls, { ...request, records: traced }))
+    }
+    const placed = this.#placed(records, options)
+    if (roomTimeoutMs !== null) {
+      return await tracePut(placed, async ([traced]) => {
+        const record = { ...traced!, partition: traced!.partition ?? this.#normalPartition() ?? undefined }
+        return [
+          idOf(await this.#calls.abortable(signal, (either) => putWhenRoom(client, record, roomTimeoutMs, either))),
+        ]
+      })
+    }
+    // The producer asks for the partition when it has the topic's current metadata.
+    this.#producer ??= createProducer(client, { partitioner: () => this.#normalPartition() })
+    const acks = await (signal ? this.#producer.sendBatch(placed, { signal }) : this.#producer.sendBatch(placed))
+    return acks.map(idOf)
+  }
+
+  /** Null = by key, or any. */
+  #normalPartition(): number | null {
+    return this.#setup.hasPriorities ? NORMAL_PARTITION : null
+  }
+}
+
+/** Only the producer keeps the order of concurrent puts, and only within a partition. */
+function routeOf({ timing, roomTimeoutMs, priority = 'normal' }: ResolvedPutOptions): string | null {
+  return timing === null && roomTimeoutMs === null ? priority : null
+}
+
+/** Whether all jobs of a put failed because their topic or partition is gone. */
+function wasQueueMissing(error: unknown): boolean {
+  const results: readonly unknown[] = error instanceof SendBatchError ? error.results : [error]
+  return results.every(isQueueMissing)
+}

@@ -1,0 +1,54 @@
+/**
+ * Sequences the puts of each key, so that their jobs are enqueued in the order of the calls although they take different routes.
+ *
+ * The producer keeps the order of what it sends to one partition, so consecutive puts on such a route are in flight together. Any other
+ * put starts when all earlier ones of its key have ended.
+ */
+import { Milestone } from '../change-signal.ts'
+
+/** Consecutive puts of a key that may be in flight together. */
+interface Stage {
+  readonly route: string | null
+  /** Resolves when the stage before it has ended; null if there was none. */
+  readonly start: Promise<void> | null
+  readonly ended: Milestone
+  putCount: number
+}
+
+export interface Turn {
+  /** The put may be sent when this resolves; null = immediately. Never rejects. */
+  readonly start: Promise<void> | null
+  /** Must be called once, when the put has ended or was abandoned. */
+  readonly end: () => void
+}
+
+export class KeyOrder {
+  /** The last stage of each key that has puts in flight. */
+  readonly #stages = new Map<string, Stage>()
+
+  /** @param route equal for puts whose order the transport keeps; null if it keeps none. */
+  enter(key: string, route: string | null): Turn {
+    const last = this.#stages.get(key)
+    const isShared = route !== null && last?.route === route && last.putCount > 0
+    const stage = isShared ? last : { route, start: last?.ended.done ?? null, ended: new Milestone(), putCount: 0 }
+    this.#stages.set(key, stage)
+    stage.putCount++
+    return { start: stage.start, end: () => this.#leave(key, stage) }
+  }
+
+  /** Resolves when the puts of the key that are in flight now have ended; null if there are none. */
+  ended(key: string): Promise<void> | null {
+    return this.#stages.get(key)?.ended.done ?? null
+  }
+
+  #leave(key: string, stage: Stage): void {
+    if (--stage.putCount > 0) return
+    const finish = (): void => {
+      if (this.#stages.get(key) === stage) this.#stages.delete(key)
+      stage.ended.finish()
+    }
+    // Puts that were abandoned while they waited must not let later ones overtake the stage before them.
+    if (stage.start === null) finish()
+    else void stage.start.then(finish)
+  }
+}

@@ -1,0 +1,71 @@
+/** Lists the queues of a cluster. */
+import { Client, type ClientOptions, checkClientOptions, createClient } from '@stratalog/client'
+import { QueueAdminService, type stratalog } from '@stratalog/proto'
+import { type QueueCallOptions, signalOf } from './option-checks.ts'
+import { known } from './queue-backlog.ts'
+import { QueueCalls } from './queue-calls.ts'
+
+export interface QueueSummary {
+  readonly name: string
+  readonly partitionCount: number
+  readonly order: 'put' | 'key'
+  readonly priorities: boolean
+  /** Schedules, and delayed jobs that are not due; null while their coordinator is unavailable. */
+  readonly scheduled: number | null
+  /** Dead letters; null if unknown, or if the queue has no topic for them. */
+  readonly dead: number | null
+  /** Those that the user may describe, by name. */
+  readonly groups: readonly QueueGroupSummary[]
+}
+
+/** As in QueueStats. Counts are null while the group's coordinator is unavailable. */
+export interface QueueGroupSummary {
+  readonly group: string
+  readonly ready: number | null
+  readonly taken: number | null
+  readonly delayed: number | null
+  readonly oldestAt: number | null
+  readonly waitingWorkers: number | null
+  readonly paused: boolean
+}
+
+/**
+ * The queues that the user may describe, by name, without the topics of their dead letters.
+ *
+ * @param source a client, or options for one that lives as long as the call.
+ */
+export async function listQueues(
+  source: Client | ClientOptions,
+  options: QueueCallOptions = {},
+): Promise<QueueSummary[]> {
+  const signal = signalOf('listQueues', options)
+  const isShared = source instanceof Client
+  if (!isShared) checkClientOptions('listQueues', source, {})
+  const client = isShared ? source : createClient(source)
+  try {
+    const { queues } = await new QueueCalls(client).call(QueueAdminService.listQueues, {}, signal)
+    return queues.map(summaryOf)
+  } finally {
+    if (!isShared) await client.close()
+  }
+}
+
+function summaryOf(message: stratalog.v1.QueueSummary.$Properties): QueueSummary {
+  return {
+    name: message.queue ?? '',
+    partitionCount: message.partitionCount ?? 0,
+    order: message.byKey ? 'key' : 'put',
+    priorities: message.priorities ?? false,
+    scheduled: known(message.scheduled),
+    dead: known(message.dead),
+    groups: (message.groups ?? []).map((group) => ({
+      group: group.group ?? '',
+      ready: known(group.ready),
+      taken: known(group.taken),
+      delayed: known(group.delayed),
+      oldestAt: known(group.oldestAtMs),
+      waitingWorkers: known(group.waitingWorkers),
+      paused: group.paused ?? false,
+    })),
+  }
+}

@@ -1,0 +1,72 @@
+/** Checks of the kinds of values that several queue methods take. Each throws INVALID_CONFIG, naming the option. */
+import { inspect, types } from 'node:util'
+import { invalidOption } from '@stratalog/client'
+import { checkOptions, type OptionNames, type StratalogError } from '@stratalog/proto'
+
+export interface QueueCallOptions {
+  /** Ends the call with CANCELLED. A change that was already sent may still take effect. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export type JobHeaders = Readonly<Record<string, string | Uint8Array>>
+
+/** The largest delay or period that the protocol can carry, about 49 days. */
+export const UINT32_MAX: number = 2 ** 32 - 1
+
+const CALL: OptionNames<QueueCallOptions> = { signal: true }
+const ID_LENGTH_MAX = 255
+
+/** As `invalidOption`, but shows the value with its type, so that `7` and `'7'` differ. */
+export function invalidValue(name: string, value: unknown, expected: string): StratalogError {
+  const shown = inspect(value, { depth: 0, maxStringLength: 100, maxArrayLength: 5, breakLength: Infinity })
+  return invalidOption(name, shown, expected)
+}
+
+export function checkedSignal(signal: AbortSignal | undefined): AbortSignal | undefined {
+  if (signal === undefined || typeof signal?.addEventListener === 'function') return signal
+  throw invalidValue('signal', signal, 'an AbortSignal')
+}
+
+/** The signal of a method that has no other option. */
+export function signalOf(method: string, options: QueueCallOptions): AbortSignal | undefined {
+  // `ids.map(queue.cancel, queue)` passes the index.
+  if (typeof options === 'number') return undefined
+  checkOptions(method, options, CALL)
+  return checkedSignal(options.signal)
+}
+
+export function checkedBoolean(name: string, value: boolean | undefined): boolean | undefined {
+  if (value === undefined || typeof value === 'boolean') return value
+  throw invalidValue(name, value, 'true or false')
+}
+
+export function checkedName(name: string, value: string): string {
+  if (typeof value === 'string' && value !== '') return value
+  throw invalidValue(name, value, 'a string that is not empty')
+}
+
+export function checkedId(name: string, id: string): string {
+  if (typeof id === 'string' && id !== '' && id.length <= ID_LENGTH_MAX) return id
+  throw invalidValue(name, id, `a string of 1..${ID_LENGTH_MAX} characters`)
+}
+
+/** Fractions are rounded up, because retry delays are often computed with jitter. */
+export function checkedRetryDelay(name: string, delayMs: number): number {
+  if (typeof delayMs === 'number' && delayMs >= 0 && delayMs <= UINT32_MAX) return Math.ceil(delayMs)
+  throw invalidValue(name, delayMs, `a number of 0..${UINT32_MAX}`)
+}
+
+/** Whether a value can be stored as it is. */
+export function isBytes(value: unknown): value is string | Uint8Array | null {
+  return typeof value === 'string' || value === null || types.isUint8Array(value)
+}
+
+export function checkedHeaders(name: string, headers: JobHeaders): JobHeaders {
+  if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers) {
+    throw invalidValue(name, headers, 'an object of strings or Uint8Arrays')
+  }
+  for (const [key, value] of Object.entries(headers)) {
+    if (!isBytes(value)) throw invalidValue(`${name}.${key}`, value, 'a string or a Uint8Array')
+  }
+  return headers
+}

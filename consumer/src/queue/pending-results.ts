@@ -1,0 +1,87 @@
+/** The results of jobs that a worker has reported and the broker has not confirmed. The broker confirms them in the order sent. */
+import { fromErrorDetail, type StratalogError, type stratalog } from '@stratalog/proto'
+
+export type ResultMessage = stratalog.v1.JobResult.$Properties
+
+interface Result {
+  readonly message: ResultMessage
+  readonly resolve: () => void
+  readonly reject: (error: StratalogError) => void
+}
+
+/** Limits of one request; the broker accepts about twice as much. */
+const REQUEST_MAX = { bytes: 2 * 1024 * 1024, count: 4000 }
+const RESULT_BYTES = 100
+const UTF8_BYTES_MAX = 3
+
+export class PendingResults {
+  #unsent: Result[] = []
+  readonly #sent: Result[] = []
+  /** The sizes of the requests that carried `#sent`. */
+  #requestSizes: number[] = []
+
+  get size(): number {
+    return this.#unsent.length + this.#sent.length
+  }
+
+  get unsentCount(): number {
+    return this.#unsent.length
+  }
+
+  get requestsInFlight(): number {
+    return this.#requestSizes.length
+  }
+
+  /** Resolves when the broker has stored the result. */
+  add(message: ResultMessage): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#unsent.push({ message, resolve, reject })
+    })
+  }
+
+  /** The results for one request, which count as sent from now on. */
+  nextRequest(): ResultMessage[] {
+    const messages: ResultMessage[] = []
+    let bytes = 0
+    for (const result of this.#unsent) {
+      bytes += sizeOf(result.message)
+      if (bytes > REQUEST_MAX.bytes || messages.length === REQUEST_MAX.count) break
+      messages.push(result.message)
+      this.#sent.push(result)
+    }
+    this.#unsent.splice(0, messages.length)
+    if (messages.length > 0) this.#requestSizes.push(messages.length)
+    return messages
+  }
+
+  confirm(count: number, refusals: readonly stratalog.v1.JobRefusal.$Properties[]): void {
+    for (let left = count; left > 0 && this.#requestSizes.length > 0; ) {
+      const first = this.#requestSizes[0]!
+      if (first > left) this.#requestSizes[0] = first - left
+      else this.#requestSizes.shift()
+      left -= first
+    }
+    const refused = new Map(refusals.map(({ index, error }) => [index ?? 0, error]))
+    for (const [index, { resolve, reject }] of this.#sent.splice(0, count).entries()) {
+      const error = refused.get(index)
+      if (error) reject(fromErrorDetail(error))
+      else resolve()
+    }
+  }
+
+  /** The stream has ended: unconfirmed results are sent again on the next one. */
+  requeue(): void {
+    this.#unsent = [...this.#sent.splice(0), ...this.#unsent]
+    this.#requestSizes = []
+  }
+
+  rejectAll(error: StratalogError): void {
+    this.requeue()
+    for (const { reject } of this.#unsent.splice(0)) reject(error)
+  }
+}
+
+function sizeOf({ fail, progress, error }: ResultMessage): number {
+  const errorLength = error ? (error.name?.length ?? 0) + (error.message?.length ?? 0) + (error.stack?.length ?? 0) : 0
+  return RESULT_BYTES + UTF8_BYTES_MAX * ((fail?.length ?? 0) + (progress?.length ?? 0) + errorLength)
+}

@@ -1,0 +1,123 @@
+/** The calls of `take` that wait for jobs. A long wait is a series of requests, and survives a change of stream. */
+import { onAbort } from '@stratalog/client'
+import type { StratalogError, stratalog } from '@stratalog/proto'
+import type { JobMessage } from './job-messages.ts'
+
+export interface TakeRequest {
+  readonly count: number
+  /** By `performance.now()`. */
+  readonly untilMs: number
+  readonly signal: AbortSignal | undefined
+}
+
+interface Take extends TakeRequest {
+  readonly id: number
+  readonly startMs: number
+  /** The caller is gone; the response may still carry jobs. */
+  isCancelled: boolean
+  readonly resolve: (jobs: readonly JobMessage[]) => void
+  readonly reject: (error: StratalogError) => void
+}
+
+const REQUEST_WAIT_MS_MAX = 60_000
+
+export class PendingTakes {
+  readonly #takes = new Map<number, Take>()
+  readonly #unsent = new Set<Take>()
+  #unsentCancellations: number[] = []
+  #lastId = 0
+  readonly #onChange: () => void
+
+  /** @param onChange called when there is something to send. */
+  constructor(onChange: () => void) {
+    this.#onChange = onChange
+  }
+
+  /** Includes cancelled takes whose response is outstanding. */
+  get size(): number {
+    return this.#takes.size
+  }
+
+  get hasUnsent(): boolean {
+    return this.#unsent.size + this.#unsentCancellations.length > 0
+  }
+
+  /** Resolves with no jobs if there are none in time. Errors: CANCELLED. */
+  add({ count, untilMs, signal }: TakeRequest): Promise<readonly JobMessage[]> {
+    this.#lastId = (this.#lastId + 1) % 2 ** 32
+    const id = this.#lastId
+    let stopListening = (): void => {}
+    const taken = new Promise<readonly JobMessage[]>((resolve, reject) => {
+      const take = { id, count, untilMs, signal, startMs: performance.now(), isCancelled: false, resolve, reject }
+      this.#takes.set(id, take)
+      this.#unsent.add(take)
+      stopListening = onAbort(signal, (error) => this.#cancel(take, error))
+    })
+    this.#onChange()
+    return signal === undefined ? taken : taken.finally(stopListening)
+  }
+
+  /** The fields for one request, which count as sent from now on. */
+  nextRequest(): { readonly takes: stratalog.v1.JobTake.$Properties[]; readonly cancelledTakes: number[] } {
+    const nowMs = performance.now()
+    const takes = Array.from(this.#unsent, ({ id, count, untilMs }) => {
+      return { id, count, waitMs: Math.min(REQUEST_WAIT_MS_MAX, Math.max(0, Math.ceil(untilMs - nowMs))) }
+    })
+    this.#unsent.clear()
+    return { takes, cancelledTakes: this.#unsentCancellations.splice(0) }
+  }
+
+  /** @returns whether a caller has received the jobs. */
+  respond(id: number, jobs: readonly JobMessage[]): boolean {
+    const take = this.#takes.get(id)
+    if (take === undefined) return false
+    if (jobs.length === 0 && !take.isCancelled && performance.now() < take.untilMs) {
+      this.#unsent.add(take)
+      this.#onChange()
+      return true
+    }
+    this.#takes.delete(id)
+    take.resolve(jobs)
+    return !take.isCancelled
+  }
+
+  /** The stream has ended: takes that are still awaited are sent again on the next one. */
+  requeue(): void {
+    this.#unsentCancellations = []
+    for (const take of this.#takes.values()) {
+      if (take.isCancelled) this.#takes.delete(take.id)
+      else this.#unsent.add(take)
+    }
+  }
+
+  /** The queue did not exist at `checkedMs`: takes whose wait was over by then have no jobs. */
+  expire(checkedMs: number): void {
+    for (const take of this.#unsent) {
+      if (Math.max(take.startMs, take.untilMs) > checkedMs) continue
+      this.#unsent.delete(take)
+      this.#takes.delete(take.id)
+      take.resolve([])
+    }
+  }
+
+  /** No broker can be reached: fails the takes that began before `startedBeforeMs` and whose wait is over. */
+  giveUp(startedBeforeMs: number, error: StratalogError): void {
+    const nowMs = performance.now()
+    for (const take of this.#unsent) {
+      if (take.startMs <= startedBeforeMs && take.untilMs <= nowMs) this.#cancel(take, error)
+    }
+  }
+
+  cancelAll(error: StratalogError): void {
+    for (const take of this.#takes.values()) this.#cancel(take, error)
+  }
+
+  #cancel(take: Take, error: StratalogError): void {
+    if (take.isCancelled || !this.#takes.has(take.id)) return
+    take.isCancelled = true
+    take.reject(error)
+    if (this.#unsent.delete(take)) this.#takes.delete(take.id)
+    else this.#unsentCancellations.push(take.id)
+    this.#onChange()
+  }
+}

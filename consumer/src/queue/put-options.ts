@@ -1,0 +1,178 @@
+/** Options of `put` and `putMany`. */
+import { types } from 'node:util'
+import { checkedInteger, invalidOption, type NumberRange } from '@stratalog/client'
+import { checkOptions, JOB_HEADERS, type OptionNames } from '@stratalog/proto'
+import {
+  checkedHeaders,
+  checkedId,
+  checkedName,
+  checkedSignal,
+  invalidValue,
+  isBytes,
+  type JobHeaders,
+} from './option-checks.ts'
+
+export type Priority = 'high' | 'normal' | 'low'
+
+/** By level, which is also the partition of their jobs unless `jobPlacement` decides otherwise. */
+export const PRIORITIES: readonly Priority[] = ['normal', 'high', 'low']
+
+export interface JobBackoff {
+  /** Delay before the first retry; it doubles with each further attempt. At most a day. */
+  readonly delayMs: number
+  /** Upper limit of the delay. Default: one minute, or `delayMs` if that is longer. */
+  readonly maxDelayMs?: number
+}
+
+export interface PutOptions {
+  /** Jobs of a key are enqueued in the order of the calls, whatever their other options. */
+  readonly key?: string
+  /** Workers receive jobs of the highest priority first, and now and then one of the lowest. Default `normal`. */
+  readonly priority?: Priority
+  readonly headers?: JobHeaders
+  /** After this time the job goes to the dead letters instead of a worker, ms. */
+  readonly ttlMs?: number
+  /** Replaces the queue's `queue.attempts` for this job; 1..1,000. Requires feature level 3. */
+  readonly attempts?: number
+  /** Replaces the default retry backoff (1 s, doubling up to a minute) for this job. Requires feature level 3. */
+  readonly backoff?: JobBackoff
+  /** Enqueues the job after this delay, ms. */
+  readonly delayMs?: number
+  /** Enqueues the job at this time: instead of `delayMs`. */
+  readonly at?: Date
+  /** Enqueues the job repeatedly at this interval; 1,000 ms or more. */
+  readonly everyMs?: number
+  /** Enqueues the job repeatedly: minute, hour, day of the month, month, day of the week, as in `0 8 * * 1-5`. */
+  readonly cron?: string
+  /** For `cron`, as in `Europe/Berlin`; default UTC. */
+  readonly timeZone?: string
+  /**
+   * A job is dropped if one with its id was enqueued in the last five minutes. A delayed job or a schedule replaces the one with its id
+   * that still waits, and `cancel` removes it. Handlers see the id as `job.putId`. 1..255 characters.
+   */
+  readonly id?: string
+  /**
+   * For one job without an id or a time: how long to wait while the queue is full, ms; then QUEUE_FULL, and it was not put. Such a job is
+   * sent once: if its broker fails before it responds, the call fails and the job may have been put. Default: two minutes.
+   */
+  readonly timeoutMs?: number
+  readonly signal?: AbortSignal
+}
+
+export interface ResolvedPutOptions {
+  readonly key: string | null
+  readonly priority: Priority | undefined
+  /** Includes those that carry options. */
+  readonly headers: JobHeaders
+  /** The name of an option that requires feature level 3; null if there is none. */
+  readonly gatedOption: string | null
+  /** Null for a job that is written directly to the topic. */
+  readonly timing: JobTiming | null
+  /** How long to wait while the queue is full; null = as long as a producer does. */
+  readonly roomTimeoutMs: number | null
+  readonly signal: AbortSignal | undefined
+}
+
+/** The options of a job that the queue's coordinator enqueues. */
+export interface JobTiming {
+  readonly delayMs: number
+  /** ms since 1970; 0 = after the delay. */
+  readonly atMs: number
+  readonly everyMs: number
+  readonly cron: string
+  readonly timeZone: string
+  /** Empty = none was given. */
+  readonly id: string
+  /** Whether it is dropped if a job with its id was enqueued recently. */
+  readonly unlessPut: boolean
+}
+
+const PUT: OptionNames<PutOptions> = {
+  key: true,
+  priority: true,
+  headers: true,
+  ttlMs: true,
+  attempts: true,
+  backoff: true,
+  delayMs: true,
+  at: true,
+  everyMs: true,
+  cron: true,
+  timeZone: true,
+  id: true,
+  timeoutMs: true,
+  signal: true,
+}
+const BACKOFF: OptionNames<JobBackoff> = { delayMs: true, maxDelayMs: true }
+const DURATION_MS: NumberRange = { default: 0, min: 0, max: 10 ** 14 }
+const EVERY_MS: NumberRange = { default: 0, min: 1000, max: 10 ** 14 }
+const AT_MS_MAX = 10 ** 14
+const ATTEMPTS: NumberRange = { default: 0, min: 1, max: 1000 }
+const BACKOFF_MS: NumberRange = { default: 0, min: 0, max: 86_400_000 }
+const BACKOFF_MAX_MS = 60_000
+const TIMEOUT_MS: NumberRange = { default: 0, min: 0, max: Number.MAX_SAFE_INTEGER }
+
+/** Errors: INVALID_CONFIG. */
+export function resolvePutOptions(options: PutOptions, jobCount: number): ResolvedPutOptions {
+  checkOptions('put', options, PUT)
+  const { key = null, priority, attempts, backoff, timeoutMs } = options
+  if (!isBytes(key)) throw invalidValue('key', key, 'a string')
+  if (priority !== undefined && !PRIORITIES.includes(priority)) {
+    throw invalidValue('priority', priority, "'high', 'normal' or 'low'")
+  }
+  const timing = timingOf(options)
+  const roomTimeoutMs = timeoutMs === undefined ? null : checkedInteger('timeoutMs', timeoutMs, TIMEOUT_MS)
+  if (timing !== null && roomTimeoutMs !== null) {
+    throw invalidOption(
+      'timeoutMs',
+      timeoutMs,
+      'given without an id or a time: the broker holds such a job until it fits',
+    )
+  }
+  if (jobCount > 1 && timing?.id) throw invalidOption('id', timing.id, 'given for one job')
+  if (jobCount > 1 && roomTimeoutMs !== null) throw invalidOption('timeoutMs', timeoutMs, 'given for one job')
+  const gatedOption = attempts !== undefined ? 'option attempts' : backoff !== undefined ? 'option backoff' : null
+  const signal = checkedSignal(options.signal)
+  return { key, priority, headers: allHeaders(options), gatedOption, timing, roomTimeoutMs, signal }
+}
+
+function allHeaders({ headers, ttlMs, attempts, backoff }: PutOptions): JobHeaders {
+  const all = headers === undefined || headers === null ? {} : { ...checkedHeaders('headers', headers) }
+  if (ttlMs !== undefined) all[JOB_HEADERS.ttlMs] = String(checkedInteger('ttlMs', ttlMs, DURATION_MS))
+  if (attempts !== undefined) all[JOB_HEADERS.attempts] = String(checkedInteger('attempts', attempts, ATTEMPTS))
+  return backoff === undefined ? all : { ...all, ...backoffHeaders(backoff) }
+}
+
+function backoffHeaders(backoff: JobBackoff): JobHeaders {
+  if (typeof backoff !== 'object' || backoff === null) throw invalidValue('backoff', backoff, '{ delayMs, maxDelayMs }')
+  checkOptions('backoff', backoff, BACKOFF)
+  if (backoff.delayMs === undefined)
+    throw invalidValue('backoff.delayMs', undefined, `an integer of 0..${BACKOFF_MS.max}`)
+  const delayMs = checkedInteger('backoff.delayMs', backoff.delayMs, BACKOFF_MS)
+  const range = { default: Math.max(delayMs, BACKOFF_MAX_MS), min: delayMs, max: BACKOFF_MS.max }
+  const maxDelayMs = checkedInteger('backoff.maxDelayMs', backoff.maxDelayMs, range)
+  return { [JOB_HEADERS.backoffMs]: String(delayMs), [JOB_HEADERS.backoffMaxMs]: String(maxDelayMs) }
+}
+
+function timingOf({ delayMs, at, everyMs, cron, timeZone, id }: PutOptions): JobTiming | null {
+  const hasTime = delayMs !== undefined || at !== undefined || everyMs !== undefined || cron !== undefined
+  if (timeZone !== undefined && cron === undefined) throw invalidValue('timeZone', timeZone, 'given with cron')
+  if (!hasTime && id === undefined) return null
+  if (delayMs !== undefined && at !== undefined) throw invalidValue('at', at, 'given without delayMs')
+  if (cron !== undefined && everyMs !== undefined) throw invalidValue('cron', cron, 'given without everyMs')
+  return {
+    delayMs: checkedInteger('delayMs', delayMs, DURATION_MS),
+    atMs: at === undefined ? 0 : checkedDate(at),
+    everyMs: checkedInteger('everyMs', everyMs, EVERY_MS),
+    cron: cron === undefined ? '' : checkedName('cron', cron),
+    timeZone: timeZone === undefined ? '' : checkedName('timeZone', timeZone),
+    id: id === undefined ? '' : checkedId('id', id),
+    unlessPut: !hasTime,
+  }
+}
+
+function checkedDate(at: Date): number {
+  const atMs = types.isDate(at) ? at.getTime() : Number.NaN
+  if (atMs >= 1 && atMs <= AT_MS_MAX) return atMs
+  throw invalidValue('at', at, 'a valid Date between the years 1970 and 5138')
+}

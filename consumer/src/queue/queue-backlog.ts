@@ -1,0 +1,157 @@
+/** Inspects and removes the jobs of a queue. Creates nothing: a queue that does not exist is empty. */
+import { checkedInteger, type Deserialize, delay, type NumberRange } from '@stratalog/client'
+import {
+  checkOptions,
+  DEAD_SUFFIX,
+  type OptionNames,
+  QueueAdminService,
+  QueuesService,
+  type stratalog,
+} from '@stratalog/proto'
+import { JOB_STATES, JobDecoder, type JobInfo, type JobState, type PeekedJob, type ScheduledJob } from './job-info.ts'
+import { checkedId, checkedSignal, invalidValue, type QueueCallOptions, signalOf } from './option-checks.ts'
+import type { QueueCalls } from './queue-calls.ts'
+
+export interface QueueStats {
+  /** Jobs that wait for a worker. */
+  readonly ready: number
+  /** Jobs that workers hold. */
+  readonly taken: number
+  /** Jobs that wait for their retry backoff. */
+  readonly delayed: number
+  /** Schedules, and delayed jobs that are not due. */
+  readonly scheduled: number
+  /** Dead letters; null for a queue that has no topic for them. */
+  readonly dead: number | null
+  /** When the oldest unfinished job was put, ms since 1970; null if there is none. */
+  readonly oldestAt: number | null
+  readonly waitingWorkers: number
+}
+
+export interface ListJobsOptions extends QueueCallOptions {
+  /** Default: any. */
+  readonly state?: JobState | undefined
+}
+
+interface Page<Item> {
+  readonly jobs: readonly Item[]
+  readonly nextPageToken: string
+}
+
+const LIST_JOBS: OptionNames<ListJobsOptions> = { state: true, signal: true }
+/** 0 = the broker's default. */
+const PEEK_COUNT: NumberRange = { default: 10, min: 0, max: 1000 }
+const JOIN_POLL_MS = { first: 20, max: 1000 }
+const EMPTY = { ready: 0, taken: 0, delayed: 0, scheduled: 0, oldestAt: null, waitingWorkers: 0 }
+
+export class QueueBacklog<T> {
+  readonly #calls: QueueCalls
+  readonly #target: { readonly queue: string; readonly group: string }
+  readonly #decoder: JobDecoder<T>
+
+  constructor(calls: QueueCalls, queue: string, group: string, serde: Deserialize<T>) {
+    this.#calls = calls
+    this.#target = { queue, group }
+    this.#decoder = new JobDecoder(queue, serde)
+  }
+
+  /** Null if the queue does not exist. */
+  describe(signal: AbortSignal | undefined): Promise<stratalog.v1.DescribeQueueResponse | null> {
+    return this.#calls.callIfExists(QueuesService.describeQueue, this.#target, signal)
+  }
+
+  async stats(options: QueueCallOptions): Promise<QueueStats> {
+    const description = await this.describe(signalOf('stats', options))
+    if (description === null) return { ...EMPTY, dead: this.#target.queue.endsWith(DEAD_SUFFIX) ? null : 0 }
+    const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers } = description
+    return { ready, taken, delayed, scheduled, waitingWorkers, dead: known(dead), oldestAt: known(oldestAtMs) }
+  }
+
+  async peek(count: number | undefined, options: QueueCallOptions): Promise<PeekedJob<T>[]> {
+    const request = { ...this.#target, count: checkedInteger('count', count, PEEK_COUNT) }
+    const response = await this.#calls.callIfExists(QueuesService.peekJobs, request, signalOf('peek', options))
+    return response?.jobs.map((message) => this.#decoder.peeked(message)) ?? []
+  }
+
+  async join(options: QueueCallOptions): Promise<void> {
+    const given = signalOf('join', options)
+    this.#calls.checkOpen()
+    await this.#calls.abortable(given, async (signal) => {
+      let partitions = (await this.describe(signal))?.partitions ?? []
+      const ends = partitions.map(({ endOffset }) => endOffset ?? 0)
+      // A partition that ends earlier than before belongs to a re-created queue.
+      const isOpen = (
+        { firstOpenOffset, endOffset }: stratalog.v1.QueuePartition.$Properties,
+        index: number,
+      ): boolean => (firstOpenOffset ?? 0) < Math.min(ends[index] ?? 0, endOffset ?? 0)
+      for (
+        let pauseMs = JOIN_POLL_MS.first;
+        partitions.some(isOpen);
+        pauseMs = Math.min(JOIN_POLL_MS.max, 2 * pauseMs)
+      ) {
+        await delay(pauseMs, signal)
+        partitions = (await this.describe(signal))?.partitions ?? []
+      }
+    })
+  }
+
+  async *jobs(options: ListJobsOptions): AsyncGenerator<JobInfo<T>> {
+    checkOptions('jobs', options, LIST_JOBS)
+    const { state: name } = options
+    if (name !== undefined && !Object.hasOwn(JOB_STATES, name)) {
+      throw invalidValue('state', name, "'ready', 'taken' or 'delayed'")
+    }
+    const signal = checkedSignal(options.signal)
+    const state = name === undefined ? null : JOB_STATES[name]
+    const statuses = this.#paginate((pageToken) =>
+      this.#calls.callIfExists(QueueAdminService.listJobs, { ...this.#target, state, pageToken }, signal),
+    )
+    for await (const status of statuses) yield this.#decoder.info(status)
+  }
+
+  async *scheduled(kind: 'schedules' | 'delayedJobs', options: QueueCallOptions): AsyncGenerator<ScheduledJob<T>> {
+    const signal = signalOf(kind, options)
+    const request = { queue: this.#target.queue, schedules: kind === 'schedules' }
+    const statuses = this.#paginate((pageToken) =>
+      this.#calls.callIfExists(QueueAdminService.listDelayedJobs, { ...request, pageToken }, signal),
+    )
+    for await (const status of statuses) yield this.#decoder.scheduled(status)
+  }
+
+  async getJob(id: string, options: QueueCallOptions): Promise<JobInfo<T> | ScheduledJob<T> | null> {
+    const request = { ...this.#target, id: checkedId('id', id) }
+    const response = await this.#calls.callIfExists(QueueAdminService.getJob, request, signalOf('getJob', options))
+    if (response?.job) return this.#decoder.info(response.job)
+    return response?.delayed ? this.#decoder.scheduled(response.delayed) : null
+  }
+
+  async removeJob(id: string, options: QueueCallOptions): Promise<boolean> {
+    const request = { ...this.#target, id: checkedId('id', id) }
+    const signal = signalOf('removeJob', options)
+    return (await this.#calls.callIfExists(QueueAdminService.removeJob, request, signal))?.removed ?? false
+  }
+
+  async cancel(id: string, options: QueueCallOptions): Promise<boolean> {
+    const request = { queue: this.#target.queue, id: checkedId('id', id) }
+    const signal = signalOf('cancel', options)
+    return (await this.#calls.callIfExists(QueuesService.cancelJob, request, signal))?.cancelled ?? false
+  }
+
+  async purge(options: QueueCallOptions): Promise<void> {
+    await this.#calls.callIfExists(QueuesService.purgeQueue, this.#target, signalOf('purge', options))
+  }
+
+  async *#paginate<Item>(read: (pageToken: string) => Promise<Page<Item> | null>): AsyncGenerator<Item> {
+    let pageToken = ''
+    do {
+      const page = await this.#calls.track(() => read(pageToken))
+      yield* page?.jobs ?? []
+      pageToken = page?.nextPageToken ?? ''
+    } while (pageToken !== '')
+  }
+}
+
+/** The protocol has -1 for a number that is unknown or absent. */
+export function known(value: number | null | undefined): number | null {
+  return value === -1 ? null : (value ?? 0)
+}

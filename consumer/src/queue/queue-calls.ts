@@ -1,0 +1,117 @@
+/** The calls of one queue object: retries them through outages, counts those in flight, and ends them when the queue is closed. */
+import { setMaxListeners } from 'node:events'
+import { type Client, onAbort } from '@stratalog/client'
+import { isStratalogError, type RpcMethod, StratalogError } from '@stratalog/proto'
+import { ChangeSignal } from '../change-signal.ts'
+import { retrying } from '../retrying.ts'
+
+const GRPC_UNIMPLEMENTED = 12
+
+export class QueueCalls {
+  readonly client: Client
+  readonly #ending = new AbortController()
+  readonly #changed = new ChangeSignal()
+  #isOpen = true
+  #inFlightCount = 0
+
+  constructor(client: Client) {
+    this.client = client
+    setMaxListeners(0, this.#ending.signal)
+  }
+
+  /** Aborts with CLIENT_CLOSED when the queue has stopped waiting for its calls. */
+  get ended(): AbortSignal {
+    return this.#ending.signal
+  }
+
+  /** Errors: CLIENT_CLOSED. */
+  checkOpen(): void {
+    if (!this.#isOpen) throw queueClosed()
+  }
+
+  /** Runs an operation that `close` waits for. Errors: CLIENT_CLOSED. */
+  async track<Result>(operation: () => Promise<Result>): Promise<Result> {
+    this.checkOpen()
+    this.#inFlightCount++
+    try {
+      return await operation()
+    } finally {
+      if (--this.#inFlightCount === 0) this.#changed.notify()
+    }
+  }
+
+  /** Runs `work` with a signal that aborts with the caller's, or with {@link ended}. */
+  async abortable<Result>(
+    signal: AbortSignal | undefined,
+    work: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    if (signal === undefined) return await work(this.ended)
+    const either = new AbortController()
+    const stops = [signal, this.ended].map((each) => onAbort(each, (error) => either.abort(error)))
+    try {
+      return await work(either.signal)
+    } finally {
+      for (const stop of stops) stop()
+    }
+  }
+
+  /** Repeats an idempotent attempt after retriable errors, for the client's `requestTimeoutMs`. */
+  retry<Result>(signal: AbortSignal | undefined, attempt: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    const { requestTimeoutMs } = this.client.options
+    return this.abortable(signal, (either) => retrying(requestTimeoutMs, either, () => attempt(either)))
+  }
+
+  /** As {@link retry}, for one method. */
+  call<RequestIn, RequestOut, ResponseIn, ResponseOut>(
+    method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
+    request: RequestIn,
+    signal: AbortSignal | undefined,
+  ): Promise<ResponseOut> {
+    return this.retry(signal, (either) => this.client.call(method, request, { signal: either }))
+  }
+
+  /** As {@link call}. Creates nothing, and resolves with null if the queue does not exist. */
+  async callIfExists<RequestIn extends { readonly queue?: string | null }, RequestOut, ResponseIn, ResponseOut>(
+    method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
+    request: RequestIn,
+    signal: AbortSignal | undefined,
+  ): Promise<ResponseOut | null> {
+    try {
+      const response = await this.call(method, request, signal)
+      this.client.followBrokers(request.queue ?? '')
+      return response
+    } catch (error) {
+      if (isQueueMissing(error)) return null
+      throw error
+    }
+  }
+
+  /** Refuses new operations. Resolves when those in flight have ended. */
+  async drain(): Promise<void> {
+    this.#isOpen = false
+    while (this.#inFlightCount > 0) await this.#changed.wait()
+  }
+
+  /** Fails all operations with CLIENT_CLOSED. */
+  end(): void {
+    this.#isOpen = false
+    this.#ending.abort(queueClosed())
+  }
+}
+
+export function queueClosed(): StratalogError {
+  return new StratalogError('CLIENT_CLOSED', 'the queue is closed')
+}
+
+export function isQueueMissing(error: unknown): boolean {
+  return isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION') || isStratalogError(error, 'UNKNOWN_TOPIC_ID')
+}
+
+/** Whether the broker, or the coordinator that it forwards to, is of a release that lacks the method. */
+export function isUnimplemented(error: unknown): boolean {
+  if (!isStratalogError(error)) return false
+  return (
+    error.metadata['unsupported'] === 'true' ||
+    (error.cause as { readonly code?: unknown } | undefined)?.code === GRPC_UNIMPLEMENTED
+  )
+}

@@ -1,0 +1,191 @@
+/**
+ * Creates a queue on first use, and again after its topic was deleted or replaced.
+ *
+ * What is known of the topic is read from the client's metadata, which the producer updates too, so there is no second cache to go stale.
+ * Invariant: callers of {@link QueueSetup.ensure} resume in the order of their calls, which keeps the order of their jobs.
+ */
+import { abortError, backoffDelayMs, delay, onAbort, RETRY_BACKOFF, type TopicMetadata } from '@stratalog/client'
+import { asStratalogError, QueuesService, StratalogError } from '@stratalog/proto'
+import { layoutWarnings } from './layout-warnings.ts'
+import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
+import type { QueueLayout } from './queue-options.ts'
+
+export interface SetupRequest {
+  readonly signal: AbortSignal | undefined
+  /** How long to retry; default: the client's `requestTimeoutMs`. */
+  readonly patienceMs?: number
+  /** `required` asks an existing queue for priorities too, `preferred` only a new one. */
+  readonly priorities?: 'required' | 'preferred' | undefined
+  /** Whether to query the broker even if the queue is known to exist. */
+  readonly isFresh?: boolean
+}
+
+interface Waiter {
+  readonly request: SetupRequest
+  readonly deadlineMs: number
+  readonly settle: (error: StratalogError | null) => void
+}
+
+const FEATURE_LEVEL = 3
+/** A queue that is in use notices new partitions and settings after about this time. */
+const REFRESH_MS = 1000
+const IDLE_MS = 4000
+const READY = Promise.resolve()
+
+export class QueueSetup {
+  readonly #calls: QueueCalls
+  readonly #name: string
+  readonly #layout: QueueLayout
+  readonly #waiters = new Set<Waiter>()
+  #isRunning = false
+  /** The topic for which the setup was done. */
+  #topic: TopicMetadata | null = null
+  #featureLevel = 0
+  #nextRefreshMs = 0
+
+  constructor(calls: QueueCalls, name: string, layout: QueueLayout) {
+    this.#calls = calls
+    this.#name = name
+    this.#layout = layout
+  }
+
+  /** Whether the setup was done for the topic that the client knows by this name. */
+  get isCurrent(): boolean {
+    const topic = this.#known()
+    if (topic === this.#topic) return true
+    if (topic === undefined || !this.#topic?.topicId.equals(topic.topicId)) return false
+    this.#topic = topic
+    return true
+  }
+
+  get hasPriorities(): boolean {
+    return this.#known()?.configs['queue.priorities'] === 'yes'
+  }
+
+  get isByKey(): boolean {
+    return this.#known()?.configs['queue.order'] === 'key'
+  }
+
+  /** Whether the cluster was at feature level 3 when it was last asked. */
+  get hasFeatures(): boolean {
+    return this.#featureLevel >= FEATURE_LEVEL
+  }
+
+  /** Resolves when the queue exists. Errors: CANCELLED, CLIENT_CLOSED; those of CreateQueue. */
+  ensure(request: SetupRequest): Promise<void> {
+    const { signal, patienceMs = this.#calls.client.options.requestTimeoutMs } = request
+    if (signal?.aborted) return Promise.reject(abortError(signal))
+    if (this.#waiters.size === 0 && this.#isSatisfied(request)) {
+      this.#refreshIfDue()
+      return READY
+    }
+    return new Promise((resolve, reject) => {
+      const settle = (error: StratalogError | null): void => {
+        this.#waiters.delete(waiter)
+        stopListening()
+        if (error === null) resolve()
+        else reject(error)
+      }
+      const waiter = { request, deadlineMs: performance.now() + patienceMs, settle }
+      const stopListening = onAbort(signal, settle)
+      this.#waiters.add(waiter)
+      if (!this.#isRunning) void this.#run()
+    })
+  }
+
+  /** Errors: INVALID_REQUEST naming the feature, unless the cluster is at feature level 3; those of {@link ensure}. */
+  async requireFeature(feature: string, signal: AbortSignal | undefined): Promise<void> {
+    await this.ensure({ signal, isFresh: !this.hasFeatures })
+    this.assertFeature(feature)
+  }
+
+  /** Errors: INVALID_REQUEST. */
+  assertFeature(feature: string): void {
+    if (this.hasFeatures) return
+    const actual = this.#featureLevel === 0 ? 'has brokers of an earlier release' : `is at level ${this.#featureLevel}`
+    throw new StratalogError(
+      'INVALID_REQUEST',
+      `${feature} requires feature level ${FEATURE_LEVEL}; the cluster ${actual}`,
+      {
+        hint: 'Upgrade all brokers to release 0.3.0 or later, then run `stratalog cluster upgrade`.',
+      },
+    )
+  }
+
+  /** Queries the topic without creating it; null if it does not exist. Errors: those of the metadata. */
+  async lookUp(signal: AbortSignal): Promise<TopicMetadata | null> {
+    const { metadata } = this.#calls.client
+    await metadata.refresh([this.#name], { signal })
+    const error = metadata.peekError(this.#name)
+    if (error !== null && !isQueueMissing(error)) throw error
+    return this.#known() ?? null
+  }
+
+  #known(): TopicMetadata | undefined {
+    return this.#calls.client.metadata.peek(this.#name)
+  }
+
+  #isSatisfied({ isFresh, priorities }: SetupRequest): boolean {
+    if (isFresh) return false
+    // The placement of a job with a priority depends on settings, which may have changed while this object was idle.
+    if (priorities === 'required' && (!this.hasPriorities || performance.now() > this.#nextRefreshMs + IDLE_MS))
+      return false
+    return this.isCurrent
+  }
+
+  /** In the background, so that puts continue while the metadata is unavailable. */
+  #refreshIfDue(): void {
+    const nowMs = performance.now()
+    if (nowMs < this.#nextRefreshMs) return
+    this.#nextRefreshMs = nowMs + REFRESH_MS
+    this.#calls.client.metadata.refresh([this.#name]).catch(() => undefined)
+  }
+
+  /** Never rejects. */
+  async #run(): Promise<void> {
+    this.#isRunning = true
+    for (let failureCount = 0; this.#waiters.size > 0; ) {
+      try {
+        if (failureCount > 0) await delay(backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random), this.#calls.ended)
+        const served = await this.#attempt(this.#calls.ended)
+        failureCount = 0
+        for (const waiter of this.#waiters) {
+          if (!served.has(waiter) && !this.#isSatisfied(waiter.request)) break
+          waiter.settle(null)
+        }
+      } catch (thrown) {
+        failureCount++
+        const error = asStratalogError(thrown)
+        const nowMs = performance.now()
+        for (const waiter of this.#waiters) if (!error.retriable || nowMs >= waiter.deadlineMs) waiter.settle(error)
+      }
+    }
+    this.#isRunning = false
+  }
+
+  /** @returns the waiters whose requests it has sent. */
+  async #attempt(signal: AbortSignal): Promise<ReadonlySet<Waiter>> {
+    const { client } = this.#calls
+    const queue = this.#name
+    const isNew = (await this.lookUp(signal)) === null
+    const served = new Set(this.#waiters)
+    if (served.size === 0) return served
+    const { partitionCount = 0, order, priorities: declared } = this.#layout
+    const asks = ({ request }: Waiter): boolean =>
+      request.priorities === 'required' || (isNew && request.priorities === 'preferred')
+    const priorities = declared ?? [...served].some(asks)
+    const request = { queue, partitionCount, byKey: order === 'key', priorities }
+    const response = await client.call(QueuesService.createQueue, request, { signal })
+    const topic = await this.lookUp(signal)
+    if (topic === null || this.hasPriorities !== response.priorities) {
+      throw new StratalogError('LEADER_NOT_AVAILABLE', `the metadata of queue ${queue} is not current yet`)
+    }
+    this.#topic = topic
+    this.#featureLevel = response.featureLevel
+    this.#nextRefreshMs = performance.now() + REFRESH_MS
+    client.followBrokers(queue)
+    for (const notice of layoutWarnings(this.#layout, response, topic))
+      client.notices.reportOnce(notice.message, notice)
+    return served
+  }
+}

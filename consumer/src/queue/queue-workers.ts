@@ -1,0 +1,131 @@
+/** The workers of one queue object: a stream for each `run`, and one that all calls of `take` share. */
+import { GroupControls } from './group-controls.ts'
+import { Job, type JobOrigin } from './job.ts'
+import { JobRunner } from './job-runner.ts'
+import { type QueueCalls, queueClosed } from './queue-calls.ts'
+import { type ResolvedQueueOptions, resolveTakeOptions, type TakeOptions } from './queue-options.ts'
+import type { QueueSetup } from './queue-setup.ts'
+import { type AnyWorkOptions, resolveWorkOptions } from './work-options.ts'
+import { WorkStream, type WorkStreamOptions } from './work-stream.ts'
+
+export class QueueWorkers<T> {
+  readonly controls: GroupControls
+  readonly #calls: QueueCalls
+  readonly #setup: QueueSetup
+  readonly #queue: string
+  readonly #options: ResolvedQueueOptions<T>
+  readonly #runners = new Set<JobRunner<T>>()
+  #taker: JobOrigin<T> | null = null
+  #isStopped = false
+
+  constructor(calls: QueueCalls, setup: QueueSetup, queue: string, options: ResolvedQueueOptions<T>) {
+    this.#calls = calls
+    this.#setup = setup
+    this.#queue = queue
+    this.#options = options
+    this.controls = new GroupControls(calls, setup, queue, options.group, options.controls)
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
+  get isRunning(): boolean {
+    return this.#runners.size > 0
+  }
+
+  async take(options: TakeOptions): Promise<Job<T>[]> {
+    const { count, waitMs } = resolveTakeOptions(options)
+    const { signal } = options
+    const untilMs = performance.now() + waitMs
+    if (this.#isStopped) throw queueClosed()
+    await this.#setup.ensure({ signal, patienceMs: Math.max(waitMs, this.#calls.client.options.requestTimeoutMs) })
+    if (this.#isStopped) throw queueClosed()
+    this.#taker ??= this.#openStream(false, {
+      exclusive: false,
+      onJobs: () => undefined,
+      onEnded: () => {
+        this.#taker = null
+      },
+    })
+    const origin = this.#taker
+    return (await origin.stream.take({ count, untilMs, signal })).map((message) => new Job(origin, message))
+  }
+
+  async run(given: AnyWorkOptions<T>): Promise<void> {
+    const options = resolveWorkOptions(given)
+    if (this.#isStopped) throw queueClosed()
+    const { client } = this.#calls
+    const { exclusive, transactions } = options
+    const runner = new JobRunner(options, {
+      client,
+      queue: this.#queue,
+      group: this.#options.group,
+      scope: this,
+      closeTimeoutMs: this.#options.closeTimeoutMs ?? client.options.closeTimeoutMs,
+      createQueue: (signal) => this.#setup.ensure({ signal, patienceMs: Number.POSITIVE_INFINITY, isFresh: true }),
+      openStream: (handlers) => this.#openStream(transactions !== undefined, { ...handlers, exclusive }),
+    })
+    this.#runners.add(runner)
+    try {
+      await runner.run()
+    } finally {
+      this.#runners.delete(runner)
+    }
+  }
+
+  /** Takes no more jobs. Resolves when all handlers have finished and their results are stored. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#taker?.stream.stop()
+    await Promise.all(Array.from(this.#runners, (runner) => runner.stop()))
+  }
+
+  /** After {@link stop}: resolves when the results of taken jobs are stored. Jobs that have none are not waited for. */
+  async drained(): Promise<void> {
+    await this.#taker?.stream.drained()
+  }
+
+  /** All jobs that are still held are redelivered. */
+  abort(): void {
+    for (const runner of this.#runners) runner.abort()
+    this.#taker?.stream.close()
+  }
+
+  #openStream(
+    isTransactional: boolean,
+    options: Pick<WorkStreamOptions, 'exclusive' | 'onJobs' | 'onEnded'>,
+  ): JobOrigin<T> {
+    const { group, lockMs, serde } = this.#options
+    const queue = this.#queue
+    const prepare = (signal: AbortSignal): Promise<string | null> => this.#prepare(signal)
+    return {
+      queue,
+      serde,
+      isTransactional,
+      stream: new WorkStream({ ...options, client: this.#calls.client, queue, group, lockMs, prepare }),
+      checkFeature: (feature) => (this.#setup.hasFeatures ? null : this.#setup.requireFeature(feature, undefined)),
+    }
+  }
+
+  /** A waiting worker does not re-create a deleted queue, because an operator could then never delete one. */
+  async #prepare(signal: AbortSignal): Promise<string | null> {
+    const { notices } = this.#calls.client
+    const queue = this.#queue
+    const topic = await this.#setup.lookUp(signal)
+    if (topic === null) {
+      notices.reportOnce(`queue ${queue}`, {
+        code: 'TOPIC_MISSING',
+        message: `the queue ${queue} was deleted; its workers wait until it exists again`,
+        hint: 'Put a job, which creates the queue, or stop the workers.',
+        details: { queue },
+      })
+      return null
+    }
+    notices.settle(`queue ${queue}`, 'the queue exists again', { queue })
+    const topicId = topic.topicId.toString('hex')
+    await this.#setup.ensure({ signal })
+    await this.controls.applyDeclared(topicId, signal)
+    return topicId
+  }
+}

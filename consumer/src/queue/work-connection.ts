@@ -1,0 +1,154 @@
+/** Keeps a Work stream open to the coordinator of a group, across restarts, failovers and the re-creation of the queue. */
+import {
+  type BrokerAddress,
+  type BrokerStream,
+  type Client,
+  DOUBT_SILENCE_MS,
+  delay,
+  formatAddress,
+  leaderBackoffDelayMs,
+} from '@stratalog/client'
+import { asStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
+import { isQueueMissing } from './queue-calls.ts'
+
+type WorkRequest = stratalog.v1.WorkRequest.$Properties
+
+export interface WorkConnectionOptions {
+  readonly client: Client
+  readonly group: string
+  /** Called before each stream is opened. Resolves with the id of the queue's topic; null if it does not exist. */
+  readonly prepare: (signal: AbortSignal) => Promise<string | null>
+  /** Whether a lost stream must be replaced now. */
+  readonly isNeeded: () => boolean
+  /** Must write the first request. */
+  readonly onOpen: (topicId: string) => void
+  readonly onResponse: (response: stratalog.v1.WorkResponse) => void
+  readonly onLost: () => void
+  /** The queue did not exist at `checkedMs`, by `performance.now()`. */
+  readonly onMissing: (checkedMs: number) => void
+  /** An attempt has failed, as all have since `sinceMs`; the next one follows. */
+  readonly onOutage: (error: StratalogError, sinceMs: number) => void
+  /** No further attempt is made. */
+  readonly onFailed: (error: StratalogError) => void
+}
+
+const CHECK_MS = 1000
+
+export class WorkConnection {
+  readonly #options: WorkConnectionOptions
+  readonly #closing = new AbortController()
+  #stream: BrokerStream<WorkRequest, stratalog.v1.WorkResponse> | null = null
+  #timer: NodeJS.Timeout | undefined
+  #isConnecting = false
+  #failureCount = 0
+  #outageSinceMs: number | null = null
+
+  constructor(options: WorkConnectionOptions) {
+    this.#options = options
+  }
+
+  get isOpen(): boolean {
+    return this.#stream !== null
+  }
+
+  /** Starts connecting unless that is in progress. */
+  open(): void {
+    if (this.#isConnecting || this.#stream !== null || this.#closing.signal.aborted) return
+    this.#isConnecting = true
+    this.#connect().then(
+      () => {
+        this.#isConnecting = false
+        this.#reopen()
+      },
+      (error: unknown) => {
+        this.#isConnecting = false
+        this.#onError(asStratalogError(error))
+      },
+    )
+  }
+
+  /** Does nothing while no stream is open. */
+  write(request: WorkRequest, bytes: number): void {
+    this.#stream?.write(request, bytes)
+  }
+
+  close(): void {
+    this.#closing.abort()
+    clearInterval(this.#timer)
+    this.#stream?.close()
+    this.#stream = null
+  }
+
+  async #connect(): Promise<void> {
+    const { client, group, prepare, onOpen, onMissing } = this.#options
+    const { signal } = this.#closing
+    await delay(leaderBackoffDelayMs(this.#failureCount, Math.random), signal)
+    const broker = await client.groups.findCoordinator(group, { signal })
+    const checkedMs = performance.now()
+    const topicId = await prepare(signal)
+    if (signal.aborted) return
+    if (topicId === null) {
+      this.#failureCount++
+      this.#outageSinceMs = null
+      onMissing(checkedMs)
+      return
+    }
+    this.#stream = client.openStream(QueuesService.work, broker, 'fetch', {
+      onMessage: (response) => {
+        this.#recovered()
+        this.#options.onResponse(response)
+      },
+      onEnd: (error) => this.#onEnd(error ?? new StratalogError('NETWORK_EXCEPTION', 'the broker ended the stream')),
+    })
+    this.#timer = setInterval(() => void this.#check(broker), CHECK_MS).unref()
+    onOpen(topicId)
+  }
+
+  #recovered(): void {
+    this.#failureCount = 0
+    this.#outageSinceMs = null
+  }
+
+  #onEnd(error: StratalogError): void {
+    this.#stream = null
+    clearInterval(this.#timer)
+    if (this.#closing.signal.aborted) return
+    this.#options.onLost()
+    // No take expires yet, because the queue may already exist again.
+    if (isQueueMissing(error)) this.#options.onMissing(0)
+    this.#onError(error)
+  }
+
+  #onError(error: StratalogError): void {
+    if (this.#closing.signal.aborted) return
+    if (!error.retriable && !isQueueMissing(error)) {
+      this.#options.onFailed(error)
+      return
+    }
+    this.#failureCount++
+    this.#outageSinceMs ??= performance.now()
+    this.#options.onOutage(error, this.#outageSinceMs)
+    this.#reopen()
+  }
+
+  #reopen(): void {
+    if (this.#options.isNeeded()) this.open()
+    else this.#outageSinceMs = null
+  }
+
+  /** Leaves a broker that is silent while another one has taken over. */
+  async #check(broker: BrokerAddress): Promise<void> {
+    const { client, group } = this.#options
+    const stream = this.#stream
+    if (client.silentMs(broker) < DOUBT_SILENCE_MS) {
+      // An idle worker receives no response that would show this.
+      this.#recovered()
+      return
+    }
+    const holder = await client.groups.findCoordinator(group, { signal: this.#closing.signal }).catch(() => broker)
+    const isOther = formatAddress(holder) !== formatAddress(broker)
+    if (!isOther || stream === null || this.#stream !== stream || client.silentMs(broker) < DOUBT_SILENCE_MS) return
+    stream.close()
+    this.#onEnd(new StratalogError('NETWORK_EXCEPTION', `broker ${formatAddress(broker)} is silent`))
+  }
+}

@@ -1,0 +1,103 @@
+/** Options of `run`. */
+import { checkedInteger, type NumberRange } from '@stratalog/client'
+import type { Bytes } from '@stratalog/producer'
+import { checkOptions, type OptionNames } from '@stratalog/proto'
+import { checkTransactions, type RecordTransaction, type TransactionSource } from '../group/run/run-options.ts'
+import type { Job } from './job.ts'
+import { checkedBoolean, checkedRetryDelay, checkedSignal, invalidValue } from './option-checks.ts'
+
+/** What happens to a job whose handler has thrown. */
+export type FailureDecision = 'retry' | 'fail' | { readonly retryAfterMs: number }
+
+export type FailureHook<T> =
+  | ((error: unknown, job: Job<T>) => FailureDecision | undefined | Promise<FailureDecision | undefined>)
+  | ((error: unknown, job: Job<T>) => void | Promise<void>)
+
+export interface WorkOptions<T> {
+  /**
+   * The job is done when the handler returns or resolves, unless it has ended the job itself. Its result is the response to `request`.
+   * @param context `signal` aborts when the job's lock is lost, `timeoutMs` is exceeded, or `close` stops waiting.
+   */
+  readonly handler: (job: Job<T>, context: { readonly signal: AbortSignal }) => unknown
+  /** See {@link TransactionalWorkOptions}. */
+  readonly transactions?: undefined
+  /** Jobs that are processed concurrently; default 1. */
+  readonly concurrency?: number
+  /** Only one of the group's exclusive workers receives jobs; the others are on standby. */
+  readonly exclusive?: boolean
+  /**
+   * A handler that takes longer fails its attempt with HANDLER_TIMED_OUT. Its signal aborts and its result is ignored; it no longer counts
+   * against `concurrency`. 1 ms to 24 days; default: no limit.
+   */
+  readonly timeoutMs?: number
+  /**
+   * Default, also for a function that returns nothing: retry. After its last attempt a job goes to the dead letters in any case. If the
+   * function throws, `run` rejects with that error.
+   */
+  readonly onError?: FailureDecision | FailureHook<T>
+  /** Stops the worker: it starts no more jobs, and finishes those in progress. */
+  readonly signal?: AbortSignal
+}
+
+/** Options of a run whose handler writes with `tx`. */
+export interface TransactionalWorkOptions<T, OutKey = Bytes, OutValue = Bytes>
+  extends Omit<WorkOptions<T>, 'handler' | 'transactions'> {
+  /** What it sends with `tx` is committed together with the end of the job, or not at all. Calls must begin before it returns. */
+  readonly handler: (
+    job: Job<T>,
+    context: { readonly signal: AbortSignal; readonly tx: RecordTransaction<OutKey, OutValue> },
+  ) => unknown
+  /** The producer that writes what handlers send. */
+  readonly transactions: TransactionSource<OutKey, OutValue>
+}
+
+export type AnyWorkOptions<T> = WorkOptions<T> | TransactionalWorkOptions<T, unknown, unknown>
+
+export interface ResolvedWorkOptions<T> {
+  readonly handler: AnyWorkOptions<T>['handler']
+  readonly transactions: TransactionSource<unknown, unknown> | undefined
+  readonly concurrency: number
+  readonly exclusive: boolean
+  /** 0 = no limit. */
+  readonly timeoutMs: number
+  readonly onError: FailureDecision | FailureHook<T>
+  readonly signal: AbortSignal | undefined
+}
+
+const WORK: OptionNames<WorkOptions<unknown>> = {
+  handler: true,
+  transactions: true,
+  concurrency: true,
+  exclusive: true,
+  timeoutMs: true,
+  onError: true,
+  signal: true,
+}
+const CONCURRENCY: NumberRange = { default: 1, min: 1, max: 10_000 }
+const TIMEOUT_MS: NumberRange = { default: 0, min: 1, max: 2 ** 31 - 1 }
+
+/** Errors: INVALID_CONFIG. */
+export function resolveWorkOptions<T>(options: AnyWorkOptions<T>): ResolvedWorkOptions<T> {
+  checkOptions('run', options, WORK)
+  const { handler, transactions, onError = 'retry' } = options
+  if (typeof handler !== 'function') throw invalidValue('handler', handler, 'a function')
+  if (transactions !== undefined) checkTransactions(transactions)
+  return {
+    handler,
+    transactions,
+    concurrency: checkedInteger('concurrency', options.concurrency, CONCURRENCY),
+    exclusive: checkedBoolean('exclusive', options.exclusive) ?? false,
+    timeoutMs: checkedInteger('timeoutMs', options.timeoutMs, TIMEOUT_MS),
+    onError: typeof onError === 'function' ? onError : checkedDecision('onError', onError),
+    signal: checkedSignal(options.signal),
+  }
+}
+
+/** Errors: INVALID_CONFIG. */
+export function checkedDecision(name: string, decision: unknown): FailureDecision {
+  if (decision === 'retry' || decision === 'fail') return decision
+  if (typeof decision === 'object' && decision !== null && 'retryAfterMs' in decision) {
+    return { retryAfterMs: checkedRetryDelay(`${name}.retryAfterMs`, decision.retryAfterMs as number) }
+  }
+  throw invalidValue(name, decision, "'retry', 'fail' or { retryAfterMs }")
+}

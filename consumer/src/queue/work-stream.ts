@@ -1,0 +1,228 @@
+/**
+ * A worker's side of the Work protocol: requests jobs, reports their results and renews their locks.
+ *
+ * ```
+ *  want, take, settle ─► batched for one turn of the event loop ─► connection ─► jobs, confirmations
+ *                              ▲                                        │
+ *                              └───── all that is unconfirmed ◄── lost ─┘
+ * ```
+ * The broker redelivers the jobs of a stream that has ended, so their locks are lost here as well.
+ */
+import { StratalogError, type stratalog } from '@stratalog/proto'
+import { ChangeSignal } from '../change-signal.ts'
+import { type HeldJob, JobLocks } from './job-locks.ts'
+import type { JobDelivery, JobMessage, JobOutcome } from './job-messages.ts'
+import { PendingResults } from './pending-results.ts'
+import { PendingTakes, type TakeRequest } from './pending-takes.ts'
+import { queueClosed } from './queue-calls.ts'
+import { WorkConnection, type WorkConnectionOptions } from './work-connection.ts'
+
+export interface WorkStreamOptions extends Pick<WorkConnectionOptions, 'client' | 'group' | 'prepare'> {
+  readonly queue: string
+  readonly lockMs: number
+  readonly exclusive: boolean
+  /** Jobs that were requested with {@link WorkStream.want}. */
+  readonly onJobs: (jobs: readonly JobMessage[]) => void
+  /** The stream is closed, or has failed permanently. */
+  readonly onEnded: (error: StratalogError) => void
+}
+
+const ITEM_BYTES = 100
+/** Requests with results: one that is being stored, and the next one. */
+const REQUESTS_IN_FLIGHT_MAX = 2
+const NONE = { now: 0, ahead: 0 }
+
+export class WorkStream {
+  readonly #options: WorkStreamOptions
+  readonly #connection: WorkConnection
+  readonly #locks: JobLocks
+  readonly #results = new PendingResults()
+  readonly #takes = new PendingTakes(() => this.#flushSoon())
+  readonly #changed = new ChangeSignal()
+  /** Jobs that were requested and have not arrived: to start now, and to prefetch. */
+  readonly #wanted = { now: 0, ahead: 0 }
+  /** The part of them that has not been sent to the broker. */
+  readonly #unsentWanted = { now: 0, ahead: 0 }
+  #topicId: string | null = null
+  #isFlushDue = false
+  /** After {@link stop}: jobs may still be in flight. */
+  #awaitsIdle = false
+  #failure: StratalogError | null = null
+
+  constructor(options: WorkStreamOptions) {
+    const { client, group, prepare, lockMs } = options
+    this.#options = options
+    this.#locks = new JobLocks(lockMs, () => this.#connection.write({ extend: true }, ITEM_BYTES))
+    this.#connection = new WorkConnection({
+      client,
+      group,
+      prepare,
+      isNeeded: () => this.#wanted.now + this.#takes.size + this.#results.size > 0,
+      onOpen: (topicId) => this.#onOpen(topicId),
+      onResponse: (response) => this.#onResponse(response),
+      onLost: () => this.#onLost('the connection to the coordinator was lost: the job is redelivered'),
+      onMissing: (checkedMs) => {
+        this.#setTopic(null)
+        this.#takes.expire(checkedMs)
+      },
+      onOutage: (error, sinceMs) => {
+        const startedBeforeMs = performance.now() - client.options.requestTimeoutMs
+        if (sinceMs <= startedBeforeMs) this.#takes.giveUp(startedBeforeMs, error)
+      },
+      onFailed: (error) => this.#end(error),
+    })
+  }
+
+  get group(): string {
+    return this.#options.group
+  }
+
+  /** The id of the topic that jobs come from; null while none is known to exist. */
+  get topicId(): string | null {
+    return this.#topicId
+  }
+
+  /** Jobs that were requested and have not arrived. */
+  get wantCount(): number {
+    return this.#wanted.now
+  }
+
+  get wantAheadCount(): number {
+    return this.#wanted.ahead
+  }
+
+  /** Renews the job's lock until it is released. */
+  hold(job: HeldJob): void {
+    this.#locks.hold(job)
+  }
+
+  release(job: HeldJob): void {
+    this.#locks.release(job)
+  }
+
+  /** @param count more jobs. @param aheadCount more jobs to prefetch; they are delivered only while no worker waits. */
+  want(count: number, aheadCount = 0): void {
+    this.#wanted.now += count
+    this.#wanted.ahead += aheadCount
+    this.#unsentWanted.now += count
+    this.#unsentWanted.ahead += aheadCount
+    this.#flushSoon()
+  }
+
+  /** Resolves with no jobs if there are none in time. Errors: CANCELLED, CLIENT_CLOSED; permanent errors; that of a long outage. */
+  take(request: TakeRequest): Promise<readonly JobMessage[]> {
+    return this.#failure === null ? this.#takes.add(request) : Promise.reject(this.#failure)
+  }
+
+  /** Resolves when the outcome is committed. Errors: LOCK_LOST; CLIENT_CLOSED. */
+  settle(delivery: JobDelivery, outcome: JobOutcome): Promise<void> {
+    if (this.#failure !== null) return Promise.reject(this.#failure)
+    this.#flushSoon()
+    return this.#results.add({ ...outcome, delivery })
+  }
+
+  /** Returns a job that no handler has seen, without using an attempt. Never rejects: at worst its lock expires. */
+  giveBack({ delivery }: JobMessage): Promise<void> {
+    return this.settle(delivery ?? {}, { giveBack: true }).catch(() => undefined)
+  }
+
+  /** Requests no more jobs, and fails waiting takes with CLIENT_CLOSED. Results are still sent. */
+  stop(): void {
+    for (const counts of [this.#wanted, this.#unsentWanted]) Object.assign(counts, NONE)
+    this.#takes.cancelAll(queueClosed())
+    if (!this.#connection.isOpen) return
+    this.#awaitsIdle = true
+    this.#connection.write({ stop: true }, ITEM_BYTES)
+  }
+
+  /** After {@link stop}: resolves when no job is in flight and all results are confirmed, or the stream is closed. */
+  async drained(): Promise<void> {
+    while (this.#awaitsIdle || this.#takes.size + this.#results.size > 0) await this.#changed.wait()
+  }
+
+  /** The broker redelivers the jobs that this worker still holds. */
+  close(): void {
+    if (this.#failure === null) this.#end(queueClosed())
+  }
+
+  #flushSoon(): void {
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    setImmediate(() => {
+      this.#isFlushDue = false
+      this.#flush()
+    })
+  }
+
+  #flush(): void {
+    const isUrgent = this.#unsentWanted.now > 0 || this.#takes.hasUnsent
+    if (!isUrgent && this.#unsentWanted.ahead + this.#results.unsentCount === 0) return
+    if (!this.#connection.isOpen) this.#connection.open()
+    // Further results would only wait in the broker: the next confirmation sends them.
+    else if (isUrgent || this.#results.requestsInFlight < REQUESTS_IN_FLIGHT_MAX) this.#send(null)
+  }
+
+  #send(start: stratalog.v1.WorkStart.$Properties | null): void {
+    const { now: want, ahead: wantAhead } = this.#unsentWanted
+    Object.assign(this.#unsentWanted, NONE)
+    const results = this.#results.nextRequest()
+    const { takes, cancelledTakes } = this.#takes.nextRequest()
+    const request = { start, want, wantAhead, results, takes, cancelledTakes }
+    this.#connection.write(request, ITEM_BYTES * (1 + results.length + takes.length))
+    if (this.#results.unsentCount > 0) this.#flushSoon()
+  }
+
+  #onOpen(topicId: string): void {
+    const { queue, group, lockMs, exclusive } = this.#options
+    this.#setTopic(topicId)
+    Object.assign(this.#unsentWanted, this.#wanted)
+    this.#send({ queue, group, lockMs, exclusive, existingOnly: true })
+  }
+
+  /** Results are dropped with their topic, because they would name other jobs in its successor. */
+  #setTopic(topicId: string | null): void {
+    if (topicId === this.#topicId) return
+    this.#topicId = topicId
+    if (this.#results.size > 0) this.#results.rejectAll(queueDeleted(this.#options.queue))
+    this.#changed.notify()
+  }
+
+  #onResponse({ jobs, aheadCount, settledCount, refusals, lost, taken, idle }: stratalog.v1.WorkResponse): void {
+    if (settledCount > 0) {
+      this.#results.confirm(settledCount, refusals)
+      this.#flushSoon()
+    }
+    if (lost.length > 0) this.#locks.expire(lost)
+    for (const { id, jobs: found } of taken) {
+      if (!this.#takes.respond(id ?? 0, found ?? [])) for (const job of found ?? []) void this.giveBack(job)
+    }
+    if (jobs.length > 0) {
+      this.#wanted.now = Math.max(0, this.#wanted.now - jobs.length + aheadCount)
+      this.#wanted.ahead = Math.max(0, this.#wanted.ahead - aheadCount)
+      this.#options.onJobs(jobs)
+    }
+    if (idle) this.#awaitsIdle = false
+    this.#changed.notify()
+  }
+
+  #onLost(reason: string): void {
+    this.#awaitsIdle = false
+    this.#results.requeue()
+    this.#takes.requeue()
+    this.#locks.loseAll(reason)
+    this.#changed.notify()
+  }
+
+  #end(error: StratalogError): void {
+    this.#failure = error
+    this.#connection.close()
+    this.#results.rejectAll(error)
+    this.#takes.cancelAll(error)
+    this.#onLost(error.message)
+    this.#options.onEnded(error)
+  }
+}
+
+export function queueDeleted(queue: string): StratalogError {
+  return new StratalogError('LOCK_LOST', `the queue ${queue} was deleted, and the job with it`, { topic: queue })
+}
