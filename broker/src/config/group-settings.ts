@@ -51,9 +51,15 @@ const SETTINGS: Readonly<Record<string, GroupSetting>> = {
   },
 }
 
-export function shareGroupConfig(settings: Readonly<Record<string, string>>): ShareGroupConfig {
-  const textOf = (name: string): string => settings[name] ?? SETTINGS[name]!.default
-  return { start: startOf(textOf(RESET)) ?? 'latest', lockMs: Number(textOf(LOCK)) }
+/** @param defaultStart applies unless the group sets `share.auto.offset.reset`. */
+export function shareGroupConfig(
+  settings: Readonly<Record<string, string>>,
+  defaultStart: GroupStart = 'latest',
+): ShareGroupConfig {
+  return {
+    start: startOf(settings[RESET] ?? '') ?? defaultStart,
+    lockMs: Number(settings[LOCK] ?? SETTINGS[LOCK]!.default),
+  }
 }
 
 /** Errors: INVALID_CONFIG. */

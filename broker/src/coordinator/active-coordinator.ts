@@ -263,6 +263,10 @@ export class ActiveCoordinator {
     return this.#options.shard.hasBegunWith(groupId, topicId)
   }
 
+  queueGroups(): ReturnType<GroupShard['queueGroups']> {
+    return this.#options.shard.queueGroups()
+  }
+
   topicsChanged(delta: TopicsDelta): void {
     this.#apply(this.#options.shard.topicsChanged(delta, this.#time.nowMs()))
   }

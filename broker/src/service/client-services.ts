@@ -227,7 +227,7 @@ export class ClientServices {
     const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
     this.queues = new QueueApi({ ...withQueues, ...settings, host: queueHost, answers, queueTopics })
     this.backup = new BackupApi(withQueues)
-    const shareHost = new ShareHost({ ...options, queues: queueHost })
+    const shareHost = new ShareHost({ ...options, ...limits, queues: queueHost })
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
     this.queueAdmin = this.#administerQueues(options, { ...withQueues, host: queueHost, read, queueTopics })
     this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
@@ -268,6 +268,7 @@ export class ClientServices {
       warn,
       doneJobs: this.doneJobs,
       openQueues: this.#hostedQueues,
+      locator: this.groups.locator,
       read: (request, signal) => fetch.fetchOwn(request, signal),
     })
     serveBackupRequests({ ...parts, queues, delayed })

@@ -12,7 +12,7 @@ import { internalTopic, isInternalTopic } from '../metadata/topic-name.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { AccessControl } from '../security/access-control.ts'
-import { interruptionOf, whileAuthorized } from '../security/call-authorization.ts'
+import { whileAuthorized } from '../security/call-authorization.ts'
 import type { GroupApi } from './group-api.ts'
 import { invalidField } from './invalid-field.ts'
 import type { CoordinatorRequests } from './queues/coordinator-requests.ts'
@@ -22,7 +22,9 @@ import { assertAcceptable } from './queues/delayed-job-check.ts'
 import type { NewDelayedJob } from './queues/delayed-queue.ts'
 import type { JobAnswers, JobRequest } from './queues/job-answers.ts'
 import { firstRunMs } from './queues/job-times.ts'
+import { pollJobs } from './queues/polled-takes.ts'
 import type { Queue } from './queues/queue.ts'
+import { assertQueueControls, authorizeQueue, firstWithin } from './queues/queue-checks.ts'
 import type { QueueHost } from './queues/queue-host.ts'
 import {
   CANCEL_JOB,
@@ -34,12 +36,10 @@ import {
   type QueueName,
   type QueueState,
   SETTLE_JOBS,
-  TAKE_JOBS,
-  type TakeRequest,
 } from './queues/queue-messages.ts'
 import type { QueueTopics } from './queues/queue-topics.ts'
 import type { ScheduleOwners } from './queues/schedule-owners.ts'
-import { cancellableTake, type TakeSender } from './queues/take-cancellation.ts'
+import type { TakeSender } from './queues/take-cancellation.ts'
 import type { Quotas } from './quotas.ts'
 import { ReadLimit } from './read-limit.ts'
 import { recordBytes, totalRecordBytes } from './record-bytes.ts'
@@ -132,7 +132,7 @@ export class QueueApi {
     start: WorkStart,
     handlers: Omit<WorkerOptions, 'lockMs' | 'isBound' | 'mayDeadLetter' | 'budget'>,
   ): Promise<WorkSession> {
-    const name = this.#nameOf(context, start)
+    const name = authorizeQueue(this.#options.access, context, start)
     const lockMs = lockOf(start)
     await this.topics.ensureToWork(context, name.queue, start.existingOnly)
     const queue = await this.#options.groups.withCoordinator(context, name.groupId, this.#options.host.openToWork(name))
@@ -156,7 +156,7 @@ export class QueueApi {
 
   /** Errors: INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}. */
   async take(context: RequestContext, start: WorkStart, count: number, waitMs: number): Promise<TakenJobs> {
-    const name = this.#nameOf(context, start)
+    const name = authorizeQueue(this.#options.access, context, start)
     checkTake(count, waitMs)
     const { deadLetterAccess, quotas } = this.#options
     const lockMs = lockOf(start)
@@ -164,33 +164,9 @@ export class QueueApi {
     const take = (bytesMax: number): Promise<readonly Delivery[]> => {
       const mayDeadLetter = deadLetterAccess.allows(context, name.queue)
       const request = { ...name, lockMs, count: count || 1, waitMs, mayDeadLetter, bytesMax }
-      return this.#takeFor(context, request)
+      return pollJobs(this.#options, context, request)
     }
     return { deliveries: await quotas.meterRead(context, take, sizeOf), warnings }
-  }
-
-  /** Jobs are given back if the caller was revoked, has gone, or has lost the permission for dead letters that its request states. */
-  async #takeFor(context: RequestContext, request: TakeRequest): Promise<readonly Delivery[]> {
-    const { queue, groupId, waitMs } = request
-    const giveBack = (deliveries: readonly Delivery[]): void => {
-      const results = deliveries.map(({ partition, offset, attempt, epoch }): JobResult => {
-        return { delivery: { partition, offset, attempt, epoch }, outcome: { kind: 'give-back' } }
-      })
-      // If this fails, their locks expire.
-      if (results.length > 0)
-        this.#ask(SETTLE_JOBS, { queue, groupId, results, mayDeadLetter: false }).catch(() => undefined)
-    }
-    const { signal } = context
-    const isOutdated = (): boolean => request.mayDeadLetter && !this.#options.deadLetterAccess.allows(context, queue)
-    const taking = cancellableTake(
-      this.#options,
-      { groupId, signal, interruption: interruptionOf(context, isOutdated) },
-      (takeId) => this.#ask(TAKE_JOBS, { ...request, takeId }, { timeoutMs: TAKE_JOBS.timeoutMs + waitMs }),
-    )
-    const deliveries = await whileAuthorized(context, taking, giveBack)
-    if (!signal.aborted && !isOutdated()) return deliveries
-    giveBack(deliveries)
-    return []
   }
 
   /** One for each result: null, LOCK_LOST, INVALID_REQUEST. */
@@ -200,7 +176,8 @@ export class QueueApi {
     group: string,
     results: readonly JobResult[],
   ): Promise<readonly (StratalogError | null)[]> {
-    const name = this.#nameOf(context, { queue, group })
+    const name = authorizeQueue(this.#options.access, context, { queue, group })
+    if (results.some(({ outcome }) => outcome.kind === 'progress')) assertQueueControls(this.#options.image())
     const mayDeadLetter = this.#options.deadLetterAccess.allowsResults(context, queue, results)
     return await this.#ask(SETTLE_JOBS, { ...name, results, mayDeadLetter })
   }
@@ -246,7 +223,7 @@ export class QueueApi {
   }
 
   async describe(context: RequestContext, queue: string, group: string): Promise<QueueDescription> {
-    const name = this.#nameOf(context, { queue, group }, 'describe')
+    const name = authorizeQueue(this.#options.access, context, { queue, group }, 'describe')
     await this.#options.lookup.topic(queue)
     // In the order in which jobs move on: one that does so meanwhile counts twice, and never not at all.
     const scheduled = await this.#ask(COUNT_DELAYED_JOBS, { queue, groupId: queue })
@@ -266,34 +243,20 @@ export class QueueApi {
   /** @param count 0 = 10. */
   async peek(context: RequestContext, queue: string, group: string, count: number): Promise<readonly Delivery[]> {
     checkTake(count, 0)
-    const request = { ...this.#nameOf(context, { queue, group }), count: count || PEEK_COUNT }
+    const request = { ...authorizeQueue(this.#options.access, context, { queue, group }), count: count || PEEK_COUNT }
     const peek = async (bytesMax: number): Promise<readonly Delivery[]> =>
-      firstWithin(await this.#ask(PEEK_JOBS, request), bytesMax)
+      firstWithin(await this.#ask(PEEK_JOBS, request), bytesMax, ({ content }) => content)
     return await this.#options.quotas.meterRead(context, peek, sizeOf)
   }
 
   async purge(context: RequestContext, queue: string, group: string): Promise<void> {
     this.#options.access.assert(context, 'delete', 'topic', queue)
-    await this.#ask(PURGE_QUEUE, this.#nameOf(context, { queue, group }))
+    await this.#ask(PURGE_QUEUE, authorizeQueue(this.#options.access, context, { queue, group }))
   }
 
   /** The broker stops: workers get SHUTTING_DOWN, and go to the next coordinator. */
   endWork(): void {
     this.#options.host.close()
-  }
-
-  /** Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED. */
-  #nameOf(
-    context: RequestContext,
-    { queue, group }: Pick<WorkStart, 'queue' | 'group'>,
-    operation: 'read' | 'describe' = 'read',
-  ): QueueName {
-    const { access } = this.#options
-    if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
-    access.assert(context, operation, 'topic', queue)
-    const groupId = group === '' ? queue : group
-    access.assert(context, operation, 'group', groupId)
-    return { queue, groupId }
   }
 
   async #ask<Request extends QueueName, Answer>(
@@ -320,16 +283,6 @@ function markInFlight(error: unknown): never {
 
 function sizeOf(deliveries: readonly Delivery[]): number {
   return totalRecordBytes(deliveries.map(({ content }) => content))
-}
-
-/** The first jobs, up to and including the one that reaches `bytesMax`. */
-function firstWithin(deliveries: readonly Delivery[], bytesMax: number): readonly Delivery[] {
-  let bytes = 0
-  return deliveries.filter(({ content }) => {
-    const isWithin = bytes < bytesMax
-    bytes += recordBytes(content)
-    return isWithin
-  })
 }
 
 function lockOf({ lockMs }: WorkStart): number {

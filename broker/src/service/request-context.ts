@@ -29,6 +29,8 @@ export interface RequestContext {
   readonly signal: AbortSignal
   /** Tells streams and waits that the caller has lost its session or a permission. Null or absent: the call is not watched. */
   readonly authorization?: CallAuthorization | null
+  /** Calls `listener` if the call ends without its complete, successful response having been handed to the connection. */
+  onResponseLost?(listener: () => void): void
   /** Makes the client wait after the answer, as it is over a quota; absent where calls wait themselves. 0 = it need not wait. */
   throttle?(waitMs: number): void
   /** Whether a change over the quota is refused; else it is made, and the client waits afterwards. */

@@ -71,3 +71,33 @@ test('a request that makes no sense is refused with the field', async () => {
   assert.deepEqual(answer.error.details, { field: 'job' })
   await ask('GET', 'nowhere', undefined, 404)
 })
+
+test('the options, headers and trace of a job reach the worker, also when it is delayed', async () => {
+  const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01'
+  const options = 'ttlMs=600000&attempts=2&backoffMs=10&backoffMaxMs=20&header=region=eu&header=filter=a=b'
+  for (const timing of ['', '&delayMs=1&id=traced']) {
+    const request = { method: 'POST', body: 'job', headers: { traceparent } }
+    await callDescribed(cluster.brokers[0]!.bootstrap, `/v1/queues/options?${options}${timing}`, request)
+    const [job] = (await ask<JobList>('POST', 'options/take?waitMs=10000')).jobs
+    const headers = Object.fromEntries(job!.headers!.map(({ key, value }) => [key, value]))
+    const { 'stratalog.job-id': putId, ...rest } = headers
+    assert.deepEqual(rest, {
+      region: 'eu',
+      filter: 'a=b',
+      'stratalog.ttl-ms': '600000',
+      'stratalog.attempts': '2',
+      'stratalog.backoff-ms': '10',
+      'stratalog.backoff-max-ms': '20',
+      traceparent,
+    })
+    assert.equal(job!.putId, putId)
+  }
+  for (const [query, field] of [
+    ['header=region', 'header'],
+    ['attempts=0', 'attempts'],
+    ['backoffMs=2&backoffMaxMs=1', 'backoffMaxMs'],
+  ]) {
+    const { error } = await ask<{ error: { details: object } }>('POST', `options?${query}`, 'job', 400)
+    assert.deepEqual(error.details, { field })
+  }
+})

@@ -24,6 +24,7 @@ import {
 } from '@stratalog/kafka'
 import { completes, NEVER_MS } from '@stratalog/test-support'
 import { dataBatch } from '../testing/batches.ts'
+import { requestHttp } from '../testing/http-request.ts'
 import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
 import { startTestCluster, type TestCluster } from '../testing/test-cluster.ts'
 import { waitFor } from '../testing/wire-client.ts'
@@ -251,4 +252,30 @@ test('settings of a group are the same through every broker', async (t) => {
   assert.deepEqual([setting!.value, setting!.configSource], ['5000', 8])
   const { configResources } = await client.call(ListConfigResources, 1, { resourceTypes: [GROUP_RESOURCE] })
   assert.ok(configResources.some(({ resourceName }) => resourceName === 'settings'))
+})
+
+test('a member that subscribes before its topic exists receives the first records', async (t) => {
+  const client = await coordinatorOf(t, 'early')
+  const identity = { groupId: 'early', memberId: 'm' }
+  const { memberEpoch } = await client.call(ShareGroupHeartbeat, 1, { ...identity, subscribedTopicNames: ['late'] })
+  const place = await createTopic(t, 'late', 2)
+  await waitFor(async () => {
+    const { assignment } = await client.call(ShareGroupHeartbeat, 1, { ...identity, memberEpoch })
+    return assignment?.topicPartitions.length === 1
+  }, 'the assignment')
+  const member = new Session(await connect(t, place.leaderId), place, 'early', 'm')
+  assert.deepEqual((await member.fetch(10)).runs, [[0, 1, 1]])
+})
+
+test("a queue's own group starts with the jobs that already wait", async (t) => {
+  const place = await createTopic(t, 'waiting', 1)
+  const { bootstrap } = cluster.brokers[0]!
+  await requestHttp(bootstrap, '/v1/queues/waiting', { method: 'POST', body: 'job' })
+  for (const broker of cluster.brokers) {
+    const settings = async (): Promise<string> =>
+      (await requestHttp(broker.bootstrap, '/v1/topics/waiting/settings')).text
+    await waitFor(async () => (await settings()).includes('"source":"topic"'), 'the adoption')
+  }
+  const member = new Session(await connect(t, place.leaderId), place, 'waiting', 'm')
+  assert.equal((await member.fetch(1)).runs[0]?.[0], 0)
 })

@@ -315,5 +315,23 @@ test('a waiting take ends without jobs when its permission for dead letters is w
     await setAcls('DELETE', ...permissions)
     await setAcls('POST', ...permissions)
   }
-  assert.deepEqual((await taking).json, { jobs: [] })
+  assert.deepEqual((await taking).json!['jobs'], [])
+})
+
+test('a worker with Read neither configures nor creates a topic, and is warned', TIMEOUT, async () => {
+  await createTopic('unprotected')
+  const { json } = await alice('POST', '/queues/unprotected/take?group=mine', '')
+  assert.match(String(json!['warnings']), /^retention can delete .* no AlterConfigs permission/)
+  const ownSettings = async (): Promise<string[]> => {
+    const { settings } = (await admin('GET', '/topics/unprotected/settings')).json!
+    return (settings as { name: string; source: string }[])
+      .filter(({ source }) => source === 'topic')
+      .map(({ name }) => name)
+  }
+  assert.deepEqual(await ownSettings(), [])
+  await setAcls('POST', 'alter-configs topic unprotected', 'create topic unprotected.dead', 'read topic absent')
+  assert.equal((await alice('POST', '/queues/unprotected/take?group=mine', '')).json!['warnings'], undefined)
+  assert.deepEqual(await ownSettings(), ['queue.unfinished.jobs'])
+  const refused = await alice('POST', '/queues/absent/take?group=mine', '')
+  assert.match(refused.text, /UNKNOWN_TOPIC_OR_PARTITION.*not authorized to create it/)
 })

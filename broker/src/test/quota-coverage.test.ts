@@ -41,7 +41,7 @@ const WITHOUT_RECORDS = [
   ...['QueueAdmin.AlterQueue', 'http.alterQueue'],
   ...['Backup.ExportGroups', 'Backup.ImportGroupState', 'Backup.ExportSettings'],
   ...['http.resetOffsets', 'http.deleteOffsets', 'http.cancelJob', 'http.purgeQueue'],
-  ...['http.endJob', 'http.retryJob', 'http.failJob', 'http.extendJob'],
+  ...['http.endJob', 'http.retryJob', 'http.failJob', 'http.extendJob', 'http.reportProgress'],
 ]
 
 interface Probe {

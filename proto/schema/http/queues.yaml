@@ -9,7 +9,7 @@ paths:
     post:
       operationId: putJob
       summary: Puts a job. The whole body is the job, whatever it is.
-      description: A queue that does not exist is created.
+      description: A queue that does not exist is created. The headers `traceparent` and `tracestate` are copied to the job.
       x-rights: write on the topic
       x-own-body: true
       parameters:
@@ -46,6 +46,36 @@ paths:
             description: "A job is dropped when one with its id was put in the last five minutes; one that is put later replaces the one that waits.",
             schema: { type: string, maxLength: 255, default: "" },
           }
+        - {
+            name: header,
+            in: query,
+            description: "A header of the job, as `NAME=VALUE`. Repeat it for more.",
+            schema: { type: array, items: { type: string } },
+          }
+        - {
+            name: ttlMs,
+            in: query,
+            description: The job becomes a dead letter if no worker has received it within this time.,
+            schema: { type: integer, minimum: 1 },
+          }
+        - {
+            name: attempts,
+            in: query,
+            description: Replaces `queue.attempts` for this job.,
+            schema: { type: integer, minimum: 1, maximum: 1000 },
+          }
+        - {
+            name: backoffMs,
+            in: query,
+            description: The delay before the first retry. It doubles with each further attempt.,
+            schema: { type: integer, minimum: 0, maximum: 86400000 },
+          }
+        - {
+            name: backoffMaxMs,
+            in: query,
+            description: The upper limit of that delay.,
+            schema: { type: integer, minimum: 0, maximum: 86400000 },
+          }
       responses: { "200": { $ref: PutAnswer } }
   /v1/queues/{queue}/request:
     post:
@@ -62,6 +92,18 @@ paths:
             in: query,
             description: How long to wait for the answer.,
             schema: { type: integer, minimum: 1, maximum: 3600000, default: 30000 },
+          }
+        - {
+            name: header,
+            in: query,
+            description: "A header of the job, as `NAME=VALUE`. Repeat it for more.",
+            schema: { type: array, items: { type: string } },
+          }
+        - {
+            name: ttlMs,
+            in: query,
+            description: The job becomes a dead letter if no worker has received it within this time.,
+            schema: { type: integer, minimum: 1 },
           }
       responses:
         {
@@ -82,6 +124,7 @@ paths:
     post:
       operationId: takeJobs
       summary: Takes jobs. Each is locked for the caller until it is ended, or its lock is over.
+      description: A queue that does not exist is created, if the user may create it.
       x-rights: read on the topic and the group
       parameters:
         - { $ref: queue }
@@ -133,6 +176,7 @@ paths:
             description: "When it may be taken again. Unless given: 1 s after the first attempt, and twice as long each time, up to a minute.",
             schema: { type: integer, minimum: 0, maximum: 86400000 },
           }
+      requestBody: { $ref: JobFailure, required: false }
       responses: { "204": { description: It comes again. } }
   /v1/queues/{queue}/jobs/{job}/fail:
     post:
@@ -144,6 +188,7 @@ paths:
         - { $ref: job }
         - { $ref: workers }
         - { name: reason, in: query, schema: { type: string, maxLength: 4096, default: "" } }
+      requestBody: { $ref: JobFailure, required: false }
       responses: { "204": { description: It is in the queue with `.dead` behind its name. } }
   /v1/queues/{queue}/jobs/{job}/extend:
     post:
@@ -152,7 +197,27 @@ paths:
       x-rights: read on the topic and the group
       parameters: [{ $ref: queue }, { $ref: job }, { $ref: workers }]
       responses: { "204": { description: It is locked for as long as when it was taken. } }
+  /v1/queues/{queue}/jobs/{job}/progress:
+    post:
+      operationId: reportProgress
+      summary: Reports the progress of a job, and extends its lock.
+      description: The body is any JSON value of at most 4,096 bytes. Requires feature level 3.
+      x-rights: read on the topic and the group
+      x-own-body: true
+      parameters: [{ $ref: queue }, { $ref: job }, { $ref: workers }]
+      responses: { "204": { description: The progress is recorded. } }
 schemas:
+  JobFailure:
+    type: object
+    properties:
+      error: { $ref: JobError }
+  JobError:
+    description: The handler's error, which is recorded in the dead letter. Longer texts are truncated.
+    type: object
+    properties:
+      name: { type: string, description: Code or class name; 255 characters. }
+      message: { type: string, description: "4,096 characters." }
+      stack: { type: string, description: "8,192 characters." }
   QueueState:
     type: object
     required:
@@ -183,6 +248,7 @@ schemas:
     properties:
       id:
         { type: string, description: "Of the job: partition and offset. Of one that is put later: what takes it back." }
+      warnings: { type: array, items: { type: string }, description: Guarantees that the queue cannot give. Omitted if there are none. }
   CancelAnswer:
     type: object
     required: [cancelled]
@@ -193,13 +259,15 @@ schemas:
     required: [jobs]
     properties:
       jobs: { type: array, items: { $ref: Job } }
+      warnings: { type: array, items: { type: string }, description: Guarantees that the queue cannot give. Omitted if there are none. }
   Job:
     type: object
     required: [job, id, attempt, putAtMs]
     properties:
       job: { type: string, description: What the requests that end it name. Another attempt has another one. }
       id: { type: string, description: The same for each attempt. }
-      attempt: { type: integer, description: "1 for the first; 0 for one that nobody has had." }
+      putId: { type: string, description: The id with which the job or its schedule was put. }
+      attempt: { type: integer, description: "Deliveries that count against the limit of attempts; 0 before the first." }
       putAtMs: { type: [integer, "null"] }
       lockedUntilMs: { type: integer }
       key: { type: [string, "null"] }

@@ -546,7 +546,9 @@ export interface Job {
   job: string
   /** The same for each attempt. */
   id: string
-  /** 1 for the first; 0 for one that nobody has had. */
+  /** The id with which the job or its schedule was put. */
+  putId?: string
+  /** Deliveries that count against the limit of attempts; 0 before the first. */
   attempt: number
   putAtMs: number | null
   lockedUntilMs?: number
@@ -556,8 +558,22 @@ export interface Job {
   valueBase64?: string
   headers?: Header[]
 }
+/** The handler's error, which is recorded in the dead letter. Longer texts are truncated. */
+export interface JobError {
+  /** Code or class name; 255 characters. */
+  name?: string
+  /** 4,096 characters. */
+  message?: string
+  /** 8,192 characters. */
+  stack?: string
+}
+export interface JobFailure {
+  error?: JobError
+}
 export interface JobList {
   jobs: Job[]
+  /** Guarantees that the queue cannot give. Omitted if there are none. */
+  warnings?: string[]
 }
 export interface KeepBrokerParameters {
   brokerId: number
@@ -752,6 +768,8 @@ export interface PurgeQueueParameters {
 export interface PutAnswer {
   /** Of the job: partition and offset. Of one that is put later: what takes it back. */
   id: string
+  /** Guarantees that the queue cannot give. Omitted if there are none. */
+  warnings?: string[]
 }
 export interface PutJobParameters {
   queue: string
@@ -769,6 +787,16 @@ export interface PutJobParameters {
   timeZone: string
   /** A job is dropped when one with its id was put in the last five minutes; one that is put later replaces the one that waits. */
   id: string
+  /** A header of the job, as `NAME=VALUE`. Repeat it for more. */
+  header?: string[]
+  /** The job becomes a dead letter if no worker has received it within this time. */
+  ttlMs?: number
+  /** Replaces `queue.attempts` for this job. */
+  attempts?: number
+  /** The delay before the first retry. It doubles with each further attempt. */
+  backoffMs?: number
+  /** The upper limit of that delay. */
+  backoffMaxMs?: number
 }
 export interface QueueControls {
   /** Workers receive no jobs; those that they hold can be finished. */
@@ -936,12 +964,23 @@ export interface RemoveUserParameters {
   /** Check and describe the change without making it. */
   dryRun: boolean
 }
+export interface ReportProgressParameters {
+  queue: string
+  /** As it came when it was taken. */
+  job: string
+  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  group?: string
+}
 export interface RequestJobParameters {
   queue: string
   /** Jobs of a key go to the same partition. */
   key?: string
   /** How long to wait for the answer. */
   timeoutMs: number
+  /** A header of the job, as `NAME=VALUE`. Repeat it for more. */
+  header?: string[]
+  /** The job becomes a dead letter if no worker has received it within this time. */
+  ttlMs?: number
 }
 export interface ResetAnswer {
   offsets: OffsetChange[]
@@ -1257,9 +1296,10 @@ export interface QueuesOperations {
   peekJobs: { parameters: PeekJobsParameters; body: null; answer: JobList }
   purgeQueue: { parameters: PurgeQueueParameters; body: null; answer: null }
   endJob: { parameters: EndJobParameters; body: null; answer: null }
-  retryJob: { parameters: RetryJobParameters; body: null; answer: null }
-  failJob: { parameters: FailJobParameters; body: null; answer: null }
+  retryJob: { parameters: RetryJobParameters; body: JobFailure; answer: null }
+  failJob: { parameters: FailJobParameters; body: JobFailure; answer: null }
   extendJob: { parameters: ExtendJobParameters; body: null; answer: null }
+  reportProgress: { parameters: ReportProgressParameters; body: null; answer: null }
 }
 /** `null`: no body; as an answer also what is not JSON. */
 export interface RecordsOperations {

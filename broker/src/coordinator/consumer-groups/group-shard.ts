@@ -239,6 +239,13 @@ export class GroupShard {
     return chosen.flatMap((group) => storedPositions(group, context.topics, nowMs))
   }
 
+  /** Each queue group with each topic that it has started on. Leader only. */
+  *queueGroups(): Generator<{ readonly groupId: string; readonly topicId: string }> {
+    for (const { groupId, queues } of this.#table.groups.values()) {
+      for (const topicId of queues.topicIds()) yield { groupId, topicId }
+    }
+  }
+
   /** Whether a group works on a topic. Leader only. */
   hasBegunWith(groupId: string, topicId: string): boolean {
     return this.#table.groups.get(groupId)?.queues.hasTopic(topicId) ?? false

@@ -7,6 +7,7 @@ import {
   type Principal,
   type RequestContext,
 } from '../../service/request-context.ts'
+import { wasResponseSent } from './response-status.ts'
 
 export interface ClientCall {
   readonly metadata: Metadata
@@ -43,6 +44,13 @@ export class CallContext implements RequestContext {
   get deadlineMs(): number | null {
     const deadlineMs = Number(this.#call.getDeadline())
     return Number.isFinite(deadlineMs) ? deadlineMs : null
+  }
+
+  /** For unary calls. */
+  onResponseLost(listener: () => void): void {
+    this.#onEnd(() => {
+      if (!wasResponseSent(this.#call)) listener()
+    })
   }
 
   get signal(): AbortSignal {

@@ -39,6 +39,7 @@ export class LocalUnaryCall extends EventEmitter {
   readonly metadata: Metadata
   readonly request: unknown
   cancelled = false
+  wasResponseSent = false
 
   constructor(connection: ClientConnection, metadata: Metadata, request: unknown) {
     super()
@@ -96,6 +97,7 @@ export class LocalChannel {
       if (!this.#calls.has(abort)) return
       call = new LocalUnaryCall(connection, this.#metadataOf(metadata), method.requestDeserialize(bytes))
       const answered: Answer = (failure, response) => {
+        call!.wasResponseSent = failure === null && this.#calls.has(abort)
         if (failure !== null) answer(failure)
         else answer(null, deserialize(copyOf(method.responseSerialize(response as never))))
         endCall()

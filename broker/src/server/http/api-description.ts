@@ -102,13 +102,17 @@ export class Operation {
     return this.#body !== null
   }
 
-  /** Parameters with their types, and defaults for those that are not given. Errors: INVALID_REQUEST. */
+  /** Parameters with their types, and defaults for those that are not given. An array holds the texts of a repeated parameter. Errors: INVALID_REQUEST. */
   readParameters(path: Readonly<Record<string, string | undefined>>, query: URLSearchParams): Record<string, unknown> {
     const values: Record<string, unknown> = {}
     for (const [name, text] of Object.entries(path)) values[name] = this.#read(this.#parameters.get(name)!, text ?? '')
     for (const [name, text] of query) {
       const parameter = this.#parameters.get(name)
       if (parameter?.in !== 'query') throw this.#unknownParameter(name)
+      if (parameter.schema.type === 'array') {
+        values[name] ??= query.getAll(name)
+        continue
+      }
       if (Object.hasOwn(values, name)) throw invalidField(name, `${name} is given twice`)
       values[name] = this.#read(parameter, text)
     }

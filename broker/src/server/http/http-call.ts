@@ -84,6 +84,21 @@ export class HttpCall implements RequestContext {
     return this.#end.signal
   }
 
+  onResponseLost(listener: () => void): void {
+    const { request, response, signal } = this
+    const { socket } = request
+    let wasSent = false
+    // Node also emits `finish` for a write that a reset has cut short.
+    response.prependOnceListener('finish', () => {
+      wasSent = !socket.destroyed && socket.errored === null && response.statusCode < 300
+    })
+    const onEnd = (): void => {
+      if (!wasSent) listener()
+    }
+    if (signal.aborted) onEnd()
+    else signal.addEventListener('abort', onEnd, { once: true })
+  }
+
   /** Nothing to do: see `takesQuotaErrors`. */
   throttle(): void {}
 

@@ -9,6 +9,7 @@ import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -25,7 +26,7 @@ export interface DoneJobsOptions {
   >
   readonly locator: Pick<GroupLocator, 'coordinatorsByPartition'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
-  readonly image: () => Pick<MetadataImage, 'topicsById'>
+  readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
   readonly clock: Pick<Clock, 'schedule'>
   readonly logger: EventLog
 }
@@ -91,10 +92,11 @@ export class DoneJobs {
     { topicId, partition }: { readonly topicId: string; readonly partition: number },
     wantedEnd: number,
   ): Promise<number> {
-    const topic = this.#options.image().topicsById.get(topicId)
+    const { topicsById, topicsByName } = this.#options.image()
+    const topic = topicsById.get(topicId)
     if (topic === undefined) return 0
     if (isInternalTopic(topic.name)) return wantedEnd
-    const starts = await this.#sharedStarts(topic)
+    const starts = topicsByName.has(OFFSETS_TOPIC) ? await this.#sharedStarts(topic) : { groups: [], hasOwn: false }
     if (starts === null) return 0
     const end = Math.min(wantedEnd, awaitsFirstWorker(topic, starts) ? 0 : firstUnfinished(starts, partition))
     if (end < wantedEnd) this.#warnOfHold(topic, partition, starts)

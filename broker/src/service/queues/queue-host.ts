@@ -3,6 +3,7 @@
  * and the requests about them that other brokers forward.
  */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { GroupStart } from '../../config/group-settings.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
 import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
@@ -22,6 +23,7 @@ import type { JobAnswers } from './job-answers.ts'
 import type { QueueTopic } from './job-reader.ts'
 import type { OpenQueues } from './open-queues.ts'
 import { Queue, type QueueOptions } from './queue.ts'
+import { QueueExpiry, type QueueExpiryOptions } from './queue-expiry.ts'
 import {
   CANCEL_JOB,
   COUNT_DELAYED_JOBS,
@@ -37,11 +39,14 @@ import {
 } from './queue-messages.ts'
 import { PendingTakes } from './take-cancellation.ts'
 
-export interface QueueHostOptions extends Pick<QueueOptions, 'read' | 'warn'> {
+export interface QueueHostOptions
+  extends Pick<QueueOptions, 'read' | 'warn'>,
+    Pick<QueueExpiryOptions, 'brokerId' | 'locator'> {
   readonly coordinator: GroupCoordinator
   readonly requests: Pick<PeerRequests, 'serve'>
+  readonly cluster: Pick<ClusterView, 'liveness' | 'onChange'>
   readonly lookup: TopicLookup
-  readonly image: () => Pick<MetadataImage, 'topicsById'>
+  readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
   readonly deadLetters: DeadLetters
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   readonly answers: Pick<JobAnswers, 'failed'>
@@ -79,6 +84,7 @@ export class QueueHost {
   readonly #options: QueueHostOptions
   /** By group and topic id. */
   readonly #hosted = new Map<string, Hosted>()
+  readonly #expiry: QueueExpiry
   readonly #stopSweeping: () => void
 
   constructor(options: QueueHostOptions) {
@@ -91,12 +97,16 @@ export class QueueHost {
     this.#stopSweeping = () => {
       for (const stop of stops) stop()
     }
-    this.takes = new PendingTakes(requests)
-    requests.serve(TAKE_JOBS, (request) => this.takes.run(request.takeId, ({ signal }) => this.take(request, signal)))
+    this.#expiry = new QueueExpiry(options, (name) => this.open(name))
+    this.takes = new PendingTakes(requests, options.cluster)
+    requests.serve(TAKE_JOBS, (request, from) =>
+      this.takes.run(request.takeId, from, ({ signal }) => this.take(request, signal)),
+    )
     requests.serve(SETTLE_JOBS, async (request) => {
       return (await this.openToWork(request)).settle(request.results, this.deadLetterCheck(request))
     })
     requests.serve(DESCRIBE_QUEUE, async (name) => {
+      this.#expiry.check(name)
       const stats = await (await this.open(name)).describe()
       const { topicId } = await options.lookup.topic(name.queue)
       return { ...stats, controls: options.coordinator.activeOf(name.groupId).controlsOf(name.groupId, topicId) }
@@ -214,6 +224,8 @@ export class QueueHost {
   /** Workers get SHUTTING_DOWN. */
   close(): void {
     this.#stopSweeping()
+    this.takes.close()
+    this.#expiry.close()
     this.#options.delayed.close()
     const error = new StratalogError('SHUTTING_DOWN')
     for (const { queue } of this.#hosted.values()) {
@@ -264,10 +276,10 @@ export class QueueHost {
       const { queueDoneJobs, recordCountMax } = this.#follow(hosted, queue)
       isPrompt = queueDoneJobs === 'delete' && recordCountMax >= 0
       const countMin = isPrompt ? Math.max(1, recordCountMax * PROMPT_DELETION_PART) : 1
-      const { deletedEnds } = hosted
+      const deletedEnds = hosted.followed.partitions.map(({ partition }) => hosted.deletedEnds[partition] ?? 0)
       const hasDone = queue.firstOpenOffsets().some((offset, partition) => offset - deletedEnds[partition]! >= countMin)
       if (queueDoneJobs === 'delete' && hasDone && !queue.isClosed) {
-        hosted.deletedEnds = await doneJobs.delete(hosted.topic, hosted.deletedEnds)
+        hosted.deletedEnds = await doneJobs.delete({ ...hosted.topic, partitionCount: deletedEnds.length }, deletedEnds)
       }
     } catch (error) {
       // Repeated soon.

@@ -74,7 +74,7 @@ export function jobMessage(job: Delivery): stratalog.v1.Job.$Properties {
   }
 }
 
-function deliveryOfJob(job: stratalog.v1.Job.$Properties): Delivery {
+export function deliveryOfJob(job: stratalog.v1.Job.$Properties): Delivery {
   return {
     ...deliveryIdOf(job.delivery),
     lockedUntilMs: job.lockedUntilMs ?? 0,

@@ -190,14 +190,8 @@ export class ShareApi {
     const { groupId } = request
     const hasLostDeadLetters = (): boolean =>
       request.topics.some(({ queue }) => !deadLettersDenied.includes(queue) && !deadLetterAccess.allows(context, queue))
-    const onLostDeadLetters = interruptionOf(context, hasLostDeadLetters)
-    const either: Interruption = (listener) => {
-      const stops = [interruption(listener), onLostDeadLetters(listener)]
-      return () => {
-        for (const stop of stops) stop()
-      }
-    }
-    return await cancellableTake(this.#options, { groupId, signal: context.signal, interruption: either }, (takeId) =>
+    const interruptions = [interruption, interruptionOf(context, hasLostDeadLetters)]
+    return await cancellableTake(this.#options, { groupId, signal: context.signal, interruptions }, (takeId) =>
       coordinators.ask(groupId, TAKE_SHARED, { ...limited, takeId }, { timeoutMs }),
     )
   }

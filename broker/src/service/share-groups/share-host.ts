@@ -5,7 +5,7 @@
  * A group works on the queues of its topics, so that share consumers, workers and HTTP clients of one group get each record once.
  */
 import { StratalogError } from '@stratalog/proto'
-import { type ShareGroupConfig, shareGroupConfig } from '../../config/group-settings.ts'
+import { type GroupStart, shareGroupConfig } from '../../config/group-settings.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
@@ -17,6 +17,7 @@ import {
 } from '../../coordinator/share-groups/share-members.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import type { PartitionProgress, Queue } from '../queues/queue.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
 import type { QueueName } from '../queues/queue-messages.ts'
@@ -25,6 +26,7 @@ import { type JobRun, type SharedJobs, TAKE_SHARED, type TakeShared } from './sh
 export interface ShareHostOptions {
   readonly coordinator: GroupCoordinator
   readonly queues: QueueHost
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly clock: Clock
 }
@@ -45,9 +47,12 @@ interface ShareGroup {
   readonly members: ShareMembers
   /** Topics whose jobs the group has begun with, by id. */
   readonly begun: Set<string>
+  /** Names of topics that a member subscribed to before they existed. */
+  readonly awaited: Set<string>
 }
 
 const SWEEP_MS = 1000
+const AWAITED_COUNT_MAX = 1000
 
 export class ShareHost {
   readonly #options: ShareHostOptions
@@ -59,8 +64,8 @@ export class ShareHost {
     const { requests, clock } = options
     this.#options = options
     this.#stopSweeping = clock.every(SWEEP_MS, () => this.#sweep())
-    requests.serve(TAKE_SHARED, (request) =>
-      options.queues.takes.run(request.takeId, (end) => this.#take(request, end)),
+    requests.serve(TAKE_SHARED, (request, from) =>
+      options.queues.takes.run(request.takeId, from, (end) => this.#take(request, end)),
     )
   }
 
@@ -83,11 +88,15 @@ export class ShareHost {
     const assigned: AssignedTopic[] = []
     for (const name of [...member.topics].sort()) {
       const topic = topics.byName.get(name)
-      if (topic === undefined) continue
+      if (topic === undefined) {
+        if (group.awaited.size < AWAITED_COUNT_MAX) group.awaited.add(name)
+        continue
+      }
       if (!group.begun.has(topic.topicId)) {
-        const { start } = await this.#configOf(groupId)
+        const start = this.#startOf({ queue: name, groupId }, await this.#settingsOf(groupId))
         await this.#options.queues.openToWork({ queue: name, groupId }, start)
       }
+      group.awaited.delete(name)
       group.begun.add(topic.topicId)
       assigned.push(topic)
     }
@@ -156,8 +165,17 @@ export class ShareHost {
     )
   }
 
-  async #configOf(groupId: string): Promise<ShareGroupConfig> {
-    return shareGroupConfig(await this.#options.coordinator.read(groupId, (shard) => shard.queues.settings(groupId)))
+  /** Where the group starts in a topic that it has not consumed yet. */
+  #startOf({ queue: topic, groupId }: QueueName, settings: Readonly<Record<string, string>>): GroupStart {
+    // Every record of such a topic was written after the subscription.
+    if (this.#groups.get(groupId)?.awaited.has(topic)) return 'earliest'
+    // Jobs that the queue's own group skipped would be deleted as finished.
+    const isOwnGroup = groupId === topic && this.#options.deadLetterAccess.isQueue(topic)
+    return shareGroupConfig(settings, isOwnGroup ? 'earliest' : 'latest').start
+  }
+
+  async #settingsOf(groupId: string): Promise<Readonly<Record<string, string>>> {
+    return await this.#options.coordinator.read(groupId, (shard) => shard.queues.settings(groupId))
   }
 
   #groupOf(groupId: string): ShareGroup {
@@ -165,7 +183,12 @@ export class ShareHost {
     const active = coordinator.activeOf(groupId)
     const known = this.#groups.get(groupId)
     if (known?.active === active) return known
-    const group = { active, members: new ShareMembers(coordinator.config), begun: new Set<string>() }
+    const group = {
+      active,
+      members: new ShareMembers(coordinator.config),
+      begun: new Set<string>(),
+      awaited: new Set<string>(),
+    }
     this.#groups.set(groupId, group)
     return group
   }
@@ -191,15 +214,17 @@ export class ShareHost {
       })
       return { queue, partitions, mayDeadLetter }
     })
-    const { start, lockMs } = await this.#configOf(groupId)
+    const settings = await this.#settingsOf(groupId)
+    const { lockMs } = shareGroupConfig(settings)
     const open = ({ queue }: { readonly queue: string }): Promise<Queue> => {
-      return this.#options.queues.openToWork({ queue, groupId }, start)
+      return this.#options.queues.openToWork({ queue, groupId }, this.#startOf({ queue, groupId }, settings))
     }
     const queues = await Promise.all(topics.map(open))
     const taken = topics.map((): readonly Delivery[] => [])
     let left = count
     // The topics take turns, so that one with many records does not hide the others.
     for (let step = 0, first = this.#turn++; step < queues.length && left > 0 && queues.length > 1; step++) {
+      if (found.signal.aborted) break
       const place = (first + step) % queues.length
       taken[place] = await takeFrom(queues[place]!, { ...topics[place]!, lockMs, count: left, waitMs: 0 })
       left -= taken[place].length

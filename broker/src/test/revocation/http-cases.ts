@@ -9,6 +9,7 @@ function urlOf({ broker, name }: Scene, operation: string, query: string): strin
   const path = ROUTES.get(operation)!
     .path.replace(/\{(topic|queue)\}/, name)
     .replace(/\{(partition|offset)\}/g, '0')
+    .replace('{job}', '0-0-1-1')
   return `${broker.bootstrap}${path}?${query}`
 }
 
@@ -116,5 +117,5 @@ export const HTTP_CASES: readonly RevocationCase[] = [
     },
   },
   uploading('writeLines', ['topic']),
-  ...['writeRecords', 'writeValue', 'putJob', 'requestJob'].map((operation) => uploading(operation)),
+  ...['writeRecords', 'writeValue', 'putJob', 'requestJob', 'reportProgress'].map((operation) => uploading(operation)),
 ]

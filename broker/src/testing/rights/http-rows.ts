@@ -123,7 +123,10 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   peekJobs: { query: WORKERS, needs: WORKS },
   purgeQueue: { query: WORKERS, needs: [need(29, 'delete topic'), ...WORKS] },
   ...Object.fromEntries(
-    ['endJob', 'retryJob', 'failJob', 'extendJob'].map((id) => [id, { query: WORKERS, needs: WORKS }]),
+    ['endJob', 'retryJob', 'failJob', 'extendJob', 'reportProgress'].map((id) => [
+      id,
+      { query: WORKERS, needs: WORKS },
+    ]),
   ),
   movePartition: { body: { replicas: [1] } },
   deleteRecords: { query: 'before=0' },

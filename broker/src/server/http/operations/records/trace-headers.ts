@@ -3,18 +3,30 @@
  * then continues the trace of whoever sent it.
  */
 import type { IncomingHttpHeaders } from 'node:http'
+import type { RecordHeader } from '@stratalog/proto/records'
 import type { PlainRecord } from '../../../../service/plain-records/record-types.ts'
 
 const TRACEPARENT = /^(?!ff)[\da-f]{2}-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(-.*)?$/
 
-/** A record with a trace of its own keeps it. What is no valid `traceparent` is ignored, as the standard has it. */
-export function withTrace(records: readonly PlainRecord[], headers: IncomingHttpHeaders): readonly PlainRecord[] {
+/** The headers to add to a record that has `own`: none if it has a trace. An invalid `traceparent` is ignored, as the standard requires. */
+export function traceHeaders(headers: IncomingHttpHeaders, own: readonly RecordHeader[] = []): RecordHeader[] {
   const { traceparent, tracestate } = headers
-  if (typeof traceparent !== 'string' || !TRACEPARENT.test(traceparent)) return records
+  if (typeof traceparent !== 'string' || !TRACEPARENT.test(traceparent) || hasTrace(own)) return []
   const trace = [{ key: 'traceparent', value: Buffer.from(traceparent) }]
   if (tracestate !== undefined) trace.push({ key: 'tracestate', value: Buffer.from(String(tracestate)) })
+  return trace
+}
+
+function hasTrace(headers: Readonly<NonNullable<PlainRecord['headers']>>): boolean {
+  return headers.some(({ key }) => key === 'traceparent')
+}
+
+/** A record with a trace of its own keeps it. */
+export function withTrace(records: readonly PlainRecord[], headers: IncomingHttpHeaders): readonly PlainRecord[] {
+  const trace = traceHeaders(headers)
+  if (trace.length === 0) return records
   return records.map((record) => {
     const own = record.headers ?? []
-    return own.some(({ key }) => key === 'traceparent') ? record : { ...record, headers: [...own, ...trace] }
+    return hasTrace(own) ? record : { ...record, headers: [...own, ...trace] }
   })
 }

@@ -1,0 +1,49 @@
+/** Checks and limits that the requests about a queue share. */
+import { featureGate, featureRefusal } from '../../config/feature-levels.ts'
+import type { JobContent } from '../../coordinator/queues/queue-types.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import { recordBytes } from '../record-bytes.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { QueueName } from './queue-messages.ts'
+
+/** A queue and a group as clients name them. */
+export interface NamedQueue {
+  readonly queue: string
+  /** Empty = the queue's name. */
+  readonly group: string
+}
+
+/** Errors: INVALID_REQUEST, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED. */
+export function authorizeQueue(
+  access: Pick<AccessControl, 'assert'>,
+  context: RequestContext,
+  { queue, group }: NamedQueue,
+  operation: 'read' | 'describe' = 'read',
+): QueueName {
+  if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
+  access.assert(context, operation, 'topic', queue)
+  const groupId = group === '' ? queue : group
+  access.assert(context, operation, 'group', groupId)
+  return { queue, groupId }
+}
+
+/** Errors: INVALID_REQUEST below the feature level. */
+export function assertQueueControls({ featureLevel }: Pick<MetadataImage, 'featureLevel'>): void {
+  if (!featureGate(() => featureLevel).allows('queue-controls')) throw featureRefusal('queue-controls')
+}
+
+/** The first jobs, up to and including the one that reaches `bytesMax`. */
+export function firstWithin<Job>(
+  jobs: readonly Job[],
+  bytesMax: number,
+  contentOf: (job: Job) => JobContent,
+): readonly Job[] {
+  let bytes = 0
+  return jobs.filter((job) => {
+    const isWithin = bytes < bytesMax
+    bytes += recordBytes(contentOf(job))
+    return isWithin
+  })
+}

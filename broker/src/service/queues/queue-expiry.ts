@@ -1,0 +1,104 @@
+/**
+ * Runs queues that have no worker, so that their expired jobs become dead letters and release capacity. A queue that has been started
+ * expires jobs by its own timer for as long as it is open.
+ *
+ * Invariant: the only group that expiry creates is the own group of a dedicated queue, and only when one of its jobs has expired.
+ */
+import { isStratalogError } from '@stratalog/proto'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import { expiryMs } from '../../coordinator/queues/job-content.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { GroupLocator } from '../group-locator.ts'
+import { isDeadLetterQueue } from './dead-letters.ts'
+import type { Queue } from './queue.ts'
+import type { QueueName } from './queue-messages.ts'
+
+export interface QueueExpiryOptions {
+  readonly coordinator: Pick<GroupCoordinator, 'actives' | 'hasBegunWith'>
+  readonly brokerId: number
+  readonly locator: Pick<GroupLocator, 'findCoordinator'>
+  readonly image: () => Pick<MetadataImage, 'topicsByName'>
+  readonly topicDefaults: TopicDefaults
+  readonly clock: Clock
+  readonly warn: (error: unknown, text: string) => void
+}
+
+const SWEEP_MS = 1000
+/** Queues without a length limit are checked in every tenth sweep, because no producer waits for them. */
+const UNBOUNDED_INTERVAL = 10
+const INSPECTED_COUNT = 100
+
+export class QueueExpiry {
+  readonly #options: QueueExpiryOptions
+  readonly #open: (name: QueueName) => Promise<Queue>
+  readonly #stopSweeping: () => void
+  /** By group and topic. */
+  readonly #checking = new Set<string>()
+  #sweepCount = 0
+
+  constructor(options: QueueExpiryOptions, open: (name: QueueName) => Promise<Queue>) {
+    this.#options = options
+    this.#open = open
+    this.#stopSweeping = options.clock.every(SWEEP_MS, () => this.#sweep())
+  }
+
+  close(): void {
+    this.#stopSweeping()
+  }
+
+  /** Starts expiry in the background, if this broker coordinates the group. */
+  check(name: QueueName): void {
+    const key = `${name.groupId}/${name.queue}`
+    if (this.#checking.has(key) || isDeadLetterQueue(name.queue)) return
+    this.#checking.add(key)
+    void this.#start(name)
+      .catch((error: unknown) => {
+        // The next sweep or description repeats it.
+        if (!isStratalogError(error)) this.#options.warn(error, 'expired jobs could not be checked')
+      })
+      .finally(() => this.#checking.delete(key))
+  }
+
+  async #start(name: QueueName): Promise<void> {
+    const { brokerId, locator, coordinator, image, topicDefaults, clock } = this.#options
+    const topic = image().topicsByName.get(name.queue)
+    if (topic === undefined) return
+    if (coordinator.hasBegunWith(name.groupId, topic.topicId)) {
+      await (await this.#open(name)).begin()
+      return
+    }
+    const { queueDoneJobs, queueTtlMs } = resolveTopicConfig(topic.configs, topicDefaults)
+    if (name.groupId !== name.queue || queueDoneJobs !== 'delete') return
+    // Also creates the offsets topic in a cluster that has had producers only.
+    if ((await locator.findCoordinator(name.groupId)).leaderId !== brokerId) return
+    const queue = await this.#open(name)
+    const ttlMs = queueTtlMs < 0 ? Number.POSITIVE_INFINITY : queueTtlMs
+    const jobs = await queue.peek(INSPECTED_COUNT)
+    if (jobs.some(({ content }) => expiryMs(content, ttlMs) <= clock.nowMs())) await queue.begin()
+  }
+
+  #sweep(): void {
+    const { coordinator, image } = this.#options
+    const includesUnbounded = this.#sweepCount++ % UNBOUNDED_INTERVAL === 0
+    /** By topic id. */
+    const names = new Map<string, string>()
+    for (const topic of image().topicsByName.values()) {
+      const isDue = this.#isSet(topic, 'queue.max.records') || (includesUnbounded && this.#isSet(topic, 'queue.ttl.ms'))
+      if (isDue) names.set(topic.topicId, topic.name)
+    }
+    if (names.size === 0) return
+    for (const queue of names.values()) this.check({ queue, groupId: queue })
+    for (const active of coordinator.actives()) {
+      for (const { groupId, topicId } of active.queueGroups()) {
+        const queue = names.get(topicId)
+        if (queue !== undefined) this.check({ queue, groupId })
+      }
+    }
+  }
+
+  #isSet({ configs }: TopicImage, key: string): boolean {
+    return Number(configs.get(key) ?? this.#options.topicDefaults.get(key) ?? -1) >= 0
+  }
+}
