@@ -279,3 +279,82 @@ tests:
         eval_time: 1h
         exp_samples:
           - { labels: '{alertname="StratalogGroupLags"}', value: 2 }
+
+  - name: "a queue without workers, whose coordinator changes, and one whose old job only waits for its retry"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_queue_jobs{job="stratalog", instance="a", queue="mail", group="mail", state="ready"}'
+        values: 137x18 stale
+      - series: 'stratalog_queue_oldest_job_seconds{job="stratalog", instance="a", queue="mail", group="mail"}'
+        values: 0+60x18 stale
+      - series: 'stratalog_queue_jobs{job="stratalog", instance="b", queue="mail", group="mail", state="ready"}'
+        values: _x19 137x60
+      - series: 'stratalog_queue_oldest_job_seconds{job="stratalog", instance="b", queue="mail", group="mail"}'
+        values: _x19 1140+60x60
+      - series: 'stratalog_queue_jobs{job="stratalog", instance="a", queue="retried", group="retried", state="ready"}'
+        values: 0x80
+      - series: 'stratalog_queue_oldest_job_seconds{job="stratalog", instance="a", queue="retried", group="retried"}'
+        values: 0+60x80
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="StratalogQueueJobsWait"}', value: 1 }
+
+  - name: "a large backlog that grows, and one that shrinks"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_queue_jobs{job="stratalog", instance="a", queue="mail", group="mail", state="ready"}'
+        values: 20000+1000x60
+      - series: 'stratalog_queue_oldest_job_seconds{job="stratalog", instance="a", queue="mail", group="mail"}'
+        values: 60x60
+      - series: 'stratalog_queue_jobs{job="stratalog", instance="a", queue="bulk", group="bulk", state="ready"}'
+        values: 900000-1000x60
+      - series: 'stratalog_queue_oldest_job_seconds{job="stratalog", instance="a", queue="bulk", group="bulk"}'
+        values: 60x60
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="StratalogQueueBacklogGrows"}', value: 1 }
+
+  - name: "a paused queue raises one alert, after an hour"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_queue_jobs{job="stratalog", instance="a", queue="mail", group="mail", state="ready"}'
+        values: 20000+1000x120
+      - series: 'stratalog_queue_oldest_job_seconds{job="stratalog", instance="a", queue="mail", group="mail"}'
+        values: 0+60x120
+      - series: 'stratalog_queue_paused{job="stratalog", instance="a", queue="mail", group="mail"}'
+        values: 1x120
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - { labels: '{alertname="StratalogQueuePaused"}', value: 1 }
+
+  - name: "dead letters raise an alert until they are redriven"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_queue_dead_letters{job="stratalog", instance="a", queue="mail"}'
+        values: 0x9 3x19 0x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="StratalogQueueDeadLetters"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: []

@@ -167,3 +167,51 @@ groups:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in topic {{ $labels.topic }}"
           description: It has no members, or they read more slowly than others write.
           runbook: docs/runbook.md#strataloggrouplags
+
+  # `max by` keeps an alert pending or firing when another broker becomes the group's coordinator.
+  - name: stratalog-queues
+    rules:
+      - alert: StratalogQueueJobsWait
+        expr: |
+          max by (job, queue, group) (stratalog_queue_oldest_job_seconds) > 15 * 60
+            and on (job, queue, group) stratalog_queue_jobs{state="ready"} > 0
+            unless on (job, queue, group) stratalog_queue_paused == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The oldest job of queue {{ $labels.queue }} has waited {{ $value | humanizeDuration }} for group {{ $labels.group }}"
+          description: The group has no workers, or they cannot keep up.
+          runbook: docs/runbook.md#stratalogqueuejobswait
+
+      - alert: StratalogQueueBacklogGrows
+        expr: |
+          max by (job, queue, group) (stratalog_queue_jobs{state="ready"}) > 10000
+            > max by (job, queue, group) (stratalog_queue_jobs{state="ready"} offset 5m)
+            unless on (job, queue, group) stratalog_queue_oldest_job_seconds > 15 * 60
+            unless on (job, queue, group) stratalog_queue_paused == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backlog of group {{ $labels.group }} in queue {{ $labels.queue }} has grown to {{ $value | humanize }} jobs"
+          description: Jobs are put faster than the workers finish them.
+          runbook: docs/runbook.md#stratalogqueuebackloggrows
+
+      - alert: StratalogQueuePaused
+        expr: |
+          max by (job, queue, group) (stratalog_queue_jobs{state="ready"}) > 0
+            and on (job, queue, group) stratalog_queue_paused == 1
+        for: 60m
+        labels: { severity: warning }
+        annotations:
+          summary: "Group {{ $labels.group }} is still paused on queue {{ $labels.queue }}, and {{ $value | humanize }} jobs wait"
+          description: Its workers receive no jobs until it is resumed.
+          runbook: docs/runbook.md#stratalogqueuepaused
+
+      - alert: StratalogQueueDeadLetters
+        expr: max by (job, queue) (stratalog_queue_dead_letters) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Queue {{ $labels.queue }} has {{ $value | humanize }} dead letters"
+          description: These jobs failed on their last attempt or expired. Retention deletes them unless they are redriven.
+          runbook: docs/runbook.md#stratalogqueuedeadletters

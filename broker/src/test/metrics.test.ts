@@ -45,6 +45,7 @@ test('all metrics are there, follow what clients do, and have a form that Promet
   await commitOffset(client, 'billing', 'orders', 1)
   const subscription = { topics: ['orders'] }
   await client.call(GroupsService.heartbeat, { groupId: 'billing', memberId: 'm', memberEpoch: 0, subscription })
+  assert.equal((await requestHttp(bootstrap, '/v1/queues/mail', { method: 'POST', body: 'job' })).status, 200)
   const { text, headers } = await requestHttp(bootstrap, '/metrics')
   assert.match(String(headers['content-type']), /^text\/plain; version=0\.0\.4/)
   const values = valuesOf(text)
