@@ -66,7 +66,7 @@ export class GroupLocator {
     const { requests, clock } = context
     const { coordinator, positions, queueGroups } = options
     const queueProgress = async (): Promise<GroupProgress[]> =>
-      queueGroupProgress(await queueGroups().own(), clock.nowMs())
+      queueGroupProgress(await queueGroups().ofAllGroups(), clock.nowMs())
     this.progress = new GroupProgressReader({ coordinator, positions, queueProgress, clock })
     const terms = (): readonly Term[] =>
       coordinator.activePartitions().map((each) => [each, coordinator.activeAt(each).epoch])

@@ -5,6 +5,7 @@ import type {
   ApiError,
   BrokerOperations,
   ClusterOperations,
+  ControlsOperations,
   GroupsOperations,
   QueuesOperations,
   RecordsOperations,
@@ -17,6 +18,7 @@ type Operations = QueuesOperations &
   AccessOperations &
   BrokerOperations &
   ClusterOperations &
+  ControlsOperations &
   GroupsOperations &
   RecordsOperations &
   TopicsOperations

@@ -410,3 +410,14 @@ test('what was deleted before a group read it sets off no alarm', async () => {
   assert.equal(status, 0, `${stderr}${stdout}`)
   assert.match(String(stdout), /^total: 0 records$/m)
 })
+
+test('group list and group lag show the unfinished jobs of a queue group', async () => {
+  assert.equal((await command('queue', 'put', 'chores', 'a', 'b', 'c')).status, 0)
+  assert.equal((await command('queue', 'take', 'chores', '--wait', '20s')).status, 0)
+  assert.match(String((await command('group', 'list')).stdout), /^chores +empty +0 +1 +queue$/m)
+  assert.equal((await json('group', 'lag', 'chores')).total.lagRecords, 2)
+  assert.match(String((await command('group', 'lag')).stdout), /^chores +empty +0 +2 /m)
+  const { status, stdout } = await command('group', 'lag', 'chores', '--max-records', '1')
+  assert.equal(status, 6)
+  assert.match(String(stdout), /^QUEUE +PARTITION +FIRST UNFINISHED +END +LAG +BEHIND$/m)
+})

@@ -172,7 +172,8 @@ test('property: any bytes are read or refused as corrupt or too new', () => {
 })
 
 test('a kind that is not known is refused as too new', () => {
-  const unknown = Buffer.from([(15 << 3) | 2, 0])
+  // Field 127, with an empty message.
+  const unknown = Buffer.from([0xfa, 0x07, 0])
   assert.throws(() => decodeRecord(unknown, null), { code: 'GROUP_RECORD_TOO_NEW', retriable: false })
   assert.throws(() => decodeRecord(Buffer.from([0xff]), null), { code: 'GROUP_RECORD_CORRUPT' })
 })

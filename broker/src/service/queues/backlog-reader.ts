@@ -7,7 +7,7 @@ import type { PartitionPosition, QueuePosition } from '../../coordinator/consume
 import { type Backlog, type DetailedBacklog, type PartitionBacklog, totalCounts } from './backlog.ts'
 import type { FreshCount, FreshJobs, FreshRange } from './fresh-jobs.ts'
 
-export type GroupOnQueue = QueuePosition & Pick<Backlog, 'hasBegun' | 'workerCount' | 'waitingWorkerCount'>
+export type GroupOnQueue = QueuePosition & Pick<Backlog, 'workerCount' | 'waitingWorkerCount'>
 
 export interface BacklogReaderOptions {
   readonly positions: Pick<LogPositions, 'ask'>
@@ -34,27 +34,24 @@ export async function readBacklogs(
   })
   const fresh = await freshJobs.count(ranges)
   let next = 0
-  return groups.map(
-    ({ groupId, topic, controls, partitions: byPartition, hasBegun, workerCount, waitingWorkerCount }) => {
-      const partitions = byPartition.map((position) => {
-        const i = next++
-        const log = logs[i] ?? null
-        return log === null ? null : partitionBacklog(position, log, fresh[i]!)
-      })
-      const known = partitions.filter((each) => each !== null)
-      return {
-        queue: topic.name,
-        topicId: topic.topicId,
-        groupId,
-        hasBegun,
-        isPaused: controls.isPaused,
-        workerCount,
-        waitingWorkerCount,
-        counts: known.length < partitions.length ? null : totalCounts(known),
-        partitions,
-      }
-    },
-  )
+  return groups.map(({ groupId, topic, controls, partitions: byPartition, workerCount, waitingWorkerCount }) => {
+    const partitions = byPartition.map((position) => {
+      const i = next++
+      const log = logs[i] ?? null
+      return log === null ? null : partitionBacklog(position, log, fresh[i]!)
+    })
+    const known = partitions.filter((each) => each !== null)
+    return {
+      queue: topic.name,
+      topicId: topic.topicId,
+      groupId,
+      isPaused: controls.isPaused,
+      workerCount,
+      waitingWorkerCount,
+      counts: known.length < partitions.length ? null : totalCounts(known),
+      partitions,
+    }
+  })
 }
 
 function partitionBacklog(position: PartitionPosition, log: LogPosition, fresh: FreshCount): PartitionBacklog {

@@ -12,9 +12,8 @@ export interface JobCounts {
 
 export interface Backlog {
   readonly queue: string
+  /** A queue's own group has a backlog before its first worker, although it does not exist yet. */
   readonly groupId: string
-  /** False for a queue's own group before its first worker: the jobs are kept for it, although it does not exist yet. */
-  readonly hasBegun: boolean
   readonly isPaused: boolean
   /** Open streams and waiting requests. */
   readonly workerCount: number

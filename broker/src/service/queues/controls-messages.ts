@@ -64,7 +64,6 @@ export const QUEUE_BACKLOGS: PeerRequestType<null, readonly Backlog[]> = {
       v.object({
         queue: v.string(),
         groupId: v.string(),
-        hasBegun: v.boolean(),
         isPaused: v.boolean(),
         workerCount: count,
         waitingWorkerCount: count,

@@ -8,7 +8,7 @@
  * - on any other topic, the worker itself.
  */
 import { DEAD_SUFFIX } from '@stratalog/proto'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { TopicDefaults } from '../../config/topic-config.ts'
 import type { JobResult } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { type AccessCaller, type AccessControl, CLUSTER, creationRights } from '../../security/access-control.ts'
@@ -34,7 +34,7 @@ export class DeadLetterAccess {
     const { image, topicDefaults } = this.#options
     const configs = image().topicsByName.get(topic)?.configs
     if (configs === undefined) return false
-    return hasQueueConfig(configs) || resolveTopicConfig(configs, topicDefaults).queueDoneJobs === 'delete'
+    return hasQueueConfig(configs) || topicDefaults.get('queue.done.jobs') === 'delete'
   }
 
   /** For decisions made in advance, before any job has failed. Writes nothing to the audit log. */

@@ -52,7 +52,7 @@ const JOB_COUNT_MAX = 1000
 /** Limits of one call. Ranges that it does not reach come first in the next. */
 const READS_MAX = 256
 const READS_PER_RANGE_MAX = 16
-const READ_MS_MAX = 2000
+const READ_MS_MAX = 1000
 const CONCURRENT_READS = 4
 const UNUSED_MS_MAX = 10 * 60_000
 

@@ -1,6 +1,8 @@
 /** The services with which operators observe and control queues, and their periodic work. */
 import { isStratalogError } from '@stratalog/proto'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
+import type { DetailedBacklog } from './backlog.ts'
 import { FreshJobs, type FreshJobsOptions } from './fresh-jobs.ts'
 import type { OpenQueues } from './open-queues.ts'
 import { QueueBacklogs, type QueueBacklogsOptions } from './queue-backlogs.ts'
@@ -13,7 +15,8 @@ export type QueueAdminOptions = FreshJobsOptions &
   Omit<QueueBacklogsOptions, 'freshJobs'> &
   Omit<QueueListOptions, 'backlogs'> & {
     readonly openQueues: OpenQueues
-    readonly host: Pick<QueueHost, 'openToWork'>
+    readonly host: Pick<QueueHost, 'open'>
+    readonly coordinator: Pick<GroupCoordinator, 'hasBegunWith'>
     readonly logger: EventLog
   }
 
@@ -47,21 +50,27 @@ export class QueueAdminServices {
   /** Only an open queue moves past the jobs that its bindings exclude. Without a worker, a bound group would keep them from being deleted. */
   async #advanceBoundGroups(): Promise<void> {
     if (this.#isAdvancing) return
-    const { host, logger } = this.#options
+    const { logger } = this.#options
     const report = (err: unknown): void => {
       // The next sweep repeats it.
       if (!isStratalogError(err)) logger.warn({ err }, 'a bound group could not skip the jobs of other groups')
     }
     this.#isAdvancing = true
     try {
-      const backlogs = await this.backlogs.ofBoundGroups()
-      for (const { queue, groupId, partitions } of backlogs) {
-        if (partitions.some((each) => each?.hasForeignJobNext)) await host.openToWork({ queue, groupId }).catch(report)
+      for (const backlog of await this.backlogs.ofBoundGroups()) {
+        if (backlog.partitions.some((each) => each?.hasForeignJobNext)) await this.#advance(backlog).catch(report)
       }
     } catch (error) {
       report(error)
     } finally {
       this.#isAdvancing = false
     }
+  }
+
+  async #advance({ queue, topicId, groupId }: DetailedBacklog): Promise<void> {
+    const { host, coordinator } = this.#options
+    const opened = await host.open({ queue, groupId })
+    // A group that was deleted meanwhile must not be created again.
+    if (coordinator.hasBegunWith(groupId, topicId)) await opened.begin()
   }
 }

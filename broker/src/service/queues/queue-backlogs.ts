@@ -7,7 +7,7 @@
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
-import { type QueuePosition, START_POSITION } from '../../coordinator/consumer-groups/queue-positions.ts'
+import { START_POSITION } from '../../coordinator/consumer-groups/queue-positions.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import { NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
@@ -42,7 +42,8 @@ export class QueueBacklogs {
   #latest: readonly DetailedBacklog[] = []
   readonly #reads = new GatheredRuns(async () => {
     const begun = this.#begun()
-    const awaited = await this.#awaited(begun, (topic) => this.#isReportedHere(topic))
+    const partitions = new Set(this.#options.coordinator.activePartitions())
+    const awaited = await this.#awaited(begun, (topic) => this.#isReportedHere(topic, partitions))
     this.#latest = await readBacklogs(this.#options, [...begun, ...awaited])
   })
 
@@ -72,6 +73,11 @@ export class QueueBacklogs {
     return await readBacklogs(this.#options, this.#positions(this.#options.coordinator.activeOf(groupId), groupId))
   }
 
+  /** Of the groups that this broker coordinates. */
+  async ofAllGroups(): Promise<readonly DetailedBacklog[]> {
+    return await readBacklogs(this.#options, this.#begun())
+  }
+
   /** Of the groups with bindings that this broker coordinates. */
   async ofBoundGroups(): Promise<readonly DetailedBacklog[]> {
     const bound = this.#begun().filter(({ controls }) => controls.bindings.length > 0)
@@ -93,7 +99,7 @@ export class QueueBacklogs {
   #positions(active: ActiveCoordinator, groupId: string | null): GroupOnQueue[] {
     const { openQueues, shareMemberCount, clock } = this.#options
     const counted = new Set<string>()
-    return active.queuePositions(groupId, clock.nowMs()).map((stored: QueuePosition) => {
+    return active.queuePositions(groupId, clock.nowMs()).map((stored) => {
       const live = openQueues.find(active, stored.groupId, stored.topic.topicId)?.snapshot()
       const memberCount = shareMemberCount(stored.groupId)
       // The members of a share group are counted once, although they work on all of its topics.
@@ -102,7 +108,6 @@ export class QueueBacklogs {
       return {
         ...stored,
         partitions: stored.partitions.map((position, partition) => live?.partitions[partition] ?? position),
-        hasBegun: true,
         workerCount: memberCount > 0 ? members : (live?.workerCount ?? 0),
         waitingWorkerCount: live?.waitingWorkerCount ?? 0,
       }
@@ -134,11 +139,12 @@ export class QueueBacklogs {
     return awaited
   }
 
-  #isReportedHere({ name, topicId }: TopicImage): boolean {
-    const { brokerId, cluster, coordinator, locator } = this.#options
+  /** @param partitions those of the offsets topic that this broker coordinates. */
+  #isReportedHere({ name, topicId }: TopicImage, partitions: ReadonlySet<number>): boolean {
+    const { brokerId, cluster, locator } = this.#options
     const place = locator.placeOf(name)
     if (place === null) return cluster.leaderOf(topicId, 0).leaderId === brokerId
-    return coordinator.activePartitions().includes(place.partition)
+    return partitions.has(place.partition)
   }
 
   /** Names of the topics on which any group has begun, as far as the coordinators respond. */
@@ -156,7 +162,6 @@ function atStart({ name, topicId, partitions }: TopicImage): GroupOnQueue {
     topic: { name, topicId, partitionCount: partitions.length, racks: null },
     controls: NO_CONTROLS,
     partitions: partitions.map(() => START_POSITION),
-    hasBegun: false,
     workerCount: 0,
     waitingWorkerCount: 0,
   }

@@ -13,7 +13,7 @@ import {
 
 /** The queue groups that this broker coordinates: see QueueBacklogs. */
 export interface QueueGroups {
-  own(): Promise<readonly Backlog[]>
+  ofAllGroups(): Promise<readonly Backlog[]>
   ofGroup(groupId: string): Promise<readonly DetailedBacklog[]>
   workerCounts(): ReadonlyMap<string, number>
 }
@@ -32,7 +32,7 @@ export function queueGroupSummary(group: GroupSummary, workerCount: number): Gro
 
 export function queueGroupProgress(backlogs: readonly Backlog[], nowMs: number): GroupProgress[] {
   const byGroup = new Map<string, Backlog[]>()
-  for (const backlog of backlogs.filter(({ hasBegun }) => hasBegun).sort(byQueue)) {
+  for (const backlog of [...backlogs].sort(byQueue)) {
     byGroup.set(backlog.groupId, [...(byGroup.get(backlog.groupId) ?? []), backlog])
   }
   return Array.from(byGroup, ([groupId, own]) => {

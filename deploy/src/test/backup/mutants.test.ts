@@ -39,9 +39,10 @@ const MUTANTS: readonly PlantedBug<object>[] = [
     'takes-open-jobs-for-done',
     OWN,
     'parts/groups.ts',
-    'partition, endOffset, openJobs })\n  }\n}',
-    'partition, endOffset, openJobs: [] })\n  }\n}',
+    'partition, endOffset, openJobs })\n  }\n',
+    'partition, endOffset, openJobs: [] })\n  }\n',
   ),
+  plant('omits-queue-controls', OWN, 'parts/groups.ts', 'of controls) {', 'of controls.slice(0, 0)) {'),
   plant('resets-attempts', OWN, 'parts/groups.ts', 'attempts[index]!,', '0,'),
   plant('omits-group-settings', OWN, 'parts/groups.ts', 'if (settings) group.settings = { ...settings.settings }', ''),
   plant(
