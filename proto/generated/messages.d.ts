@@ -8423,6 +8423,9 @@ export namespace stratalog {
             /** StoredDelayedJob owner. */
             owner?: (stratalog.v1.ScheduleOwner.$Properties|null);
 
+            /** StoredDelayedJob sequence. */
+            sequence: number;
+
             /**
              * Creates a new StoredDelayedJob instance using the specified properties.
              * @param [properties] Properties to set
@@ -8490,6 +8493,9 @@ export namespace stratalog {
 
                 /** StoredDelayedJob owner */
                 owner?: (stratalog.v1.ScheduleOwner.$Properties|null);
+
+                /** StoredDelayedJob sequence */
+                sequence?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -10549,6 +10555,9 @@ export namespace stratalog {
             /** DelayJobsRequest jobs. */
             jobs: stratalog.v1.DelayedJob.$Properties[];
 
+            /** DelayJobsRequest requestId. */
+            requestId: string;
+
             /**
              * Creates a new DelayJobsRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -10586,6 +10595,9 @@ export namespace stratalog {
 
                 /** DelayJobsRequest jobs */
                 jobs?: (stratalog.v1.DelayedJob.$Properties[]|null);
+
+                /** DelayJobsRequest requestId */
+                requestId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -10742,6 +10754,9 @@ export namespace stratalog {
             /** DelayJobsResponse ids. */
             ids: string[];
 
+            /** DelayJobsResponse pending. */
+            pending: boolean;
+
             /**
              * Creates a new DelayJobsResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -10776,6 +10791,9 @@ export namespace stratalog {
 
                 /** DelayJobsResponse ids */
                 ids?: (string[]|null);
+
+                /** DelayJobsResponse pending */
+                pending?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -12744,6 +12762,9 @@ export namespace stratalog {
             /** DelayedJobKey dueMs. */
             dueMs: number;
 
+            /** DelayedJobKey sequence. */
+            sequence: number;
+
             /**
              * Creates a new DelayedJobKey instance using the specified properties.
              * @param [properties] Properties to set
@@ -12784,6 +12805,9 @@ export namespace stratalog {
 
                 /** DelayedJobKey dueMs */
                 dueMs?: (number|null);
+
+                /** DelayedJobKey sequence */
+                sequence?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -21763,6 +21787,77 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a ForwardedDelays.
+         * @deprecated Use stratalog.v1.ForwardedDelays.$Properties instead.
+         */
+        interface IForwardedDelays extends stratalog.v1.ForwardedDelays.$Properties {
+        }
+
+        /** Represents a ForwardedDelays. */
+        class ForwardedDelays {
+
+            /**
+             * Constructs a new ForwardedDelays.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ForwardedDelays.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ForwardedDelays isRelative. */
+            isRelative: boolean[];
+
+            /** ForwardedDelays readsPending. */
+            readsPending: boolean;
+
+            /**
+             * Creates a new ForwardedDelays instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ForwardedDelays instance
+             */
+            static create(properties: stratalog.v1.ForwardedDelays.$Shape): stratalog.v1.ForwardedDelays & stratalog.v1.ForwardedDelays.$Shape;
+            static create(properties?: stratalog.v1.ForwardedDelays.$Properties): stratalog.v1.ForwardedDelays;
+
+            /**
+             * Encodes the specified ForwardedDelays message. Does not implicitly {@link stratalog.v1.ForwardedDelays.verify|verify} messages.
+             * @param message ForwardedDelays message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ForwardedDelays.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ForwardedDelays message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ForwardedDelays & stratalog.v1.ForwardedDelays.$Shape} ForwardedDelays
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ForwardedDelays & stratalog.v1.ForwardedDelays.$Shape;
+        }
+
+        namespace ForwardedDelays {
+
+            /** Properties of a ForwardedDelays. */
+            interface $Properties {
+
+                /** ForwardedDelays isRelative */
+                isRelative?: (boolean[]|null);
+
+                /** ForwardedDelays readsPending */
+                readsPending?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ForwardedDelays. */
+            type $Shape = stratalog.v1.ForwardedDelays.$Properties;
+        }
+
+        /**
          * Properties of a ListQueuesRequest.
          * @deprecated Use stratalog.v1.ListQueuesRequest.$Properties instead.
          */
@@ -24104,4 +24199,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: ceba3816aba9f154a1a0b97a4a7cbdd17cce6de5ee1575dfbd6cbfda29986a72
+// Seal: a26f413107d4cc8ebcfe1b063decc8821cc7ed35b5407939fce5558b5cfb8f5a

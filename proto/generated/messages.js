@@ -11349,6 +11349,7 @@ StoredDelayedJob.prototype.headers = $util.emptyArray;
 StoredDelayedJob.prototype.keepsId = false;
 StoredDelayedJob.prototype.isPut = false;
 StoredDelayedJob.prototype.owner = null;
+StoredDelayedJob.prototype.sequence = 0;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 // Virtual OneOf for proto3 optional field
@@ -11396,6 +11397,8 @@ if (message.isPut != null && $Object.hasOwnProperty.call(message, "isPut") && me
 writer.uint32(/* id 11, wireType 0 =*/88).bool(message.isPut);
 if (message.owner != null && $Object.hasOwnProperty.call(message, "owner"))
 $root.stratalog.v1.ScheduleOwner.encode(message.owner, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
+if (message.sequence != null && $Object.hasOwnProperty.call(message, "sequence") && (typeof message.sequence === "object" ? message.sequence.low || message.sequence.high : message.sequence !== 0))
+writer.uint32(/* id 13, wireType 0 =*/104).int64(message.sequence);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -11526,6 +11529,15 @@ case 12: {
 if (wireType !== 2)
 break;
 message.owner = $root.stratalog.v1.ScheduleOwner.decode(reader, reader.size(), $undefined, _depth + 1, message.owner);
+continue;
+}
+case 13: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.sequence = value;
+else
+delete message.sequence;
 continue;
 }
 }
@@ -14310,6 +14322,7 @@ this[keys[i]] = properties[keys[i]];
 };
 DelayJobsRequest.prototype.queue = "";
 DelayJobsRequest.prototype.jobs = $util.emptyArray;
+DelayJobsRequest.prototype.requestId = "";
 DelayJobsRequest.create = function(properties) {
 return new DelayJobsRequest(properties);
 };
@@ -14325,6 +14338,8 @@ writer.uint32(/* id 1, wireType 2 =*/10).string(message.queue);
 if (message.jobs != null && message.jobs.length)
 for (let i = 0; i < message.jobs.length; ++i)
 $root.stratalog.v1.DelayedJob.encode(message.jobs[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId") && message.requestId !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.requestId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -14372,6 +14387,15 @@ break;
 if (!(message.jobs && message.jobs.length))
 message.jobs = [];
 message.jobs.push($root.stratalog.v1.DelayedJob.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.requestId = value;
+else
+delete message.requestId;
 continue;
 }
 }
@@ -14609,6 +14633,7 @@ if (properties[keys[i]] != null && keys[i] !== "__proto__")
 this[keys[i]] = properties[keys[i]];
 };
 DelayJobsResponse.prototype.ids = $util.emptyArray;
+DelayJobsResponse.prototype.pending = false;
 DelayJobsResponse.create = function(properties) {
 return new DelayJobsResponse(properties);
 };
@@ -14622,6 +14647,8 @@ throw $Error("max depth exceeded");
 if (message.ids != null && message.ids.length)
 for (let i = 0; i < message.ids.length; ++i)
 writer.uint32(/* id 1, wireType 2 =*/10).string(message.ids[i]);
+if (message.pending != null && $Object.hasOwnProperty.call(message, "pending") && message.pending !== false)
+writer.uint32(/* id 2, wireType 0 =*/16).bool(message.pending);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -14634,7 +14661,7 @@ if (_depth === $undefined)
 _depth = 0;
 if (_depth > $Reader.recursionLimit)
 throw $Error("max depth exceeded");
-let end, message;
+let end, message, value;
 if (length === $undefined)
 end = reader.len;
 else {
@@ -14660,6 +14687,15 @@ break;
 if (!(message.ids && message.ids.length))
 message.ids = [];
 message.ids.push(reader.stringVerify());
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.pending = value;
+else
+delete message.pending;
 continue;
 }
 }
@@ -17268,6 +17304,7 @@ this[keys[i]] = properties[keys[i]];
 DelayedJobKey.prototype.groupId = "";
 DelayedJobKey.prototype.jobId = "";
 DelayedJobKey.prototype.dueMs = 0;
+DelayedJobKey.prototype.sequence = 0;
 DelayedJobKey.create = function(properties) {
 return new DelayedJobKey(properties);
 };
@@ -17284,6 +17321,8 @@ if (message.jobId != null && $Object.hasOwnProperty.call(message, "jobId") && me
 writer.uint32(/* id 2, wireType 2 =*/18).string(message.jobId);
 if (message.dueMs != null && $Object.hasOwnProperty.call(message, "dueMs") && (typeof message.dueMs === "object" ? message.dueMs.low || message.dueMs.high : message.dueMs !== 0))
 writer.uint32(/* id 3, wireType 0 =*/24).int64(message.dueMs);
+if (message.sequence != null && $Object.hasOwnProperty.call(message, "sequence") && (typeof message.sequence === "object" ? message.sequence.low || message.sequence.high : message.sequence !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.sequence);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -17341,6 +17380,15 @@ if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.h
 message.dueMs = value;
 else
 delete message.dueMs;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.sequence = value;
+else
+delete message.sequence;
 continue;
 }
 }
@@ -29614,6 +29662,103 @@ return message;
 };
 return ForwardedSchedules;
 })();
+v1.ForwardedDelays = (function() {
+const ForwardedDelays = function (properties) {
+this.isRelative = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ForwardedDelays.prototype.isRelative = $util.emptyArray;
+ForwardedDelays.prototype.readsPending = false;
+ForwardedDelays.create = function(properties) {
+return new ForwardedDelays(properties);
+};
+ForwardedDelays.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.isRelative != null && message.isRelative.length)
+writer.uint32(/* id 1001, wireType 2 =*/8010).bools(message.isRelative);
+if (message.readsPending != null && $Object.hasOwnProperty.call(message, "readsPending") && message.readsPending !== false)
+writer.uint32(/* id 1002, wireType 0 =*/8016).bool(message.readsPending);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ForwardedDelays.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ForwardedDelays();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1001: {
+if (wireType === 2) {
+if (!(message.isRelative && message.isRelative.length))
+message.isRelative = [];
+reader.bools(message.isRelative);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.isRelative && message.isRelative.length))
+message.isRelative = [];
+message.isRelative.push(reader.bool());
+continue;
+}
+case 1002: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.readsPending = value;
+else
+delete message.readsPending;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ForwardedDelays;
+})();
 v1.ListQueuesRequest = (function() {
 const ListQueuesRequest = function (properties) {
 if (properties)
@@ -32650,4 +32795,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: ed556e948a3b8f7ad9b66adaf061a1de091a0149733fdc898cb66c86a9c61fab
+// Seal: e2b5394382f3ad35a38c50422521baa52bea918b5bc920e3902515bc0b765c9a

@@ -30,6 +30,7 @@ export type Feature =
   | 'take-cancellation'
   | 'merged-batches'
   | 'schedule-owners'
+  | 'job-sequences'
   | 'revoked-certificates'
   | 'console-logouts'
   | 'unfinished-jobs'
@@ -54,6 +55,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'underscored-topics': { level: 2, what: 'topics of clients whose names begin with __' },
   'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },
   'unfinished-jobs': { level: 3, what: 'protecting unfinished jobs from retention and compaction' },
+  'job-sequences': { level: 3, what: 'the order of delayed jobs with ids that are due at the same time' },
   'revoked-certificates': { level: 3, what: 'revoking a certificate' },
   'console-logouts': { level: 3, what: 'ending a console session at all brokers on logout' },
   'queue-controls': {

@@ -360,7 +360,8 @@ export class ActiveCoordinator {
     this.#log(groupId, result.events)
     this.#countRebalances(result.records)
     this.#checkpoints.appended(result.records)
-    const committed = this.#appender.append(result.records)
+    // A prefix of a change to delayed jobs could remove a schedule without adding its next run.
+    const committed = this.#appender.append(result.records, result.records[0]?.type === 'delayed-job')
     this.#answer(result.answers, committed)
     this.#wake(groupId, result.wakes)
     for (const listener of this.#recordListeners) listener(result.records)

@@ -12,8 +12,10 @@ import { type AppliedPosition, decodeAppliedPosition, encodeAppliedPosition, isM
 import type { DelayedJob, DelayedRecord, GroupRecord, JobDispatch } from './consumer-groups/group-records.ts'
 import { decodeRecord, type EncodedRecord } from './consumer-groups/record-codec.ts'
 import {
+  type DelayedJobEntry,
   type DelayedJobName,
   type DelayedJobTime,
+  decodeEntry,
   decodeRow,
   delayedEnd,
   delayedFrom,
@@ -22,6 +24,7 @@ import {
   dispatchesPrefix,
   dueTimeKey,
   dueTimesPrefix,
+  encodeEntry,
   encodeRow,
   GROUPS_PREFIX,
   groupPrefix,
@@ -46,8 +49,8 @@ export async function resetAppliedPositions(store: KeyValueStore): Promise<void>
 }
 
 const REMOVED_COUNT_MAX = 10_000
-/** Behind the time of a job of which only the id is still here. */
-const PUT_MARK = ' put'
+/** A query for due jobs ends with the job that takes it beyond this size. */
+const DUE_BYTES_MAX = 8 * 1024 * 1024
 
 /** A committed record, decoded and with its bytes. */
 export interface AppliedRecord {
@@ -144,13 +147,15 @@ export class GroupRecordStore {
     const range = { from: from ?? delayedFrom(this.#prefix, groupId, 0), to: delayedEnd(this.#prefix, groupId) }
     let first: string | null = null
     let nextDueMs: number | null = null
+    let bytes = 0
     for await (const [rowKey, row] of this.#store.iterate(range)) {
       const job = dueJob(row)
       if (isOver(job)) continue
       nextDueMs = job.dueMs
       if (job.dueMs > untilMs) break
       first ??= rowKey
-      if (jobs.length >= countMax) break
+      if (jobs.length >= countMax || bytes >= DUE_BYTES_MAX) break
+      bytes += row.length
       jobs.push(job)
       nextDueMs = null
     }
@@ -159,33 +164,35 @@ export class GroupRecordStore {
 
   /** Ids of a queue's jobs that are to be put later, without those that are there for their ids only. Errors: as {@link delayedGroups}. */
   async *delayedJobIds(groupId: string): AsyncGenerator<string> {
-    const prefix = dueTimesPrefix(this.#prefix, groupId)
-    for await (const [key, time] of this.#store.iterate(keysWithPrefix(prefix))) {
-      if (!time.toString().endsWith(PUT_MARK)) yield Buffer.from(key.slice(prefix.length), 'hex').toString()
-    }
+    for await (const { jobId, isPut } of this.delayedEntries(groupId, '')) if (!isPut) yield jobId
   }
 
   /** Ids of enqueued jobs count too. Errors: StoreError. */
   async hasDelayedJobs(groupId: string): Promise<boolean> {
-    for await (const _ of this.storedJobIds(groupId, '')) return true
+    for await (const _ of this.delayedEntries(groupId, '')) return true
     return false
   }
 
-  /** All stored ids of a queue that follow `afterId`, in the order of their UTF-8 bytes. Errors: StoreError. */
-  async *storedJobIds(groupId: string, afterId: string): AsyncGenerator<string> {
+  /** The entries of a queue that follow `afterId`, in the order of the UTF-8 bytes of their ids. Errors: StoreError. */
+  async *delayedEntries(groupId: string, afterId: string): AsyncGenerator<DelayedJobEntry> {
     const prefix = dueTimesPrefix(this.#prefix, groupId)
     const afterKey = dueTimeKey(this.#prefix, { groupId, jobId: afterId })
-    for await (const [key] of this.#store.iterate({ ...keysWithPrefix(prefix), from: afterKey })) {
-      if (key !== afterKey) yield Buffer.from(key.slice(prefix.length), 'hex').toString()
+    for await (const [key, row] of this.#store.iterate({ ...keysWithPrefix(prefix), from: afterKey })) {
+      if (key === afterKey) continue
+      yield decodeEntry({ groupId, jobId: Buffer.from(key.slice(prefix.length), 'hex').toString() }, row)
     }
   }
 
   /** Null for one that was put or cancelled. Errors: as {@link delayedGroups}. */
   async delayedJob(name: DelayedJobName): Promise<DueJob | null> {
-    const time = await this.#store.get(dueTimeKey(this.#prefix, name))
-    const dueMs = Number.parseInt(time?.toString() ?? '', 10)
-    const row = time === null ? null : await this.#store.get(delayedKey(this.#prefix, { ...name, dueMs }))
-    return row === null ? null : dueJob(row)
+    for (let former: Buffer | null = null; ; ) {
+      const entry = await this.#store.get(dueTimeKey(this.#prefix, name))
+      if (entry === null || former?.equals(entry)) return null
+      const row = await this.#store.get(delayedKey(this.#prefix, decodeEntry(name, entry)))
+      if (row !== null) return dueJob(row)
+      // The job was rescheduled or removed between the two reads.
+      former = entry
+    }
   }
 
   /** Jobs of a queue on their way into it. Errors: as {@link delayedGroups}. */
@@ -220,8 +227,7 @@ export class GroupRecordStore {
     { key, value }: EncodedRecord,
     rows: Map<string, Buffer | null>,
   ): void {
-    const time = `${record.dueMs}${record.value?.isPut ? PUT_MARK : ''}`
-    rows.set(dueTimeKey(this.#prefix, record), value === null ? null : Buffer.from(time))
+    rows.set(dueTimeKey(this.#prefix, record), record.value === null ? null : encodeEntry(record, record.value))
     rows.set(delayedKey(this.#prefix, record), value === null ? null : encodeRow({ key, value }))
   }
 
@@ -240,5 +246,6 @@ function delayedRecord(row: Buffer): DelayedRecord {
 function dueJob(row: Buffer): DueJob {
   const record = delayedRecord(row)
   invariant(record.type === 'delayed-job' && record.value !== null, 'a row of delayed jobs holds something else')
-  return { ...record, value: record.value }
+  const { type: _, ...job } = record
+  return { ...job, value: record.value }
 }

@@ -13,7 +13,8 @@
  *  groups/<topic id>-<partition>/g/<group>/7/<id>-<epoch>      what a transaction has staged, by producer id and epoch
  *  groups/<topic id>-<partition>/g/<group>/8/<topic>           its pause, rate limit and bindings on a queue
  *  groups/<topic id>-<partition>/s/<group>/<due>/<job>         a job that is to be put later, in the order of their times
- *  groups/<topic id>-<partition>/i/<group>/<job>               its time
+ *  groups/<topic id>-<partition>/s/<group>/<due>/~<n>/<job>    the same with a sequence number, since feature level 3
+ *  groups/<topic id>-<partition>/i/<group>/<job>               its index entry: `<due>[#<n>][ put| schedule]`
  *  groups/<topic id>-<partition>/d/<group>                     jobs on their way into the queue
  * ```
  * In the order of their keys the rows below `g/` can be applied to an empty GroupShard. Ids of groups and members are in hexadecimal, so
@@ -21,7 +22,7 @@
  * value`.
  */
 import { invariant } from '@stratalog/proto'
-import type { GroupRecord } from './consumer-groups/group-records.ts'
+import type { DelayedJob, GroupRecord } from './consumer-groups/group-records.ts'
 
 export const GROUPS_PREFIX = 'groups/'
 const KEY_LENGTH_BYTES = 4
@@ -48,6 +49,7 @@ export function groupPrefix(prefix: string, groupId: string): string {
 }
 
 const DUE_DIGITS = 15
+const SEQUENCE_DIGITS = 16
 
 export function delayedPrefix(prefix: string): string {
   return `${prefix}s/`
@@ -63,8 +65,9 @@ export function delayedEnd(prefix: string, groupId: string): string {
   return `${delayedPrefix(prefix)}${hex(groupId)}0`
 }
 
-export function delayedKey(prefix: string, { groupId, jobId, dueMs }: DelayedJobTime): string {
-  return `${delayedFrom(prefix, groupId, dueMs)}/${hex(jobId)}`
+export function delayedKey(prefix: string, { groupId, jobId, dueMs, sequence }: DelayedJobTime): string {
+  const order = sequence === undefined ? '' : `~${String(sequence).padStart(SEQUENCE_DIGITS, '0')}/`
+  return `${delayedFrom(prefix, groupId, dueMs)}/${order}${hex(jobId)}`
 }
 
 /** Of the rows with the times of a queue's jobs. */
@@ -88,6 +91,30 @@ export interface DelayedJobName {
 export interface DelayedJobTime extends DelayedJobName {
   /** ms since 1970. */
   readonly dueMs: number
+  /** Orders jobs with the same due time. Jobs without one come first, by id. */
+  readonly sequence?: number
+}
+
+/** What is known of a delayed job without reading its contents. */
+export interface DelayedJobEntry extends DelayedJobTime {
+  /** Only its id is still stored. */
+  readonly isPut: boolean
+  /** Null = unknown: entries without a sequence number keep the format of release 0.2.0. */
+  readonly isSchedule: boolean | null
+}
+
+export function encodeEntry({ dueMs, sequence }: DelayedJobTime, { isPut, everyMs, cron }: DelayedJob): Buffer {
+  const isMarkedSchedule = sequence !== undefined && (everyMs !== 0 || cron !== '')
+  const kind = isPut ? ' put' : isMarkedSchedule ? ' schedule' : ''
+  return Buffer.from(`${dueMs}${sequence === undefined ? '' : `#${sequence}`}${kind}`)
+}
+
+export function decodeEntry({ groupId, jobId }: DelayedJobName, row: Buffer): DelayedJobEntry {
+  const [time, kind] = row.toString().split(' ')
+  const [due, sequence] = time!.split('#')
+  const entry = { groupId, jobId, dueMs: Number(due), isPut: kind === 'put' }
+  if (sequence === undefined) return { ...entry, isSchedule: null }
+  return { ...entry, sequence: Number(sequence), isSchedule: kind === 'schedule' }
 }
 
 export function rowKey(prefix: string, record: Exclude<GroupRecord, { readonly type: 'delayed-job' }>): string {

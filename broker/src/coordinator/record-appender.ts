@@ -16,6 +16,8 @@ import type { EncodedRecord } from './consumer-groups/record-codec.ts'
 
 /** A batch is closed at this size; a larger record gets a batch of its own. */
 const BATCH_BYTES_MAX = 1024 * 1024
+/** Indivisible records stay in one batch up to this size, which is just below the log's `max.message.bytes`. */
+const INDIVISIBLE_BYTES_MAX = 8 * 1024 * 1024 - 8192
 /** Batches that are committed at the same time, on lines where a commit takes longer than records gather. */
 const UNDER_WAY_COUNT_MAX = 4
 const GATHER_MS_MAX = 100
@@ -66,14 +68,16 @@ export class RecordAppender<Record> {
 
   /**
    * Records that are appended together are committed together, unless they are larger than a batch.
+   * @param isIndivisible whether they share a batch even then, up to {@link INDIVISIBLE_BYTES_MAX}.
    * @param records may be empty. @returns when they and all before them are committed; rejects when that fails or is unknown.
    */
-  append(records: readonly Record[]): Promise<void> {
+  append(records: readonly Record[], isIndivisible = false): Promise<void> {
     if (this.#failure !== null) return Promise.reject(this.#failure)
     const encoded = records.map((record) => this.#encode(record))
     const sizeBytes = encoded.reduce((sum, { key, value }) => sum + estimateRecordBytes(key, value), 0)
     if (this.#open !== null && this.#open.builder.sizeBytes + sizeBytes > BATCH_BYTES_MAX) this.#flush()
-    for (const record of encoded) this.#add(record)
+    const bytesMax = isIndivisible && sizeBytes <= INDIVISIBLE_BYTES_MAX ? Number.POSITIVE_INFINITY : BATCH_BYTES_MAX
+    for (const record of encoded) this.#add(record, bytesMax)
     if (this.#failure !== null) return Promise.reject(this.#failure)
     const commit = this.#open?.commit ?? this.#lastCommit
     if (records.length > 0 && !this.#isGathering) this.#onRequest()
@@ -101,9 +105,9 @@ export class RecordAppender<Record> {
     this.#pendingBytes = 0
   }
 
-  #add({ key, value }: EncodedRecord): void {
+  #add({ key, value }: EncodedRecord, bytesMax: number): void {
     const sizeBytes = estimateRecordBytes(key, value)
-    if (this.#open !== null && this.#open.builder.sizeBytes + sizeBytes > BATCH_BYTES_MAX) this.#flush()
+    if (this.#open !== null && this.#open.builder.sizeBytes + sizeBytes > bytesMax) this.#flush()
     this.#open ??= openBatch()
     this.#open.builder.append({ key, value, timestamp: this.#clock.nowMs() })
   }

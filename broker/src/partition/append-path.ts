@@ -78,10 +78,12 @@ export class AppendPath implements Tickable {
    * REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.
    */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
-    const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
+    const { isEncoderTrusted = false, awaitsElection = false, extraBytes = 0, timeoutMs } = options
     const waits = this.#election.holds(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
     const unavailable = waits ? null : this.#parts.errors.current()
-    const checked = unavailable ?? checkClientBatch(batch, this.#rules, this.#parts, isEncoderTrusted)
+    const rules =
+      extraBytes === 0 ? this.#rules : { ...this.#rules, maxBatchBytes: this.#rules.maxBatchBytes + extraBytes }
+    const checked = unavailable ?? checkClientBatch(batch, rules, this.#parts, isEncoderTrusted)
     if (waits) this.#election.add({ batch, checked, options, done })
     else this.#pass(batch, checked, options, done)
   }

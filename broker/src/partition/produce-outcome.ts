@@ -13,6 +13,8 @@ export interface ProduceOptions {
   readonly timeoutMs: number
   /** The records were encoded by this project's own code and need not be read; see batch-check.ts. Default false. */
   readonly isEncoderTrusted?: boolean
+  /** Bytes by which the batch may exceed `max.message.bytes`, because the broker has added to a record that it had accepted. Default 0. */
+  readonly extraBytes?: number
   /**
    * Whether the batch may wait for a leader, see election-wait.ts. Not for one that holds only under the leadership in which it was
    * made or checked. Default false.

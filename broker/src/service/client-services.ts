@@ -37,11 +37,10 @@ import { LoginApi, type LoginRules } from './login-api.ts'
 import { PartitionList } from './partition-list.ts'
 import { ProduceApi } from './produce-api.ts'
 import { QueueApi } from './queue-api.ts'
-import { BatchAppend } from './queues/batch-append.ts'
 import { CoordinatorRequests } from './queues/coordinator-requests.ts'
 import { DeadLetterAccess } from './queues/dead-letter-access.ts'
-import { DeadLetters } from './queues/dead-letters.ts'
-import { DelayedJobs } from './queues/delayed-jobs.ts'
+import { DelayedJobApi } from './queues/delayed-job-api.ts'
+import { openDelayedServices } from './queues/delayed-services.ts'
 import { DoneJobs } from './queues/done-jobs.ts'
 import { JobAnswers } from './queues/job-answers.ts'
 import type { ReadRecords } from './queues/job-reader.ts'
@@ -49,6 +48,8 @@ import { OpenQueues } from './queues/open-queues.ts'
 import { type QueueAdminOptions, QueueAdminServices } from './queues/queue-admin-services.ts'
 import { QueueHost } from './queues/queue-host.ts'
 import { QueueTopics } from './queues/queue-topics.ts'
+import { RedriveApi } from './queues/redrive-api.ts'
+import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
 import { Quotas } from './quotas.ts'
 import { ReplicaApi } from './replica-api.ts'
@@ -148,6 +149,8 @@ export class ClientServices {
   readonly replicas: ReplicaApi
   readonly groups: GroupApi
   readonly queues: QueueApi
+  readonly delayedJobs: DelayedJobApi
+  readonly redrives: RedriveApi
   readonly doneJobs: DoneJobs
   readonly queueAdmin: QueueAdminServices
   readonly shares: ShareApi
@@ -225,7 +228,9 @@ export class ClientServices {
     const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
     const read: ReadRecords = (request, signal) => this.fetch.fetchOwn(request, signal)
     const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
-    this.queues = new QueueApi({ ...withQueues, ...settings, host: queueHost, answers, queueTopics })
+    this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings })
+    this.redrives = new RedriveApi(withQueues)
+    this.queues = new QueueApi({ ...withQueues, delayedJobs: this.delayedJobs, host: queueHost, answers, queueTopics })
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, ...limits, queues: queueHost })
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
@@ -249,15 +254,12 @@ export class ClientServices {
     const { settings, logger } = options
     const parts = { ...options, ...settings, lookup, errors: this.errors }
     const warn = (err: unknown, text: string): void => logger.warn({ err }, text)
-    const deadLetters = new DeadLetters({ ...parts, coordinators, topics: this.topics })
-    const delayed = new DelayedJobs({
+    const { delayed, deadLetters, writer } = openDelayedServices({
       ...parts,
+      coordinators,
       warn,
+      topics: this.topics,
       scheduleOwners: this.#scheduleOwners,
-      appender: new BatchAppend(parts),
-      newProducer: () => options.controller().allocateProducerId(),
-      isDeleted: (queue) => this.topics.isMissing(queue),
-      giveUp: (queue, jobs, error) => deadLetters.addUnput(queue, jobs, error),
     })
     const queues = new QueueHost({
       ...parts,
@@ -271,6 +273,7 @@ export class ClientServices {
       locator: this.groups.locator,
       read: (request, signal) => fetch.fetchOwn(request, signal),
     })
+    new RedriveHost({ ...parts, host: queues, writer, read: (request, signal) => fetch.fetchOwn(request, signal) })
     serveBackupRequests({ ...parts, queues, delayed })
     return queues
   }

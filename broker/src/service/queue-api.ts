@@ -4,11 +4,9 @@
  * A worker that holds a stream is served by the group's coordinator. Other requests are forwarded to it.
  */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
-import { resolveTopicConfig, type TopicDefaults } from '../config/topic-config.ts'
-import { PRIORITIES, PRIORITY_COUNT } from '../coordinator/queues/priorities.ts'
+import { PRIORITIES } from '../coordinator/queues/priorities.ts'
 import type { Delivery, DeliveryBudget, JobResult, WorkerOptions } from '../coordinator/queues/queue-types.ts'
 import type { Worker } from '../coordinator/queues/waiting-workers.ts'
-import { internalTopic, isInternalTopic } from '../metadata/topic-name.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { AccessControl } from '../security/access-control.ts'
@@ -18,18 +16,15 @@ import { invalidField } from './invalid-field.ts'
 import type { CoordinatorRequests } from './queues/coordinator-requests.ts'
 import type { DeadLetterAccess } from './queues/dead-letter-access.ts'
 import { isDeadLetterQueue } from './queues/dead-letters.ts'
-import { assertAcceptable } from './queues/delayed-job-check.ts'
-import type { NewDelayedJob } from './queues/delayed-queue.ts'
+import type { DelayedJobApi } from './queues/delayed-job-api.ts'
+import type { AddedJobs, NewDelayedJob } from './queues/delayed-job-intake.ts'
 import type { JobAnswers, JobRequest } from './queues/job-answers.ts'
-import { firstRunMs } from './queues/job-times.ts'
 import { pollJobs } from './queues/polled-takes.ts'
 import type { Queue } from './queues/queue.ts'
 import { assertQueueControls, authorizeQueue, firstWithin } from './queues/queue-checks.ts'
 import type { QueueHost } from './queues/queue-host.ts'
 import {
-  CANCEL_JOB,
   COUNT_DELAYED_JOBS,
-  DELAY_JOBS,
   DESCRIBE_QUEUE,
   PEEK_JOBS,
   PURGE_QUEUE,
@@ -38,7 +33,6 @@ import {
   SETTLE_JOBS,
 } from './queues/queue-messages.ts'
 import type { QueueTopics } from './queues/queue-topics.ts'
-import type { ScheduleOwners } from './queues/schedule-owners.ts'
 import type { TakeSender } from './queues/take-cancellation.ts'
 import type { Quotas } from './quotas.ts'
 import { ReadLimit } from './read-limit.ts'
@@ -54,9 +48,8 @@ export interface QueueApiOptions extends TakeSender {
   readonly answers: JobAnswers
   readonly lookup: TopicLookup
   readonly coordinators: CoordinatorRequests
-  readonly topicDefaults: TopicDefaults
   readonly deadLetterAccess: DeadLetterAccess
-  readonly scheduleOwners: Pick<ScheduleOwners, 'assign'>
+  readonly delayedJobs: DelayedJobApi
   readonly quotas: Pick<Quotas, 'read' | 'admitWrite' | 'meterRead'>
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
@@ -95,7 +88,6 @@ export interface WorkSession {
 const LOCK_MS = { default: 30_000, min: 1000, max: 12 * 3_600_000 }
 const COUNT_MAX = 1000
 const PEEK_COUNT = 10
-const ID_LENGTH_MAX = 255
 const WAIT_MS_MAX = 300_000
 
 export class QueueApi {
@@ -182,44 +174,14 @@ export class QueueApi {
     return await this.#ask(SETTLE_JOBS, { ...name, results, mayDeadLetter })
   }
 
-  /**
-   * Delayed jobs, schedules and jobs with an id. @returns their ids.
-   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link assertAcceptable} and {@link Quotas.admitWrite}.
-   */
-  async delay(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[]): Promise<readonly string[]> {
-    const { access, deadLetterAccess, scheduleOwners, quotas, topicDefaults } = this.#options
-    access.assert(context, 'write', 'topic', queue)
-    if (isInternalTopic(queue)) throw internalTopic(queue)
-    if (jobs.length > COUNT_MAX)
-      throw invalidField('jobs', `jobs has ${jobs.length} entries; at most ${COUNT_MAX} are allowed`)
-    const timed = jobs.map((job) => {
-      if ((job.jobId ?? '').length > ID_LENGTH_MAX)
-        throw invalidField('id', `an id has at most ${ID_LENGTH_MAX} characters`)
-      if (job.priority >= PRIORITY_COUNT)
-        throw invalidField('priority', `priority is ${job.priority}; it must be 0 (normal), 1 (high) or 2 (low)`)
-      return scheduleOwners.assign(context, { ...job, dueMs: firstRunMs(job, job.dueMs) })
-    })
-    const { configs } = await this.#options.lookup.topic(queue)
-    if (configs.get('queue.priorities') !== 'yes' && jobs.some(({ priority }) => priority > 0)) {
-      throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without`)
-    }
-    // A job that its topic rejects when it is due becomes a dead letter, which this user must not be able to cause.
-    if (!deadLetterAccess.allows(context, queue)) {
-      const config = resolveTopicConfig(configs, topicDefaults)
-      for (const job of jobs) assertAcceptable(queue, config, job)
-    }
-    await quotas.admitWrite(context, () =>
-      jobs.reduce((sum, job) => sum + recordBytes(job) + Buffer.byteLength(job.jobId ?? ''), 0),
-    )
-    const isRepeatable = timed.every(({ unlessPut }) => unlessPut)
-    return await this.#ask(DELAY_JOBS, { queue, groupId: queue, jobs: timed }, { isRepeatable })
+  /** See {@link DelayedJobApi.put}. */
+  delay(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[], requestId = ''): Promise<AddedJobs> {
+    return this.#options.delayedJobs.put(context, { queue, jobs, requestId })
   }
 
-  /** @returns whether it was still to be put. Errors: TOPIC_AUTHORIZATION_FAILED. */
-  async cancel(context: RequestContext, queue: string, jobId: string): Promise<boolean> {
-    this.#options.access.assert(context, 'write', 'topic', queue)
-    if (jobId === '') throw invalidField('id', 'id is empty: name the job')
-    return await this.#ask(CANCEL_JOB, { queue, groupId: queue, jobId })
+  /** See {@link DelayedJobApi.cancel}. */
+  cancel(context: RequestContext, queue: string, jobId: string): Promise<boolean> {
+    return this.#options.delayedJobs.cancel(context, queue, jobId)
   }
 
   async describe(context: RequestContext, queue: string, group: string): Promise<QueueDescription> {

@@ -181,18 +181,6 @@ export class TopicApi {
     }
   }
 
-  /** Whether the controller knows of no such topic. Errors: those of the controller. */
-  async isMissing(name: string): Promise<boolean> {
-    const command = { name, partitionCount: 1, replicationFactor: 1, configs: new Map<string, string>() }
-    try {
-      await this.#options.controller().createTopic(command, true)
-      return true
-    } catch (error) {
-      if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) return false
-      throw error
-    }
-  }
-
   async addPartitions(context: RequestContext, request: AddPartitions): Promise<TopicDescription> {
     const { name, partitionCount, validateOnly, commandId, assignments } = request
     const { controller, access, quotas } = this.#options

@@ -7,7 +7,14 @@
 import assert from 'node:assert/strict'
 import { after, before, mock, test } from 'node:test'
 import { Fetch, IncrementalAlterConfigs, Metadata, Produce, ShareFetch } from '@stratalog/kafka'
-import { BackupService, FetchService, GroupsService, ProduceService, QueuesService } from '@stratalog/proto'
+import {
+  BackupService,
+  FetchService,
+  GroupsService,
+  ProduceService,
+  QueueAdminService,
+  QueuesService,
+} from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { QuotaMeters } from '../security/quota-meters.ts'
 import { requestHttp } from '../testing/http-request.ts'
@@ -30,6 +37,8 @@ const TIMEOUT = { timeout: 120_000 }
 /** Has one record, and one delayed job. */
 const SOURCE = 'source'
 const SINK = 'sink'
+/** Has one schedule, and a dead letter for each redrive. */
+const REDRIVEN = 'redriven'
 
 /** Operations with a topic permission that move offsets, metadata or acknowledgements only. */
 const WITHOUT_RECORDS = [
@@ -236,6 +245,14 @@ const GRPC_PROBES: Record<string, Probe> = {
       return client.call(QueuesService.delayJobs, { queue: SINK, jobs })
     }),
   },
+  'QueueAdmin.ListDelayedJobs': {
+    read: 1,
+    run: grpc((client) => client.call(QueueAdminService.listDelayedJobs, { queue: SOURCE })),
+  },
+  'QueueAdmin.RedriveJobs': {
+    written: 1,
+    run: grpc((client) => client.call(QueueAdminService.redriveJobs, { queue: REDRIVEN, count: 1 })),
+  },
   'Queues.RequestJob': GRPC_REQUEST,
   'Queues.AnswerJob': GRPC_REQUEST,
   'Backup.ExportDelayedJobs': {
@@ -294,6 +311,12 @@ const HTTP_PROBES: Record<string, Probe> = {
         ['', `?id=${newName()}`, '?delayMs=1'].map((query) => http(bootstrap, 'POST', `/queues/${SINK}${query}`, TEXT)),
       ),
   },
+  'GET /v1/queues/{queue}/delayed': reads(() => `/queues/${SOURCE}/delayed`),
+  'GET /v1/queues/{queue}/schedules': reads(() => `/queues/${REDRIVEN}/schedules`),
+  'POST /v1/queues/{queue}/redrive': {
+    written: 1,
+    run: (bootstrap) => http(bootstrap, 'POST', `/queues/${REDRIVEN}/redrive`, { count: 1 }),
+  },
   'POST /v1/queues/{queue}/request': {
     written: 2,
     read: 2,
@@ -315,6 +338,10 @@ before(async () => {
   const { acks } = await client.call(ProduceService.produceRecords, { topic: SOURCE, records: [RECORD] })
   sourceOffset = Number(acks[0]!.offset)
   await client.call(QueuesService.delayJobs, { queue: SOURCE, jobs: [{ ...RECORD, delayMs: HOUR_MS }] })
+  await client.call(QueuesService.createQueue, { queue: REDRIVEN })
+  const schedule = { ...RECORD, delayMs: HOUR_MS, everyMs: HOUR_MS }
+  await client.call(QueuesService.delayJobs, { queue: REDRIVEN, jobs: [schedule] })
+  await client.call(ProduceService.produceRecords, { topic: `${REDRIVEN}.dead`, records: Array(6).fill(RECORD) })
   const quotas = ['producer_byte_rate', 'consumer_byte_rate'].map((key) => ({ user: 'ANONYMOUS', key, value: 1e9 }))
   await http(firstBroker(), 'PATCH', '/quotas', { quotas })
   for (const { bootstrap } of cluster.brokers) {

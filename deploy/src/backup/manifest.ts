@@ -67,6 +67,8 @@ export interface DelayedJobsFile extends StoredFile {
 export interface BackupJob {
   readonly id: string
   readonly dueMs: number
+  /** Orders jobs with the same due time. */
+  readonly sequence?: number
   readonly everyMs: number
   readonly cron: string
   readonly timeZone: string

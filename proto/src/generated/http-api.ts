@@ -347,6 +347,34 @@ export interface DecommissionBrokerParameters {
   /** Check and describe the change without making it. */
   dryRun: boolean
 }
+/** A schedule, or a job that runs once and is not in its queue yet. */
+export interface DelayedJob {
+  id: string
+  /** The time of its next run. */
+  runAtMs: number
+  everyMs: number | null
+  cron: string | null
+  /** For `cron`; null is UTC. */
+  timeZone: string | null
+  priority: 'high' | 'normal' | 'low'
+  /** The user whose permissions the runs of a schedule use. Shown to that user, and to users with describe on the cluster. */
+  owner: string | null
+  key?: string | null
+  keyBase64?: string
+  value?: string | null
+  valueBase64?: string
+  headers: Header[]
+}
+export interface Header {
+  key: string
+  value?: string | null
+  valueBase64?: string
+}
+export interface DelayedJobList {
+  jobs: DelayedJob[]
+  /** Null on the last page. A page may have fewer jobs than requested, or none, although more follow. */
+  nextPageToken: string | null
+}
 export interface DeleteAclsParameters {
   /** Check and describe the change without making it. */
   dryRun: boolean
@@ -524,11 +552,6 @@ export interface GroupList {
   /** Why groups may be missing. */
   errors: ApiError[]
 }
-export interface Header {
-  key: string
-  value?: string | null
-  valueBase64?: string
-}
 export interface History {
   /** The end of the last minute. */
   endAtMs: number
@@ -614,12 +637,24 @@ export interface ListAclsParameters {}
 export interface ListChangesParameters {
   limit: number
 }
+export interface ListDelayedJobsParameters {
+  queue: string
+  count: number
+  /** `nextPageToken` of the previous page. */
+  pageToken: string
+}
 export interface ListGroupsParameters {}
 export interface ListPartitionsParameters {
   topic: string
 }
 export interface ListQueuesParameters {}
 export interface ListQuotasParameters {}
+export interface ListSchedulesParameters {
+  queue: string
+  count: number
+  /** `nextPageToken` of the previous page. */
+  pageToken: string
+}
 export interface ListTopicGroupsParameters {
   topic: string
 }
@@ -959,6 +994,19 @@ export interface RecordReader {
   committedOffset: number
   hasRead: boolean
 }
+export interface RedriveJobsParameters {
+  queue: string
+}
+/** Either field, or neither for the oldest 1,000 dead letters. */
+export interface RedriveRequest {
+  /** `PARTITION@OFFSET` of 1 to 1,000 dead letters. Those that do not exist are skipped. */
+  ids?: string[]
+  /** The number of oldest dead letters to move. */
+  count?: number
+}
+export interface RedriveResult {
+  redrivenCount: number
+}
 export interface RemoveUserParameters {
   user: string
   /** Check and describe the change without making it. */
@@ -1277,6 +1325,12 @@ export interface ClusterOperations {
 export interface ControlsOperations {
   listQueues: { parameters: ListQueuesParameters; body: null; answer: QueueList }
   alterQueue: { parameters: AlterQueueParameters; body: QueueControlsChange; answer: QueueControls }
+}
+/** `null`: no body; as an answer also what is not JSON. */
+export interface DelayedOperations {
+  listSchedules: { parameters: ListSchedulesParameters; body: null; answer: DelayedJobList }
+  listDelayedJobs: { parameters: ListDelayedJobsParameters; body: null; answer: DelayedJobList }
+  redriveJobs: { parameters: RedriveJobsParameters; body: RedriveRequest; answer: RedriveResult }
 }
 /** `null`: no body; as an answer also what is not JSON. */
 export interface GroupsOperations {

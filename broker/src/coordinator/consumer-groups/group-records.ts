@@ -199,6 +199,8 @@ export type DelayedRecord =
       readonly jobId: string
       /** ms since 1970. */
       readonly dueMs: number
+      /** Orders jobs with the same due time; positive. Since feature level 3. */
+      readonly sequence?: number
       readonly value: DelayedJob | null
     }
   /** Null when it is complete. A group has one at a time. */

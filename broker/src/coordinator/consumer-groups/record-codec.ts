@@ -97,8 +97,10 @@ function keyOf(record: CoordinatorRecord): Key {
     }
     case 'queue-controls':
       return { queueControls: { groupId: record.groupId, topicId: Buffer.from(record.topicId, 'hex') } }
-    case 'delayed-job':
-      return { delayedJob: { groupId: record.groupId, jobId: record.jobId, dueMs: record.dueMs } }
+    case 'delayed-job': {
+      const { groupId, jobId, dueMs, sequence = null } = record
+      return { delayedJob: { groupId, jobId, dueMs, sequence } }
+    }
     case 'job-dispatch':
       return { jobDispatch: { groupId: record.groupId } }
     case 'group-settings':
@@ -219,9 +221,10 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   }
   if (key.queueEnd) return { type: 'queue-end', ...partitionKey(key.queueEnd), value: value && queueEndValue(value) }
   if (key.delayedJob) {
-    const { groupId, jobId, dueMs } = key.delayedJob
+    const { groupId, jobId, dueMs, sequence } = key.delayedJob
     const name = { groupId: idOf(groupId), jobId: idOf(jobId), dueMs: countOf(dueMs, 'time') }
-    return { type: 'delayed-job', ...name, value: value && delayedJob(value) }
+    const order = sequence ? { sequence: countOf(sequence, 'sequence') } : {}
+    return { type: 'delayed-job', ...name, ...order, value: value && delayedJob(value) }
   }
   if (key.jobDispatch) {
     return { type: 'job-dispatch', groupId: idOf(key.jobDispatch.groupId), value: value && jobDispatch(value) }

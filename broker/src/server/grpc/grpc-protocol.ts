@@ -14,6 +14,7 @@ import { ProduceCall } from '../data/produce-call.ts'
 import { bindAdmin } from './admin.ts'
 import { bindBackup } from './backup.ts'
 import { bindBalance } from './balance.ts'
+import { bindDelayedJobs } from './delayed-jobs.ts'
 import { bindFetchCalls } from './fetch-calls.ts'
 import { FetchStreamHandler } from './fetch-stream-handler.ts'
 import { bindGroups } from './groups.ts'
@@ -79,6 +80,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindGroups(server, services.groups)
     bindQueues(server, services.queues, assertServing)
     bindQueueControls(server, services.queueAdmin)
+    bindDelayedJobs(server, services)
     bindTransactions(server, services.transactions.api)
     bindAdmin(server, services.topics, services.cluster)
     bindBackup(server, services.backup, settings['limits.message.bytes.max'])

@@ -2,13 +2,8 @@
 import { QueuesService, type stratalog } from '@stratalog/proto'
 import type { QueueApi, WorkStart } from '../../service/queue-api.ts'
 import { jobAnswerOf } from '../../service/queues/answer-messages.ts'
-import {
-  delayedJobOf,
-  jobMessage,
-  jobResultOf,
-  refusalMessages,
-  statsMessage,
-} from '../../service/queues/queue-messages.ts'
+import { delayedJobOf } from '../../service/queues/delayed-job-messages.ts'
+import { jobMessage, jobResultOf, refusalMessages, statsMessage } from '../../service/queues/queue-messages.ts'
 import { whileAuthorized } from '../../service/request-context.ts'
 import { chargeResponse } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'
@@ -46,17 +41,11 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
   )
   server.unary(
     QueuesService.delayJobs,
-    async ({ queue, jobs }, context) => {
+    async ({ queue, jobs, requestId }, context) => {
       const nowMs = queues.nowMs()
-      return {
-        ids: [
-          ...(await queues.delay(
-            context,
-            queue,
-            jobs.map((job) => delayedJobOf(job, nowMs)),
-          )),
-        ],
-      }
+      const delayed = jobs.map((job) => delayedJobOf(job, nowMs))
+      const { ids, isPending } = await queues.delay(context, queue, delayed, requestId)
+      return { ids: [...ids], pending: isPending }
     },
     RESULTS,
   )

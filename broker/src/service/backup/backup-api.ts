@@ -206,9 +206,10 @@ function checkState(state: ImportedState): void {
   }
 }
 
-function checkJob({ jobId, dueMs, value }: StoredJob): void {
+function checkJob({ jobId, dueMs, sequence = 0, value }: StoredJob): void {
   checkRange('length of id', jobId.length, JOB_ID_CHARS_MAX, 1)
-  checkRange('due_ms', dueMs, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER)
+  checkRange('due_ms', dueMs)
+  checkRange('sequence', sequence)
   checkRange('every_ms', value.everyMs)
   checkRange('priority', value.priority, PRIORITY_COUNT - 1)
   // A schedule that the coordinator cannot evaluate would block the queue's other delayed jobs.

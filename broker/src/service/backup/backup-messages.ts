@@ -103,8 +103,8 @@ export function groupImportOf(message: Omit<EntryMessage, 'state'>): GroupImport
   return { groupId, state: { kind: 'queue', topicId: hexOf(topicId), partition, endOffset, openJobs } }
 }
 
-function jobMessage({ jobId, dueMs, value }: StoredJob): stratalog.v1.StoredDelayedJob.$Properties {
-  return { id: jobId, dueMs, ...value, headers: [...value.headers] }
+function jobMessage({ jobId, dueMs, sequence, value }: StoredJob): stratalog.v1.StoredDelayedJob.$Properties {
+  return { id: jobId, dueMs, sequence: sequence ?? null, ...value, headers: [...value.headers] }
 }
 
 function jobOf(message: stratalog.v1.StoredDelayedJob.$Properties): StoredJob {
@@ -117,6 +117,7 @@ function jobOf(message: stratalog.v1.StoredDelayedJob.$Properties): StoredJob {
   return {
     jobId: id,
     dueMs,
+    ...(message.sequence ? { sequence: message.sequence } : {}),
     value: { everyMs, cron, timeZone, priority, keepsId, isPut, ...content, ...ownerField(message.owner) },
   }
 }

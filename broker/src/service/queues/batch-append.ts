@@ -11,6 +11,8 @@ export interface TargetPartition {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly partition: number
+  /** See ProduceOptions. Leaders of release 0.2.0 ignore it. */
+  readonly extraBytes?: number | undefined
 }
 
 interface NamedBatch extends TargetPartition {
@@ -27,7 +29,12 @@ export interface BatchAppendOptions {
 
 const TIMEOUT_MS = 10_000
 const LENGTH_BYTES = 4
-const place = v.object({ topic: v.string(), topicId: v.string(), partition: v.number() })
+const place = v.object({
+  topic: v.string(),
+  topicId: v.string(),
+  partition: v.number(),
+  extraBytes: v.number().optional(),
+})
 
 /** A JSON object with its length before it, and the batch behind it. */
 const APPEND_BATCH: PeerRequestType<NamedBatch, { readonly baseOffset: number }> = {
@@ -68,11 +75,17 @@ export class BatchAppend {
     else await requests.ask(leaderId, APPEND_BATCH, { ...target, batch })
   }
 
-  async #produce({ topic, topicId, partition, batch }: NamedBatch): Promise<{ readonly baseOffset: number }> {
+  async #produce({
+    topic,
+    topicId,
+    partition,
+    batch,
+    extraBytes = 0,
+  }: NamedBatch): Promise<{ readonly baseOffset: number }> {
     const { registry, errors } = this.#options
     const found = registry.get(topic, partition, Buffer.from(topicId, 'hex'))
     if (isStratalogError(found)) throw errors.of(found)
-    const options = { acks: 'all', timeoutMs: TIMEOUT_MS, isEncoderTrusted: true } as const
+    const options = { acks: 'all', timeoutMs: TIMEOUT_MS, isEncoderTrusted: true, extraBytes } as const
     const outcome = await new Promise<ProduceOutcome>((resolve) => found.produce(batch, options, resolve))
     if (outcome.kind === 'error') throw errors.of(outcome.error)
     return { baseOffset: outcome.baseOffset }

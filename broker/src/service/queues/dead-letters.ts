@@ -1,47 +1,34 @@
 /**
- * Where the jobs of a queue go that nobody could do: the topic with its name and `.dead` behind it, which is a queue as well. It is made
- * with the queue, or for the first of them where a group works on a topic that was made as such.
+ * Writes failed jobs to the dead letters: the topic with the queue's name and `.dead`, which is a queue as well. It is created with the
+ * queue, or for the first dead letter if a group works on an ordinary topic.
  */
-import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, isStratalogError, JOB_HEADERS, jobPlacement, StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-record-store.ts'
-import type { DeadJob, JobContent } from '../../coordinator/queues/queue-types.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { TopicApi } from '../topic-api.ts'
 import type { TopicLookup } from '../topic-lookup.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
-import { DELAY_JOBS } from './queue-messages.ts'
+import { type FailedJob, toDeadLetter } from './dead-letter-format.ts'
+import { withPutId } from './delayed-job-batch.ts'
+import { withHeader } from './delayed-job-check.ts'
+import type { JobWriter } from './job-writer.ts'
 
-/** They wait for people who have other things to do, and have more headers than the jobs that they were. */
+export { isDeadLetterQueue } from './dead-letter-format.ts'
+
+/** Dead letters wait for an operator. The broker's own may exceed `max.message.bytes`. */
 export const DEAD_CONFIGS: Readonly<Record<string, string>> = {
   'retention.ms': String(30 * 24 * 3_600_000),
   'max.message.bytes': String(8 * 1024 * 1024),
 }
 
-/** What has become of a job, beside its own headers. */
-export const DEAD_HEADERS = {
-  topic: 'stratalog.dead-letter.topic',
-  partition: 'stratalog.dead-letter.partition',
-  offset: 'stratalog.dead-letter.offset',
-  timestamp: 'stratalog.dead-letter.timestamp',
-  group: 'stratalog.dead-letter.group',
-  attempts: 'stratalog.dead-letter.attempts',
-  message: 'stratalog.dead-letter.message',
-} as const
-
-export interface DeadLetter {
-  readonly queue: string
-  readonly groupId: string
-  /** Of all letters of the queue: one that is repeated after a failure is there once. */
+export interface DeadLetter extends FailedJob {
+  /** Unique for the group, so that a letter that is repeated after a failure is written once. */
   readonly id: string
-  readonly dead: DeadJob
-  readonly content: JobContent
 }
 
 export interface DeadLettersOptions {
   readonly lookup: Pick<TopicLookup, 'topic'>
   readonly topics: Pick<TopicApi, 'ensure'>
-  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
-  readonly clock: Pick<Clock, 'nowMs'>
+  readonly writer: JobWriter
 }
 
 export class DeadLetters {
@@ -52,30 +39,47 @@ export class DeadLetters {
     this.#options = options
   }
 
-  /** Resolves when a majority has it. Errors: those of the coordinator, and of creating the topic. */
-  async add({ queue, groupId, id, dead, content }: DeadLetter): Promise<void> {
-    const { partition, offset, attempt } = dead.delivery
-    const texts: Readonly<Record<keyof typeof DEAD_HEADERS, string>> = {
-      ...{ topic: queue, partition: String(partition), offset: String(offset), group: groupId },
-      ...{ timestamp: String(content.timestampMs), attempts: String(attempt), message: dead.reason },
+  /** Resolves when a majority has it. Errors: those of {@link JobWriter} and of creating the topic, with a message that names the job. */
+  async add(letter: DeadLetter): Promise<void> {
+    const { writer } = this.#options
+    const { queue, groupId, id, dead } = letter
+    const job = { ...toDeadLetter(letter), priority: 0, jobId: `${groupId}/${id}` }
+    try {
+      const topic = await this.#ensure(queue + DEAD_SUFFIX)
+      if (writer.isOversized(topic, job)) await writer.append(topic, job, Number.POSITIVE_INFINITY)
+      else await writer.put(topic, [job])
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      const { partition, offset } = dead.delivery
+      const name = partition < 0 ? JSON.stringify(id) : `${partition}@${offset}`
+      const text = `job ${name} of group ${groupId} cannot be written to ${queue}${DEAD_SUFFIX}: ${error.message}`
+      const hint = 'The broker keeps trying, and later jobs of its key wait. Fix the cause, or remove the job.'
+      throw new StratalogError(error.code, text, { topic: queue, hint, cause: error })
     }
-    const names = Object.keys(DEAD_HEADERS) as (keyof typeof DEAD_HEADERS)[]
-    const added = names.map((name) => ({ key: DEAD_HEADERS[name], value: Buffer.from(texts[name]) }))
-    const { key, value } = content
-    const letter = { key, value, headers: [...content.headers, ...added], priority: 0 }
-    const once = { everyMs: 0, cron: '', timeZone: '', dueMs: this.#options.clock.nowMs() }
-    const name = queue + DEAD_SUFFIX
-    await this.#ensure(name)
-    const jobs = [{ ...letter, ...once, jobId: `${groupId}/${id}`, unlessPut: true }]
-    await this.#options.coordinators.ask(name, DELAY_JOBS, { queue: name, groupId: name, jobs })
   }
 
-  async #ensure(topic: string): Promise<void> {
+  /** For jobs that the queue rejected when they were due. Errors: as {@link add}. */
+  async addRejected(queue: string, jobs: readonly DueJob[], { code, message }: StratalogError): Promise<void> {
+    for (const job of jobs) {
+      const { priorityHeader } = jobPlacement(job.value.priority, true)
+      const record = withPutId(job)
+      const { key, value, headers } =
+        priorityHeader === null ? record : withHeader(record, JOB_HEADERS.priority, priorityHeader)
+      const content = { timestampMs: job.dueMs, key, value, headers }
+      const delivery = { partition: -1, offset: -1, attempt: 0, epoch: 0 }
+      const dead = { delivery, content, reason: message, error: { name: code, message, stack: '' } }
+      await this.add({ queue, groupId: queue, id: `${job.jobId}@${job.dueMs}`, dead, content })
+    }
+  }
+
+  async #ensure(name: string): Promise<TopicImage> {
+    const { lookup } = this.#options
     try {
-      await this.#options.lookup.topic(topic)
+      return await lookup.topic(name)
     } catch (error) {
       if (!isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) throw error
-      await this.#create(topic)
+      await this.#create(name)
+      return await lookup.topic(name)
     }
   }
 
@@ -90,18 +94,4 @@ export class DeadLetters {
       this.#creating.delete(topic)
     }
   }
-
-  /** Jobs that the queue did not take when their time came. Errors: as {@link add}. */
-  async addUnput(queue: string, jobs: readonly DueJob[], error: StratalogError): Promise<void> {
-    for (const { jobId, dueMs, value } of jobs) {
-      const delivery = { partition: -1, offset: -1, attempt: 0, epoch: 0 }
-      const content = { timestampMs: dueMs, key: value.key, value: value.value, headers: value.headers }
-      const dead = { delivery, content, reason: error.message }
-      await this.add({ queue, groupId: queue, id: `${jobId}@${dueMs}`, dead, content })
-    }
-  }
-}
-
-export function isDeadLetterQueue(name: string): boolean {
-  return name.endsWith(DEAD_SUFFIX)
 }

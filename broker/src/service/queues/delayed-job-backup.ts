@@ -6,6 +6,8 @@
  */
 import type { DueJob, GroupRecordStore } from '../../coordinator/group-record-store.ts'
 import { invalidField } from '../invalid-field.ts'
+import { storedBytes } from './delayed-job-check.ts'
+import { importMarkerId, isMarkerId } from './delayed-job-ids.ts'
 import { ID_ONLY } from './job-times.ts'
 
 export type StoredJob = Omit<DueJob, 'groupId'>
@@ -39,24 +41,23 @@ export interface ImportPlan {
   readonly progress: ImportProgress
 }
 
-type JobStore = Pick<GroupRecordStore, 'delayedJob' | 'storedJobIds'>
+type JobStore = Pick<GroupRecordStore, 'delayedJob' | 'delayedEntries'>
 
 export const PAGE_JOBS_MAX = 1000
 /** A page ends with the job that takes it beyond this size. */
 const PAGE_BYTES = 1024 * 1024
-const FIELD_BYTES = 16
-const MARKER_PREFIX = '\0import/'
 const MARKER_KEPT_MS = 7 * 24 * 3_600_000
 
 /** No job may be rescheduled or removed while this runs. Errors: StoreError. */
 export async function readPage(store: JobStore, groupId: string, afterId: string): Promise<DelayedJobPage> {
   const jobs: StoredJob[] = []
   let bytes = 0
-  for await (const jobId of store.storedJobIds(groupId, afterId)) {
-    const job = await store.delayedJob({ groupId, jobId })
-    if (job === null || (job.value.isPut && jobId.startsWith(MARKER_PREFIX))) continue
-    jobs.push({ jobId, dueMs: job.dueMs, value: job.value })
-    bytes += bytesOf(job)
+  for await (const { jobId } of store.delayedEntries(groupId, afterId)) {
+    const job = isMarkerId(jobId) ? null : await store.delayedJob({ groupId, jobId })
+    if (job === null) continue
+    const { groupId: _, ...stored } = job
+    jobs.push(stored)
+    bytes += jobId.length + storedBytes(job.value)
     if (jobs.length >= PAGE_JOBS_MAX || bytes >= PAGE_BYTES) return { jobs, afterId: jobId }
   }
   return { jobs, afterId: null }
@@ -69,7 +70,7 @@ export async function planImport(
   { importId, firstIndex, replacesWaiting, jobs }: DelayedJobImport,
   nowMs: number,
 ): Promise<ImportPlan> {
-  const markerId = MARKER_PREFIX + importId
+  const markerId = importMarkerId(importId)
   const marker = await store.delayedJob({ groupId, jobId: markerId })
   const doneCount = Number(marker?.value.value?.toString() ?? 0)
   const importedCount = firstIndex + jobs.length
@@ -89,6 +90,7 @@ export async function planImport(
   const removed: DueJob[] = []
   const added: DueJob[] = marker === null ? [markerAt(0)] : []
   for (const job of rest) {
+    if (isMarkerId(job.jobId)) throw invalidField('id', `the id ${JSON.stringify(job.jobId)} is reserved`)
     const present = await store.delayedJob({ groupId, jobId: job.jobId })
     // An id that is left from an earlier topic with this name must not suppress a job.
     if (present !== null && !replacesWaiting && (!present.value.isPut || job.value.isPut)) continue
@@ -97,12 +99,4 @@ export async function planImport(
   }
   added.push(markerAt(importedCount))
   return { removed, added, progress: { hasBegun: true, importedCount } }
-}
-
-function bytesOf({ jobId, value: job }: DueJob): number {
-  const headerBytes = job.headers.reduce(
-    (sum, { key, value }) => sum + FIELD_BYTES + key.length + (value?.length ?? 0),
-    0,
-  )
-  return jobId.length + (job.key?.length ?? 0) + (job.value?.length ?? 0) + headerBytes
 }

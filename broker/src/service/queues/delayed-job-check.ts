@@ -4,7 +4,36 @@ import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { isCompacted, type PartitionConfig } from '../../config/partition-config.ts'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
 
-type JobRecord = Pick<DelayedJob, 'key' | 'value' | 'headers'>
+export type JobRecord = Pick<DelayedJob, 'key' | 'value' | 'headers'>
+
+/** A delayed job is one record of the offsets topic, whose batches have at most 8 MiB. */
+export const STORED_BYTES_MAX: number = 8 * 1024 * 1024 - 16 * 1024
+/** Upper bounds for the framing of a header, and of a batch with one record. */
+const HEADER_OVERHEAD_BYTES = 16
+const BATCH_OVERHEAD_BYTES = 96
+
+/** An upper bound for the size of a job, both in the offsets topic and as a batch of its own. */
+export function storedBytes({ key, value, headers }: JobRecord): number {
+  let bytes = BATCH_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  for (const header of headers) {
+    bytes += HEADER_OVERHEAD_BYTES + Buffer.byteLength(header.key) + (header.value?.length ?? 0)
+  }
+  return bytes
+}
+
+/** Replaces the headers with this name. */
+export function withHeader<Job extends JobRecord>(job: Job, name: string, text: string): Job {
+  const others = job.headers.filter(({ key }) => key !== name)
+  return { ...job, headers: [...others, { key: name, value: Buffer.from(text) }] }
+}
+
+/** Errors: MESSAGE_TOO_LARGE. */
+export function assertStorable(topic: string, job: JobRecord & Pick<DelayedJob, 'cron'>): void {
+  const bytes = storedBytes(job) + Buffer.byteLength(job.cron)
+  if (bytes <= STORED_BYTES_MAX) return
+  const text = `the job has ${bytes} bytes; one with a delay, a schedule or an id has at most ${STORED_BYTES_MAX}`
+  throw new StratalogError('MESSAGE_TOO_LARGE', text, { topic })
+}
 
 export function buildJobBatch(
   jobs: readonly JobRecord[],

@@ -25,7 +25,7 @@ async function putLater(count: number, delayMs: number): Promise<void> {
   const jobs = Array.from({ length: count }, (_, n) => laterJob(String(n), startMs + delayMs))
   const added = later.delayed.add(QUEUE, jobs)
   await passes(100)
-  assert.equal((await added).length, count)
+  assert.equal((await added).ids.length, count)
 }
 
 function assertPut(count: number, fromMs: number): void {

@@ -1,25 +1,32 @@
 /**
- * Jobs that are to be put later: kept on all replicas of the groups' log by the coordinator of the group with the queue's name, and put
- * when their time comes (delayed-queue.ts). Nothing of them is in memory before, and they hold no log.
+ * Delayed jobs and schedules. The coordinator of the group with the queue's name stores them on all replicas of the groups' log, and
+ * enqueues them when they are due (delayed-queue.ts). Until then they take no memory and keep no log from being trimmed.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { DelayedJobImport, DelayedJobPage, ImportProgress } from './delayed-job-backup.ts'
-import { DelayedQueue, type DelayedQueueOptions, type NewDelayedJob } from './delayed-queue.ts'
+import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
+import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delayed-job-listing.ts'
+import { DelayedQueue, type DelayedQueueOptions } from './delayed-queue.ts'
 
 export interface DelayedJobsOptions extends DelayedQueueOptions {
   readonly coordinator: Pick<GroupCoordinator, 'activeOf' | 'actives'>
 }
 
 /** The queues of one partition of the groups' log, while this broker leads it. */
-type Schedule = Map<string, DelayedQueue>
+interface Hosted {
+  readonly queues: Map<string, DelayedQueue>
+  /** Whether the queues that have stored jobs were loaded, or are being loaded. */
+  isLoaded: boolean
+}
 
 const TICK_MS = 50
 
+/** Every method fails with the errors of the coordinator, such as NOT_COORDINATOR. */
 export class DelayedJobs {
   readonly #options: DelayedJobsOptions
-  readonly #schedules = new WeakMap<ActiveCoordinator, Schedule>()
+  readonly #hosted = new WeakMap<ActiveCoordinator, Hosted>()
   readonly #stopTicking: () => void
 
   constructor(options: DelayedJobsOptions) {
@@ -31,29 +38,32 @@ export class DelayedJobs {
     this.#stopTicking()
   }
 
-  /** Resolves with their ids when they are committed. Errors: those of the coordinator. */
-  async add(queue: string, jobs: readonly NewDelayedJob[]): Promise<readonly string[]> {
-    return await this.#queueOf(queue).add(jobs)
+  /** See {@link DelayedQueue.add}. */
+  async add(queue: string, jobs: readonly NewDelayedJob[], requestId = ''): Promise<AddedJobs> {
+    return await this.#queueOf(queue).add(jobs, requestId)
   }
 
-  /** @returns whether it was still to be put. Errors: those of the coordinator. */
+  /** @returns whether the job was still waiting. */
   async cancel(queue: string, jobId: string): Promise<boolean> {
     return await this.#queueOf(queue).cancel(jobId)
   }
 
-  /** Errors: those of the coordinator, StoreError. */
   async count(queue: string): Promise<number> {
     return await this.#queueOf(queue).count()
   }
 
-  /** Errors: those of the coordinator, StoreError. */
+  /** Null for a job that is in the queue already, or unknown. */
+  async find(queue: string, jobId: string): Promise<DelayedJobStatus | null> {
+    return await this.#queueOf(queue).find(jobId)
+  }
+
+  async list(queue: string, query: DelayedJobQuery): Promise<DelayedJobList> {
+    return await this.#queueOf(queue).list(query)
+  }
+
   async export(queue: string, afterId: string): Promise<DelayedJobPage> {
     const active = this.#options.coordinator.activeOf(queue)
-    await active.whenApplied()
-    const schedule = this.#scheduleOf(active)
-    // A backup asks about every topic, and most have no delayed jobs: they get no DelayedQueue.
-    const isEmpty = !(await active.store.hasDelayedJobs(queue)) && !schedule.has(queue)
-    const page = isEmpty ? { jobs: [], afterId: null } : await this.#queueIn(active, schedule, queue).export(afterId)
+    const page = await this.#queueIn(active, queue).export(afterId)
     // The store of a deposed coordinator may be stale.
     await active.whenConfirmed()
     return page
@@ -64,44 +74,42 @@ export class DelayedJobs {
     return await this.#queueOf(queue).import(request)
   }
 
+  /** The result must be used before the next tick, which drops unused queues. */
   #queueOf(queue: string): DelayedQueue {
-    const active = this.#options.coordinator.activeOf(queue)
-    return this.#queueIn(active, this.#scheduleOf(active), queue)
+    return this.#queueIn(this.#options.coordinator.activeOf(queue), queue)
   }
 
-  #queueIn(active: ActiveCoordinator, schedule: Schedule, queue: string): DelayedQueue {
-    let delayed = schedule.get(queue)
-    if (delayed === undefined) {
-      delayed = new DelayedQueue(queue, active, this.#options)
-      schedule.set(queue, delayed)
-    }
+  #queueIn(active: ActiveCoordinator, queue: string): DelayedQueue {
+    const { queues } = this.#hostedBy(active)
+    const delayed = queues.get(queue) ?? new DelayedQueue(queue, active, this.#options)
+    queues.set(queue, delayed)
     return delayed
   }
 
-  #scheduleOf(active: ActiveCoordinator): Schedule {
-    let schedule = this.#schedules.get(active)
-    if (schedule === undefined) {
-      schedule = new Map()
-      this.#schedules.set(active, schedule)
-      void this.#find(active, schedule)
-    }
-    return schedule
+  #hostedBy(active: ActiveCoordinator): Hosted {
+    const hosted = this.#hosted.get(active) ?? { queues: new Map(), isLoaded: false }
+    this.#hosted.set(active, hosted)
+    return hosted
   }
 
-  async #find(active: ActiveCoordinator, schedule: Schedule): Promise<void> {
+  async #load(active: ActiveCoordinator, hosted: Hosted): Promise<void> {
+    hosted.isLoaded = true
     try {
       await active.whenApplied()
-      for (const queue of await active.store.delayedGroups()) this.#queueIn(active, schedule, queue)
+      for (const queue of await active.store.delayedGroups()) void this.#queueIn(active, queue).putDue()
     } catch (error) {
-      if (!isStratalogError(error)) this.#options.warn(error, 'jobs that are to be put later could not be found')
-      this.#schedules.delete(active)
+      if (!isStratalogError(error)) this.#options.warn(error, 'the delayed jobs could not be loaded')
+      hosted.isLoaded = false
     }
   }
 
   #tick(): void {
     for (const active of this.#options.coordinator.actives()) {
-      for (const queue of this.#scheduleOf(active).values()) {
-        void queue.putDue()
+      const hosted = this.#hostedBy(active)
+      if (!hosted.isLoaded) void this.#load(active, hosted)
+      for (const [name, queue] of hosted.queues) {
+        if (queue.isUnused) hosted.queues.delete(name)
+        else void queue.putDue()
       }
     }
   }

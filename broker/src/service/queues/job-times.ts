@@ -18,7 +18,11 @@ export const ID_ONLY: DelayedJob = {
   isPut: true,
 }
 
+/** How long the id of an enqueued job, or of a request, deduplicates. */
+export const ID_KEPT_MS: number = 5 * 60_000
 const EVERY_MS_MIN = 1000
+/** The last date that the keys of the store hold in order: about the year 33,000. */
+export const DUE_MS_MAX = 999_999_999_999_999
 const UTC = 'UTC'
 
 export function isSchedule({ everyMs, cron }: RunTimes): boolean {
@@ -30,6 +34,7 @@ export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number
   if (everyMs !== 0 && everyMs < EVERY_MS_MIN) {
     throw invalidField('every_ms', `every_ms is ${everyMs}; it must be 0, or ${EVERY_MS_MIN} or more`)
   }
+  if (everyMs > DUE_MS_MAX) throw invalidField('every_ms', `every_ms is ${everyMs}; at most ${DUE_MS_MAX} is allowed`)
   if (cron === '') {
     if (timeZone !== '') throw invalidField('time_zone', 'time_zone is for jobs with cron only')
     return fromMs
@@ -57,7 +62,14 @@ export function nextRunMs({ everyMs, cron, timeZone }: RunTimes, dueMs: number, 
 }
 
 function nextByCron({ cron, timeZone }: Pick<RunTimes, 'cron' | 'timeZone'>, fromMs: number): number | null {
-  return new Cron(cron, { timezone: timeZone || UTC }).nextRun(new Date(fromMs))?.getTime() ?? null
+  return new Cron(withListedLastDay(cron), { timezone: timeZone || UTC }).nextRun(new Date(fromMs))?.getTime() ?? null
+}
+
+/** Release 0.2.0 accepted `5L` as a day of the month, for the fifth and the last day. croner now requires `5,L`. */
+function withListedLastDay(cron: string): string {
+  const fields = cron.trim().split(/\s+/)
+  const dayIndex = fields.length === 5 ? 2 : 3
+  return fields.map((field, index) => (index === dayIndex ? field.replace(/(\d)L/gi, '$1,L') : field)).join(' ')
 }
 
 function isTimeZone(name: string): boolean {

@@ -25,9 +25,7 @@ import type { OpenQueues } from './open-queues.ts'
 import { Queue, type QueueOptions } from './queue.ts'
 import { QueueExpiry, type QueueExpiryOptions } from './queue-expiry.ts'
 import {
-  CANCEL_JOB,
   COUNT_DELAYED_JOBS,
-  DELAY_JOBS,
   DESCRIBE_QUEUE,
   PEEK_JOBS,
   PURGE_QUEUE,
@@ -112,8 +110,6 @@ export class QueueHost {
       return { ...stats, controls: options.coordinator.activeOf(name.groupId).controlsOf(name.groupId, topicId) }
     })
     requests.serve(PEEK_JOBS, async ({ count, ...name }) => (await this.open(name)).peek(count))
-    requests.serve(DELAY_JOBS, ({ queue, jobs }) => options.delayed.add(queue, jobs))
-    requests.serve(CANCEL_JOB, ({ queue, jobId }) => options.delayed.cancel(queue, jobId))
     requests.serve(COUNT_DELAYED_JOBS, ({ queue }) => options.delayed.count(queue))
     requests.serve(PURGE_QUEUE, async (name) => {
       await (await this.openToWork(name)).purge()

@@ -2,7 +2,6 @@
 import * as v from '@badrap/valita'
 import { fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
-import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import type {
   Delivery,
   DeliveryId,
@@ -13,8 +12,6 @@ import type {
 } from '../../coordinator/queues/queue-types.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
-import type { NewDelayedJob } from './delayed-queue.ts'
-import { isSchedule } from './job-times.ts'
 import type { QueueStats } from './queue.ts'
 
 export type { Delivery, JobResult } from '../../coordinator/queues/queue-types.ts'
@@ -297,65 +294,11 @@ export const PURGE_QUEUE: PeerRequestType<QueueName, null> = {
   answer: EMPTY_BODY,
 }
 
-export const DELAY_JOBS: PeerRequestType<QueueName & { readonly jobs: readonly NewDelayedJob[] }, readonly string[]> = {
-  kind: 'delay-jobs',
-  timeoutMs: TIMEOUT_MS,
-  request: {
-    // Times come from the broker that the client has asked.
-    encode: ({ queue, jobs }) => {
-      const writer = v1.DelayJobsRequest.encode({ queue, jobs: jobs.map(delayedJobMessage) })
-      return bytesOf(v1.ForwardedSchedules.encode({ owner: jobs.find(isSchedule)?.owner ?? null }, writer))
-    },
-    decode: (bytes) => {
-      const { queue, jobs } = v1.DelayJobsRequest.decode(bytes)
-      const owner = ownerField(v1.ForwardedSchedules.decode(bytes).owner)
-      const decoded = jobs.map((job) => delayedJobOf(job, 0))
-      return { queue, groupId: queue, jobs: decoded.map((job) => (isSchedule(job) ? { ...job, ...owner } : job)) }
-    },
-  },
-  answer: jsonBody(v.array(v.string())),
-}
-
-export const CANCEL_JOB: PeerRequestType<QueueName & { readonly jobId: string }, boolean> = {
-  kind: 'cancel-job',
-  timeoutMs: TIMEOUT_MS,
-  request: {
-    encode: ({ queue, jobId }) => bytesOf(v1.CancelJobRequest.encode({ queue, id: jobId })),
-    decode: (bytes) => {
-      const { queue, id } = v1.CancelJobRequest.decode(bytes)
-      return { queue, groupId: queue, jobId: id }
-    },
-  },
-  answer: jsonBody(v.boolean()),
-}
-
 export const COUNT_DELAYED_JOBS: PeerRequestType<QueueName, number> = {
   kind: 'count-delayed-jobs',
   timeoutMs: TIMEOUT_MS,
   request: NAME,
   answer: jsonBody(v.number()),
-}
-
-/** @param nowMs from which the delay counts. */
-export function delayedJobOf(message: stratalog.v1.DelayedJob.$Properties, nowMs: number): NewDelayedJob {
-  const { id, delayMs, atMs, everyMs, cron, timeZone, priority, unlessPut, key, value, headers } = message
-  return {
-    jobId: id || null,
-    dueMs: atMs || nowMs + (delayMs ?? 0),
-    ...{ everyMs: everyMs ?? 0, cron: cron ?? '', timeZone: timeZone ?? '', priority: priority ?? 0 },
-    unlessPut: unlessPut ?? false,
-    ...{ key: bufferOf(key), value: bufferOf(value) },
-    headers: (headers ?? []).map((header) => ({ key: header.key ?? '', value: bufferOf(header.value) })),
-  }
-}
-
-function delayedJobMessage(job: NewDelayedJob): stratalog.v1.DelayedJob.$Properties {
-  const { jobId, dueMs, everyMs, cron, timeZone, priority, unlessPut, key, value, headers } = job
-  return {
-    ...{ id: jobId ?? '', atMs: dueMs, everyMs, cron, timeZone, priority, unlessPut },
-    ...{ ...(key && { key }), ...(value && { value }) },
-    headers: headers.map((header) => ({ key: header.key, ...(header.value && { value: header.value }) })),
-  }
 }
 
 /** Where the groups that a broker coordinates have their first jobs of a topic that are not done. */

@@ -10,6 +10,7 @@ import {
   GroupsService,
   MetadataService,
   ProduceService,
+  QueueAdminService,
   QueuesService,
   type RpcMethod,
   type stratalog,
@@ -201,6 +202,10 @@ const QUEUES: readonly RevocationCase[] = [
   unary(QueuesService.delayJobs, ['topic'], async (scene) => {
     await scene.exhaustQuotas()
     return { queue: scene.name, jobs: [{ delayMs: 1000, value: Buffer.from('late') }] }
+  }),
+  unary(QueueAdminService.listDelayedJobs, ['topic'], async (scene) => {
+    await scene.exhaustQuotas()
+    return { queue: scene.name }
   }),
   unary(BackupService.exportDelayedJobs, ['topic'], async (scene) => {
     await scene.exhaustQuotas()

@@ -93,6 +93,8 @@ export const HTTP_CASES: readonly RevocationCase[] = [
   HTTP_TAKE,
   waiting('readRecords', ['topic'], `partition=0&from=earliest&waitMs=${LONG_WAIT_MS / 2}`),
   waiting('requestJob', ['topic'], `timeoutMs=${LONG_WAIT_MS}`),
+  overQuota('listSchedules', ['topic']),
+  overQuota('listDelayedJobs', ['topic']),
   overQuota('searchRecords', ['topic']),
   overQuota('readRecord', ['topic']),
   overQuota('downloadValue', ['topic']),

@@ -10,6 +10,7 @@ function names(text: string): readonly string[] {
 }
 
 export const IMMEDIATE_GRPC: readonly string[] = names(`
+  QueueAdmin.RedriveJobs
   Admin.CreateTopic Admin.DeleteTopic Admin.AlterTopicConfig Admin.AddPartitions Admin.DeleteRecords
   Admin.DescribeTopicConfig Admin.DescribePartitions Admin.MovePartition Admin.CancelMove Admin.TransferLeader
   Admin.DrainBroker Admin.DecommissionBroker Admin.DescribeQuorum Admin.UpgradeCluster Admin.DescribeBalance
@@ -37,6 +38,7 @@ export const IMMEDIATE_KAFKA: readonly string[] = names(`
 `)
 
 export const IMMEDIATE_HTTP: readonly string[] = names(`
+  redriveJobs
   describeSession logIn logOut listUsers setPassword removeUser listAcls createAcls deleteAcls checkAccess
   listQuotas changeQuotas describeBalance startBalancing pauseBalancing resumeBalancing isLive isReady readMetrics
   describeApi describeCluster listChanges readHistory listTrends describeQuorum upgradeCluster drainBroker

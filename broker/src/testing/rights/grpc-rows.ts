@@ -213,6 +213,8 @@ const QUEUES: readonly GrpcRow[] = [
   row([QueuesService.takeJobs], { start: QUEUE }, WORKS),
   row([QueuesService.settleJobs], QUEUE, WORKS),
   row([QueuesService.delayJobs], { queue: TOPIC }, [need(29, 'write topic')]),
+  row([QueueAdminService.listDelayedJobs], { queue: TOPIC }, [need(29, 'read topic')]),
+  row([QueueAdminService.redriveJobs], { queue: TOPIC }, [need(29, 'write topic'), ...WORKS]),
   row([QueuesService.requestJob], { queue: TOPIC, timeoutMs: 1 }, [need(29, 'write topic')]),
   row([QueuesService.answerJob], { queue: TOPIC }, WORKS),
   row([QueuesService.cancelJob], { queue: TOPIC, id: 'x' }, [need(29, 'write topic')]),

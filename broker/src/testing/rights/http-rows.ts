@@ -128,6 +128,7 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
       { query: WORKERS, needs: WORKS },
     ]),
   ),
+  redriveJobs: { body: {}, needs: [need(29, 'write topic'), ...WORKS] },
   movePartition: { body: { replicas: [1] } },
   deleteRecords: { query: 'before=0' },
 }

@@ -114,7 +114,7 @@ function importPage(
   firstIndex: number,
   jobs: JobMessage[],
 ): Promise<stratalog.v1.ImportDelayedJobsResponse> {
-  // Whatever waits under the name of a topic that this run has created belongs to a deleted queue.
+  // Below feature level 3, jobs of a deleted queue may still wait under the name of a topic that this run has created.
   const replacesWaiting = !presentEnds.has(queue)
   const request = { queue, importId, firstIndex, replacesWaiting, jobs }
   const { signal } = options
@@ -124,11 +124,12 @@ function importPage(
 function savedJob(message: JobMessage): BackupJob {
   const text = (bytes: Uint8Array | null | undefined): string | null =>
     bytes ? Buffer.from(bytes).toString('base64') : null
-  const { id, dueMs, everyMs, cron, timeZone, priority, keepsId, isPut, owner, key, value, headers } =
+  const { id, dueMs, sequence, everyMs, cron, timeZone, priority, keepsId, isPut, owner, key, value, headers } =
     stratalog.v1.StoredDelayedJob.create(message)
   return {
     id,
     dueMs,
+    ...(sequence > 0 && { sequence }),
     everyMs,
     cron,
     timeZone,

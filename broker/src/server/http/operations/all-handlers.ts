@@ -5,6 +5,7 @@ import { accessHandlers } from './access.ts'
 import { balanceHandlers } from './balance.ts'
 import { brokerHandlers } from './broker.ts'
 import { clusterHandlers } from './cluster.ts'
+import { delayedJobHandlers } from './delayed-jobs.ts'
 import { groupHandlers } from './groups.ts'
 import { historyHandlers } from './history.ts'
 import { metricsHandlers } from './metrics.ts'
@@ -23,6 +24,7 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...accessHandlers(options),
     ...brokerHandlers(options),
     ...clusterHandlers(options),
+    ...delayedJobHandlers(options),
     ...historyHandlers(options),
     ...metricsHandlers(options),
     ...groupHandlers(options),

@@ -43,9 +43,9 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
   const isNow = delayMs === 0 && everyMs === 0 && cron === ''
   const reported = warnings.length > 0 && { warnings }
   if (!isNow || id !== '') {
-    const times = { dueMs: queues.nowMs() + delayMs, everyMs, cron, timeZone }
+    const times = { dueMs: queues.nowMs() + delayMs, delayMs, everyMs, cron, timeZone }
     const delayed = { ...job, ...times, jobId: id || null, priority: level, unlessPut: isNow }
-    return { id: (await queues.delay(call, queue, [delayed]))[0]!, ...reported }
+    return { id: (await queues.delay(call, queue, [delayed])).ids[0]!, ...reported }
   }
   const { partition, priorityHeader } = jobPlacement(level, byKey && job.key !== null)
   if (priorityHeader !== null) job.headers.push({ key: JOB_HEADERS.priority, value: Buffer.from(priorityHeader) })

@@ -1,24 +1,32 @@
 /**
- * Jobs that are put later, under faults, from one seed: the coordinator changes, and appends to the queue fail before or after they are
- * written, or break.
+ * Delayed jobs under faults, from one seed: the coordinator changes, the topic is re-created, and appends to the queue fail before or after
+ * they are written, or break. One seed in three runs at feature level 2.
  *
- * - A job whose `add` was answered is in the queue exactly once, and not before its time.
- * - One whose `cancel` was answered with yes never is, nor is one that another one with its id has replaced.
- * - Of jobs with the same id that are put at once, one is in the queue.
- * - A repeated one comes once for each of its times, however late, and goes on when faults end.
+ * - A job whose `add` was acknowledged is in the queue exactly once, and not before its time, however often its request was repeated.
+ * - Jobs with the same due time enter the queue in the order of their requests.
+ * - A job that was cancelled or replaced is never put, nor is one of a deleted topic.
+ * - Of jobs with the same id that are put without a time, one is in the queue.
+ * - A schedule runs once for each of its times, however late, and continues when faults end. Declaring it again changes nothing, and
+ *   neither does a job that is put with its id.
  */
 import assert from 'node:assert/strict'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { Random } from 'raft-ts/testing'
 import { settled } from '../../../testing/manual-clock.ts'
+import type { NewDelayedJob } from '../delayed-job-intake.ts'
 import { type Fault, LaterJobs, laterJob, type PutJob, QUEUE } from './later-jobs.ts'
 
 const STEPS = 60
 const HEALING_MS = 5000
 const EVERY_MS = 1000
+/** Due times are multiples of it, so that many are equal. */
+const DUE_STEP_MS = 250
+const RETRY_MS = 30
 const BROKEN = 'the answer makes no sense'
 
 interface SimJob {
+  /** Counts the re-creations of the topic before the job was put. */
+  readonly generation: number
   readonly dueMs: number
   /** 0 = once. */
   readonly everyMs: number
@@ -29,6 +37,8 @@ interface SimJob {
   /** Whether it was taken back, or replaced. */
   isGone: boolean | 'maybe'
   isCancelled: boolean
+  /** Whether it must follow the earlier jobs with its due time. */
+  isOrdered: boolean
   putCount: number
   lastPutMs: number
 }
@@ -42,10 +52,16 @@ export class DelayedSimulation {
   #isFaulty = true
   /** Of the last job that was put several times. */
   #sharedId: string | null = null
+  /** The index of the schedule that is declared again and again. */
+  #declared: number | null = null
+  #generation = 0
+  /** The index of the last ordered job that was put, by due time. */
+  readonly #lastOrdered = new Map<number, number>()
 
   constructor(seed: number, later: LaterJobs) {
     this.#random = new Random(seed)
     this.#later = later
+    if (seed % 3 === 0) later.featureLevel = 2
     later.fault = () => (this.#isFaulty ? this.#fault() : null)
     later.onPut = (job) => this.#onPut(job)
   }
@@ -53,27 +69,55 @@ export class DelayedSimulation {
   async run(): Promise<void> {
     for (let step = 0; step < STEPS; step++) await this.#step()
     this.#isFaulty = false
+    this.#holdCommits(false)
+    this.#later.updateView()
     for (let waitedMs = 0; waitedMs < HEALING_MS; waitedMs += 100) await this.#later.clock.advance(100)
     this.#later.close()
     this.#check()
   }
 
   async #step(): Promise<void> {
-    const what = this.#random.below(20)
-    const { cluster, clock } = this.#later
-    if (what < 10) this.#add()
-    else if (what < 12) this.#replace()
-    else if (what < 13) this.#addShared()
-    else if (what < 16) this.#cancel()
-    else if (what < 18) cluster.elect(1 + this.#random.below(3), this.#random.below(2) === 0 ? 'kept' : 'lost')
-    await clock.advance(this.#random.below(150))
+    const what = this.#random.below(50)
+    const { clock } = this.#later
+    if (what < 22) this.#add()
+    else if (what < 26) this.#replace()
+    else if (what < 29) this.#addShared()
+    else if (what < 33) this.#declare()
+    else if (what < 39) this.#cancel()
+    else if (what < 40) this.#recreate()
+    else if (what < 45) this.#elect()
+    else this.#later.updateView()
+    // Responses are lost if the coordinator changes while its commits are held.
+    this.#holdCommits(this.#random.below(6) === 0)
+    await clock.advance(1 + this.#random.below(150))
   }
 
-  #newJob(sharedId: string | null = null): SimJob {
-    const everyMs = sharedId === null && this.#random.below(10) === 0 ? EVERY_MS : 0
-    // Clocks differ: some are overdue when they come.
-    const dueMs = this.#later.clock.nowMs() - (everyMs === 0 ? 300 : 0) + this.#random.below(2000)
-    const job = { dueMs, everyMs, sharedId, id: null, isGone: false, isCancelled: false, putCount: 0, lastPutMs: 0 }
+  #holdCommits(isHeld: boolean): void {
+    this.#later.cluster.holdsCommits = isHeld
+    if (!isHeld) this.#later.cluster.commit()
+  }
+
+  #elect(): void {
+    this.#later.cluster.elect(1 + this.#random.below(3), this.#random.below(2) === 0 ? 'kept' : 'lost')
+  }
+
+  #newJob(given: Partial<SimJob> = {}): SimJob {
+    const everyMs = this.#random.below(10) === 0 ? EVERY_MS : 0
+    // Clocks differ: some are overdue when they arrive.
+    const steps = Math.ceil(this.#later.clock.nowMs() / DUE_STEP_MS) - (everyMs === 0 ? 2 : 0) + this.#random.below(9)
+    const job: SimJob = {
+      generation: this.#generation,
+      dueMs: steps * DUE_STEP_MS,
+      everyMs,
+      sharedId: null,
+      id: null,
+      isGone: false,
+      isCancelled: false,
+      isOrdered: false,
+      putCount: 0,
+      lastPutMs: 0,
+      ...given,
+    }
     this.#jobs.push(job)
     return job
   }
@@ -81,13 +125,68 @@ export class DelayedSimulation {
   #add(): void {
     const first = this.#jobs.length
     const added = Array.from({ length: 1 + this.#random.below(5) }, () => this.#newJob())
-    const jobs = added.map(({ dueMs, everyMs }, i) => {
+    const jobs = added.map((job, i) => {
       const jobId = this.#random.below(3) === 0 ? `job ${first + i}` : null
-      return laterJob(String(first + i), dueMs, { jobId, everyMs })
+      job.isOrdered = job.everyMs === 0 && (jobId === null || this.#later.featureLevel > 2)
+      return laterJob(String(first + i), job.dueMs, { jobId, everyMs: job.everyMs })
     })
-    this.#later.delayed.add(QUEUE, jobs).then((ids) => {
-      for (const [i, id] of ids.entries()) added[i]!.id = id
+    this.#send(added, jobs, this.#random.below(4) === 0 ? '' : `request ${first}`)
+  }
+
+  /** A request with an id is repeated until it is acknowledged, and sometimes after that, as if its response were lost. */
+  #send(added: readonly SimJob[], jobs: readonly NewDelayedJob[], requestId: string): void {
+    const repeat = (): void => {
+      if (requestId === '') return
+      this.#later.clock.schedule(RETRY_MS, () => {
+        if (added[0]!.generation !== this.#generation) return
+        this.#send(added, jobs, requestId)
+      })
+    }
+    this.#later.delayed.add(QUEUE, jobs, requestId).then(
+      ({ ids }) => {
+        for (const [i, job] of added.entries()) {
+          const isChanged = job.id !== null && job.id !== ids[i] && job.generation === this.#generation
+          if (isChanged) this.#violations.push(`the repeat of ${requestId} returns other ids`)
+          job.id = ids[i]!
+        }
+        if (this.#random.below(4) === 0) repeat()
+      },
+      (error: unknown) => {
+        expected(error)
+        for (const job of added) job.isOrdered = false
+        repeat()
+      },
+    )
+  }
+
+  /** As by a service at each start. */
+  #declare(): void {
+    const nowMs = this.#later.clock.nowMs()
+    if (this.#declared === null) {
+      this.#declared = this.#jobs.length
+      this.#newJob({ dueMs: nowMs, everyMs: EVERY_MS })
+    }
+    const job = this.#jobs[this.#declared]!
+    const jobId = `declared ${this.#declared}`
+    const schedule = laterJob(String(this.#declared), nowMs, { jobId, everyMs: EVERY_MS, delayMs: 0 })
+    this.#later.delayed.add(QUEUE, [schedule]).then(() => {
+      job.id = jobId
     }, expected)
+    if (this.#random.below(2) === 0) this.#putNow(jobId)
+  }
+
+  /** Below feature level 3, jobs may outlive their topic if the coordinator changes twice meanwhile. */
+  #recreate(): void {
+    for (const job of this.#jobs) {
+      if (job.isGone !== true) job.isGone = job.id !== null && this.#later.featureLevel > 2 ? true : 'maybe'
+      job.putCount = 0
+      job.isOrdered = false
+    }
+    this.#generation++
+    this.#sharedId = null
+    this.#declared = null
+    this.#later.createTopic()
+    if (this.#random.below(2) === 0) this.#elect()
   }
 
   /** Another job with the id of one that may still wait. */
@@ -104,19 +203,24 @@ export class DelayedSimulation {
     }, expected)
   }
 
-  /** The same job several times, as by callers that repeat what was not answered. */
+  /** The same job several times, as by callers that repeat what was not acknowledged. */
   #addShared(): void {
     const isLater = this.#random.below(2) === 0
-    const sharedId = (isLater ? this.#sharedId : null) ?? `shared ${this.#jobs.length}`
-    this.#sharedId = sharedId
-    for (let i = 0; i < 2; i++) {
-      const value = String(this.#jobs.length)
-      const job = this.#newJob(sharedId)
-      const adding = this.#later.delayed.add(QUEUE, [laterJob(value, job.dueMs, { jobId: sharedId, unlessPut: true })])
-      adding.then(() => {
-        job.id = sharedId
-      }, expected)
-    }
+    this.#sharedId = (isLater ? this.#sharedId : null) ?? `shared ${this.#jobs.length}`
+    for (let i = 0; i < 2; i++) this.#putNow(this.#sharedId)
+  }
+
+  #putNow(sharedId: string): void {
+    const value = String(this.#jobs.length)
+    const job = this.#newJob({ sharedId, dueMs: this.#later.clock.nowMs(), everyMs: 0 })
+    const adding = this.#later.delayed.add(QUEUE, [
+      laterJob(value, job.dueMs, { jobId: sharedId, unlessPut: true, delayMs: 0 }),
+    ])
+    adding.then(({ isPending }) => {
+      job.id = sharedId
+      const isMissing = !this.#jobs.some((other) => other.sharedId === sharedId && other.putCount > 0)
+      if (isMissing && !isPending && job.isGone === false) this.#violations.push(`${sharedId} is not in the queue yet`)
+    }, expected)
   }
 
   #cancel(): void {
@@ -124,6 +228,7 @@ export class DelayedSimulation {
     if (job === undefined) return
     job.isGone = 'maybe'
     this.#later.delayed.cancel(QUEUE, job.id!).then((isCancelled) => {
+      if (job.generation !== this.#generation) return
       job.isGone = isCancelled
       job.isCancelled = isCancelled
     }, expected)
@@ -132,7 +237,8 @@ export class DelayedSimulation {
   /** A job that is known to be there, unless it was put. */
   #pick(): SimJob | undefined {
     const job = this.#jobs[this.#random.below(Math.max(1, this.#jobs.length))]
-    return job === undefined || job.id === null || job.sharedId !== null || job.isGone !== false ? undefined : job
+    const isKnown = job !== undefined && job.id !== null && job.sharedId === null && job.isGone === false
+    return isKnown && !job.id!.startsWith('declared') ? job : undefined
   }
 
   #fault(): Fault | null {
@@ -151,7 +257,12 @@ export class DelayedSimulation {
     }
     const dueMs = job.dueMs + job.putCount * job.everyMs
     if (atMs < dueMs) this.#violations.push(`job ${value} is put before its time`)
-    if (job.isGone === true) this.#violations.push(`job ${value} is put, though it was taken back or replaced`)
+    if (job.isGone === true) this.#violations.push(`job ${value} is put, though it was cancelled, replaced or deleted`)
+    if (job.isOrdered) {
+      const last = this.#lastOrdered.get(job.dueMs) ?? -1
+      if (Number(value) < last) this.#violations.push(`job ${value} is put after job ${last}`)
+      this.#lastOrdered.set(job.dueMs, Number(value))
+    }
     job.putCount++
     job.lastPutMs = atMs
   }
@@ -165,7 +276,10 @@ export class DelayedSimulation {
       assert.ok(everyMs > 0 || putCount <= (isCancelled ? 0 : 1), `job ${n} was put ${putCount} times`)
       if (sharedId !== null) {
         const all = shared.get(sharedId) ?? { putCount: 0, isKnown: false }
-        shared.set(sharedId, { putCount: all.putCount + putCount, isKnown: all.isKnown || id !== null })
+        shared.set(sharedId, {
+          putCount: all.putCount + putCount,
+          isKnown: all.isKnown || (id !== null && isGone === false),
+        })
       } else if (id !== null && isGone === false) {
         assert.ok(putCount > 0, `job ${n} was never put`)
         assert.ok(everyMs === 0 || nowMs - lastPutMs <= 2 * everyMs, `job ${n} does not come any more`)

@@ -5,15 +5,15 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { decodeBatchSync, readBatchHeader } from '@stratalog/proto/records'
+import { FEATURE_LEVEL_MAX, featureGate } from '../../../config/feature-levels.ts'
 import { ProducerState } from '../../../partition/producer-state.ts'
 import { ManualClock } from '../../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../../testing/memory-replicated-log.ts'
 import { openReplica, type Replica } from '../../../testing/offsets-partition.ts'
+import type { NewDelayedJob } from '../delayed-job-intake.ts'
 import { DelayedJobs, type DelayedJobsOptions } from '../delayed-jobs.ts'
-import type { NewDelayedJob } from '../delayed-queue.ts'
 
 export const QUEUE = 'emails'
-const TOPIC = { topicId: 'a'.repeat(32), partitions: [{}], configs: new Map<string, string>() }
 
 /** What happens to a batch: it may be written although the answer is an error. */
 export interface Fault {
@@ -36,6 +36,12 @@ export class LaterJobs {
   fault: () => Fault | null = () => null
   /** Is called before a job is in the queue. */
   onPut: (job: PutJob) => void = () => undefined
+  featureLevel: number = FEATURE_LEVEL_MAX
+  /** Null while the queue does not exist. */
+  #topicId: string | null = topicIdOf(1)
+  /** The brokers' view, which lags until {@link updateView}. */
+  #knownTopicId = this.#topicId
+  #topicCount = 1
   readonly #brokers: { readonly replica: Replica; readonly delayed: DelayedJobs }[] = []
   readonly #producers = new ProducerState(1000)
   #producerCount = 0
@@ -59,6 +65,19 @@ export class LaterJobs {
     return this.#brokers.map(({ replica }) => replica)
   }
 
+  deleteTopic(): void {
+    this.#topicId = null
+  }
+
+  /** Replaces the topic, if there is one. */
+  createTopic(): void {
+    this.#topicId = topicIdOf(++this.#topicCount)
+  }
+
+  updateView(): void {
+    this.#knownTopicId = this.#topicId
+  }
+
   close(): void {
     for (const { delayed } of this.#brokers) delayed.close()
   }
@@ -71,9 +90,14 @@ export class LaterJobs {
     const actives = () => (partition.active instanceof StratalogError ? [] : [partition.active])
     return {
       coordinator: { actives, activeOf } as unknown as DelayedJobsOptions['coordinator'],
-      lookup: { topic: async () => TOPIC } as unknown as DelayedJobsOptions['lookup'],
-      isDeleted: async () => false,
-      appender: { append: async (_, batch) => this.#append(batch) },
+      topicView: {
+        topicIdOf: () => this.#knownTopicId,
+        layoutOf: () => ({ partitionCount: 1, hasPriorities: false, isByKey: false }),
+        tryCatchUp: async () => this.updateView(),
+        catchUp: async () => this.updateView(),
+      },
+      features: featureGate(() => this.featureLevel),
+      appender: { append: async ({ topicId }, batch) => this.#append(topicId, batch) },
       newProducer: async () => ({ producerId: ++this.#producerCount, producerEpoch: 0 }),
       giveUp: async (_queue, _jobs, error) => {
         throw error
@@ -84,7 +108,8 @@ export class LaterJobs {
     }
   }
 
-  #append(batch: Buffer): void {
+  #append(topicId: string, batch: Buffer): void {
+    if (topicId !== this.#topicId) throw new StratalogError('UNKNOWN_TOPIC_ID')
     const fault = this.fault()
     if (fault !== null && !fault.isWritten) throw fault.error
     const { producerId, producerEpoch, baseSequence, recordCount } = readBatchHeader(batch, 0)
@@ -103,6 +128,10 @@ export class LaterJobs {
     }
     if (fault !== null) throw fault.error
   }
+}
+
+function topicIdOf(n: number): string {
+  return n.toString(16).padStart(32, '0')
 }
 
 /** A job with this value. */

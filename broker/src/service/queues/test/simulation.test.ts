@@ -2,4 +2,4 @@
 import { testSeeds } from 'raft-ts/testing'
 import { simulateDelayed } from './delayed-simulation.ts'
 
-testSeeds({ run: simulateDelayed, fixedCount: 5, newCount: 5 })
+testSeeds({ run: simulateDelayed, fixedCount: 6, newCount: 6 })

@@ -1,18 +1,26 @@
-/** Planted bugs of jobs that are put later, which the simulation must find. */
+/** Mutants of the delayed jobs, which the simulation must catch. */
 import { type PlantedBug, plant } from 'raft-ts/testing'
+
+const OWN = 'this project'
+const RELEASED = 'release 0.2.0'
+const BINDING = 'queues/delayed-job-binding.ts'
+const INTAKE = 'queues/delayed-job-intake.ts'
+const PLAN = 'queues/delayed-job-plan.ts'
+const SENDER = 'queues/delayed-job-sender.ts'
+const TABLE = 'queues/delayed-job-table.ts'
 
 export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
   plant(
     'takes-a-full-queue-for-an-answer-after-silence',
-    'this project (delayed-queue.ts)',
-    'queues/delayed-queue.ts',
+    OWN,
+    SENDER,
     "        if (error.code !== 'QUEUE_FULL') mayBeThere = true\n",
     '',
   ),
   plant(
     'repeats-a-dispatch-and-uses-its-sequence-again',
     'rocketmq#7927',
-    'queues/delayed-queue.ts',
+    SENDER,
     '    this.#producers.set(targetOf(dispatch), {',
     '    if (!isRepeat) this.#producers.set(targetOf(dispatch), {',
   ),
@@ -20,45 +28,53 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     'forgets-what-a-former-coordinator-has-begun',
     'pulsar#20099',
     'queues/delayed-queue.ts',
-    '      if (!this.#isWhole) await this.#complete()\n',
+    '      if (!wasRecovered) await this.#sender.recover()\n',
     '',
   ),
-  plant(
-    'puts-jobs-again-whose-removal-is-not-written',
-    'this project (delayed-queue.ts)',
-    'queues/delayed-queue.ts',
-    'over.has(nameOf(job)) || ',
-    '',
-  ),
+  plant('puts-jobs-again-whose-removal-is-not-written', OWN, TABLE, 'over.has(nameOf(job)) || ', ''),
   plant(
     'passes-jobs-that-come-due-before-the-next-one',
     'bullmq#1658',
-    'queues/delayed-queue.ts',
+    TABLE,
     '      if (firstDueMs <= this.#lookedUntilMs) this.#lookFromStart()\n',
     '',
   ),
-  plant(
-    'puts-a-job-again-that-has-its-id',
-    'this project (delayed-queue.ts)',
-    'queues/delayed-queue.ts',
-    'value.isPut && !wanted.has(jobId)',
-    'value.isPut && wanted.size < 0 && jobId',
-  ),
+  plant('puts-a-job-again-that-has-its-id', OWN, PLAN, 'value.isPut ? dueMs > this.#nowMs :', 'value.isPut ? false :'),
   plant(
     'keeps-what-was-replaced',
-    'this project (delayed-queue.ts)',
-    'queues/delayed-queue.ts',
-    'await this.#save({ removed, added: [...jobs',
-    'await this.#save({ removed: removed.slice(1), added: [...jobs',
+    OWN,
+    PLAN,
+    '[...this.#changed.keys()].flatMap',
+    '[...this.#changed.keys()].slice(1).flatMap',
   ),
   plant(
     'ends-a-repeated-job-with-its-first-time',
     'nats-server#8308',
-    'queues/delayed-queue.ts',
+    SENDER,
     'if (dueMs !== null) return { ...job, dueMs, value }',
     'if (dueMs !== null && dueMs < 0) return { ...job, dueMs, value }',
   ),
+  plant('orders-jobs-by-id', RELEASED, INTAKE, '        ...(storesSequences && { sequence: sequence + index }),\n', ''),
+  plant('generates-unordered-ids', RELEASED, INTAKE, 'generatedId(sequence + index,', 'generatedId(sequence - index,'),
+  plant('ignores-the-request-id', RELEASED, INTAKE, "requestId === '' || isDeduplicated", 'true'),
+  plant('stores-jobs-for-a-replaced-topic', OWN, INTAKE, '    await topics.tryCatchUp()\n', ''),
+  plant('keeps-the-jobs-of-a-deleted-topic', RELEASED, BINDING, 'isReliable && marker.topicId !== topicId', 'false'),
+  plant(
+    'runs-a-schedule-at-each-declaration',
+    RELEASED,
+    PLAN,
+    'redeclaredRunMs(former, job, isRelative, this.#nowMs)',
+    'job.dueMs',
+  ),
+  plant('replaces-a-schedule-with-a-plain-job', RELEASED, PLAN, 'this.set(keepsName ? job :', 'this.set(true ? job :'),
+  plant(
+    'acknowledges-a-job-before-it-is-in-the-queue',
+    OWN,
+    INTAKE,
+    'table.whenRemoved(overdue,',
+    'table.whenRemoved([],',
+  ),
 ]
 
-/** Found within moments. */
-export const QUICK_DELAYED_MUTANTS: readonly string[] = ['repeats-a-dispatch-and-uses-its-sequence-again']
+/** Caught within moments. */
+export const QUICK_DELAYED_MUTANTS: readonly string[] = ['keeps-the-jobs-of-a-deleted-topic']

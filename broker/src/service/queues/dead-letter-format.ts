@@ -1,0 +1,83 @@
+/** The headers that turn a failed job into a dead letter, and the job that a redrive makes of it again. */
+import { DEAD_SUFFIX, JOB_HEADERS } from '@stratalog/proto'
+import type { RecordHeader } from '@stratalog/proto/records'
+import { PRIORITIES, PRIORITY_COUNT, type Priority } from '../../coordinator/queues/priorities.ts'
+import type { DeadJob, JobContent } from '../../coordinator/queues/queue-types.ts'
+import { type JobRecord, withHeader } from './delayed-job-check.ts'
+
+const PREFIX = 'stratalog.dead-letter.'
+
+/** They follow the job's own headers, in this order. */
+export const DEAD_HEADERS = {
+  topic: 'stratalog.dead-letter.topic',
+  /** This and the offset are -1 for a job that its queue has rejected. */
+  partition: 'stratalog.dead-letter.partition',
+  offset: 'stratalog.dead-letter.offset',
+  timestamp: 'stratalog.dead-letter.timestamp',
+  group: 'stratalog.dead-letter.group',
+  attempts: 'stratalog.dead-letter.attempts',
+  /** The name of the error. Absent if none was reported, as is the stack. */
+  error: 'stratalog.dead-letter.error',
+  message: 'stratalog.dead-letter.message',
+  stack: 'stratalog.dead-letter.stack',
+} as const
+
+export interface FailedJob {
+  readonly queue: string
+  readonly groupId: string
+  readonly dead: DeadJob
+  readonly content: JobContent
+}
+
+export interface RedrivenJob extends JobRecord {
+  /** Meaningful only if the queue has priorities. */
+  readonly priority: number
+}
+
+export function isDeadLetterQueue(name: string): boolean {
+  return name.endsWith(DEAD_SUFFIX)
+}
+
+export function toDeadLetter({ queue, groupId, dead, content }: FailedJob): JobRecord {
+  const { partition, offset, attempt } = dead.delivery
+  const texts: Readonly<Record<keyof typeof DEAD_HEADERS, string | null>> = {
+    topic: queue,
+    partition: String(partition),
+    offset: String(offset),
+    timestamp: String(content.timestampMs),
+    group: groupId,
+    attempts: String(attempt),
+    error: dead.error?.name || null,
+    message: dead.reason,
+    stack: dead.error?.stack || null,
+  }
+  const added = (Object.keys(DEAD_HEADERS) as (keyof typeof DEAD_HEADERS)[]).flatMap((name) => {
+    const text = texts[name]
+    return text === null ? [] : [{ key: DEAD_HEADERS[name], value: Buffer.from(text) }]
+  })
+  // A dead letter that fails in its own queue needs the earlier headers for its redrive.
+  const own = isDeadLetterQueue(queue) ? content.headers : content.headers.filter(({ key }) => !key.startsWith(PREFIX))
+  return { key: content.key, value: content.value, headers: [...own, ...added] }
+}
+
+/** @param queue to which the job returns. It may have had another name when the job failed, before a restore. */
+export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord): RedrivenJob {
+  const lastStart = isDeadLetterQueue(queue) ? headers.findLastIndex((header) => header.key === DEAD_HEADERS.topic) : 0
+  const own = headers.filter((header, index) => index < lastStart || !header.key.startsWith(PREFIX))
+  const partition = Number(textOf(headers, DEAD_HEADERS.partition) ?? 0)
+  const job = withHeader({ key, value, headers: own, priority: priorityOf(own, partition) }, JOB_HEADERS.redriven, '1')
+  const group = textOf(headers, DEAD_HEADERS.group)
+  // No group has seen a job that its queue has rejected.
+  if (!group || partition < 0) return job
+  return withHeader(job, JOB_HEADERS.onlyGroup, group === textOf(headers, DEAD_HEADERS.topic) ? queue : group)
+}
+
+function priorityOf(headers: readonly RecordHeader[], partition: number): number {
+  const name = textOf(headers, JOB_HEADERS.priority) ?? ''
+  if (Object.hasOwn(PRIORITIES, name)) return PRIORITIES[name as Priority]
+  return Number.isInteger(partition) && partition > 0 && partition < PRIORITY_COUNT ? partition : PRIORITIES.normal
+}
+
+function textOf(headers: readonly RecordHeader[], name: string): string | undefined {
+  return headers.findLast(({ key }) => key === name)?.value?.toString()
+}

@@ -1,0 +1,162 @@
+/** Puts, cancels and lists delayed jobs and schedules for clients: checks and authorizes a request, and forwards it to the coordinator. */
+import { featureGate } from '../../config/feature-levels.ts'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { type AccessCaller, type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { Quotas } from '../quotas.ts'
+import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
+import type { DeadLetterAccess } from './dead-letter-access.ts'
+import { assertAcceptable, assertStorable } from './delayed-job-check.ts'
+import { isReservedId } from './delayed-job-ids.ts'
+import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
+import type { DelayedJobList, DelayedJobStatus } from './delayed-job-listing.ts'
+import { askUpgraded, CANCEL_JOB, type DelayRequest, delayJobs, LIST_DELAYED_JOBS } from './delayed-job-messages.ts'
+import { DUE_MS_MAX, firstRunMs } from './job-times.ts'
+import type { ScheduleOwners } from './schedule-owners.ts'
+
+export interface DelayedJobApiOptions {
+  readonly access: AccessControl
+  readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
+  readonly image: () => Pick<MetadataImage, 'featureLevel'>
+  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly topicDefaults: TopicDefaults
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows'>
+  readonly scheduleOwners: Pick<ScheduleOwners, 'assign'>
+  readonly quotas: Pick<Quotas, 'admitWrite' | 'meterRead'>
+}
+
+export interface ListRequest {
+  readonly queue: string
+  /** True = schedules; false = jobs that run once. */
+  readonly schedules: boolean
+  /** 0 = 100. */
+  readonly count: number
+  /** Empty for the first page. */
+  readonly pageToken: string
+}
+
+export interface ListResponse {
+  readonly jobs: readonly DelayedJobStatus[]
+  /** Empty on the last page. */
+  readonly nextPageToken: string
+}
+
+const COUNT_MAX = 1000
+const PAGE_COUNT = 100
+const PAGE_BYTES_MAX = 1024 * 1024
+const ID_LENGTH_MAX = 255
+const REQUEST_ID_LENGTH_MAX = 64
+const PAGE_TOKEN_LENGTH_MAX = 8192
+
+export class DelayedJobApi {
+  readonly #options: DelayedJobApiOptions
+
+  constructor(options: DelayedJobApiOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Puts delayed jobs, schedules and jobs with an id.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link assertAcceptable} and {@link Quotas.admitWrite}.
+   */
+  async put(context: RequestContext, { queue, jobs, requestId }: DelayRequest): Promise<AddedJobs> {
+    const { access, coordinators, scheduleOwners, quotas, image } = this.#options
+    access.assert(context, 'write', 'topic', queue)
+    if (isInternalTopic(queue)) throw internalTopic(queue)
+    if (jobs.length > COUNT_MAX) {
+      throw invalidField('jobs', `jobs has ${jobs.length} entries; at most ${COUNT_MAX} are allowed`)
+    }
+    if (requestId.length > REQUEST_ID_LENGTH_MAX) {
+      throw invalidField('request_id', `request_id has at most ${REQUEST_ID_LENGTH_MAX} characters`)
+    }
+    const timed = jobs.map((job) => scheduleOwners.assign(context, checkedJob(queue, job)))
+    await this.#assertAccepted(context, queue, jobs)
+    await quotas.admitWrite(context, () =>
+      jobs.reduce((sum, job) => sum + recordBytes(job) + Buffer.byteLength(job.jobId ?? ''), 0),
+    )
+    // From this feature level on, every coordinator honours the request id.
+    const hasMarker = requestId !== '' && featureGate(() => image().featureLevel).allows('job-sequences')
+    const isRepeatable = hasMarker || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
+    return await delayJobs(coordinators, { queue, jobs: timed, requestId }, isRepeatable)
+  }
+
+  /** @returns whether the job was still waiting. Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST. */
+  async cancel(context: RequestContext, queue: string, jobId: string): Promise<boolean> {
+    const { access, coordinators } = this.#options
+    access.assert(context, 'write', 'topic', queue)
+    if (jobId === '') throw invalidField('id', 'id is empty: name the job')
+    return await coordinators.ask(queue, CANCEL_JOB, { queue, jobId })
+  }
+
+  /** Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of {@link Quotas.meterRead}. */
+  async list(context: RequestContext, { queue, schedules, count, pageToken }: ListRequest): Promise<ListResponse> {
+    const { access, coordinators, lookup, quotas } = this.#options
+    if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
+    access.assert(context, 'read', 'topic', queue)
+    if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
+    const query = { queue, schedules, count: count || PAGE_COUNT, afterId: afterIdOf(pageToken) }
+    await lookup.topic(queue)
+    const read = (quotaBytes: number): Promise<DelayedJobList> => {
+      const bytesMax = Math.max(1, Math.min(PAGE_BYTES_MAX, quotaBytes))
+      return askUpgraded(coordinators, queue, LIST_DELAYED_JOBS, { ...query, bytesMax })
+    }
+    const { jobs, afterId } = await quotas.meterRead(context, read, (page) => totalRecordBytes(page.jobs))
+    return { jobs: jobs.map((job) => visibleTo(access, context, job)), nextPageToken: pageTokenOf(afterId) }
+  }
+
+  async #assertAccepted(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[]): Promise<void> {
+    const { lookup, deadLetterAccess, topicDefaults } = this.#options
+    const configOf = async () => resolveTopicConfig((await lookup.topic(queue)).configs, topicDefaults)
+    const config = await configOf()
+    if (config.queuePriorities !== 'yes' && jobs.some(({ priority }) => priority > 0)) {
+      // Priorities may have been enabled through another broker a moment ago.
+      await lookup.catchUp()
+      const hasPriorities = (await configOf()).queuePriorities === 'yes'
+      if (!hasPriorities)
+        throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without`)
+    }
+    // A job that its topic rejects when it is due becomes a dead letter, which this user must not be able to cause.
+    if (!deadLetterAccess.allows(context, queue)) for (const job of jobs) assertAcceptable(queue, config, job)
+  }
+}
+
+/** A reader of the topic is not entitled to the names of other users. */
+export function visibleTo(access: AccessControl, caller: AccessCaller, job: DelayedJobStatus): DelayedJobStatus {
+  const isVisible =
+    [caller.principal.name, ''].includes(job.owner) || access.allows(caller, 'describe', 'cluster', CLUSTER)
+  return isVisible ? job : { ...job, owner: '' }
+}
+
+/** @returns the job with the time of its first run. Errors: INVALID_REQUEST, MESSAGE_TOO_LARGE. */
+function checkedJob(queue: string, job: NewDelayedJob): NewDelayedJob {
+  const { jobId, priority, dueMs, delayMs } = job
+  if (jobId !== null && (jobId.length > ID_LENGTH_MAX || isReservedId(jobId))) {
+    throw invalidField('id', `an id has at most ${ID_LENGTH_MAX} characters, and does not begin with NUL`)
+  }
+  if (priority >= PRIORITY_COUNT) {
+    throw invalidField('priority', `priority is ${priority}; it must be 0 (normal), 1 (high) or 2 (low)`)
+  }
+  if (!(dueMs >= 0 && dueMs <= DUE_MS_MAX)) {
+    const text = `the job would be due at ${dueMs} ms since 1970; it must be 0 to ${DUE_MS_MAX}`
+    throw invalidField(delayMs === undefined ? 'at_ms' : 'delay_ms', text)
+  }
+  assertStorable(queue, job)
+  return { ...job, dueMs: firstRunMs(job, dueMs) }
+}
+
+function pageTokenOf(afterId: string): string {
+  return Buffer.from(afterId).toString('base64url')
+}
+
+/** Errors: INVALID_REQUEST. */
+function afterIdOf(pageToken: string): string {
+  const afterId = Buffer.from(pageToken.slice(0, PAGE_TOKEN_LENGTH_MAX), 'base64url').toString()
+  if (pageTokenOf(afterId) === pageToken) return afterId
+  throw invalidField('page_token', 'page_token is not valid; it must be next_page_token of the previous response')
+}

@@ -1,0 +1,122 @@
+/**
+ * Ties a queue's stored jobs to the id of its topic, and removes them when that topic is deleted.
+ *
+ * Jobs are stored under the queue's name, together with a marker that holds the topic id. Invariant: the marker is written before the first
+ * job and removed after the last, and nothing is added while jobs of a deleted topic are left. Jobs without a marker were stored by release
+ * 0.2.0, and belong to the topic that has their name.
+ *
+ * Below feature level 3 a coordinator of release 0.2.0 may have added jobs for a new topic without changing the marker. So the marker also
+ * holds the last term that has maintained it, and condemns the jobs only if no other term lies in between.
+ */
+import { StratalogError } from '@stratalog/proto'
+import type { DueJob } from '../../coordinator/group-record-store.ts'
+import { TOPIC_MARKER_ID } from './delayed-job-ids.ts'
+import type { DelayedJobTable, RemovedJob } from './delayed-job-table.ts'
+import { DUE_MS_MAX, ID_ONLY } from './job-times.ts'
+import type { TopicView } from './topic-view.ts'
+
+interface Marker {
+  readonly topicId: string
+  /** Null = written at a feature level at which every coordinator maintains it. */
+  readonly epoch: number | null
+}
+
+const REMOVED_COUNT_MAX = 2000
+
+export class TopicBinding {
+  readonly #table: DelayedJobTable
+  readonly #topics: TopicView
+  readonly #isAlwaysMaintained: () => boolean
+  /** Null while nothing is stored; undefined until that is known. */
+  #topicId: string | null | undefined
+
+  /** @param isAlwaysMaintained whether the feature level rules out coordinators of release 0.2.0. */
+  constructor(table: DelayedJobTable, topics: TopicView, isAlwaysMaintained: () => boolean) {
+    this.#table = table
+    this.#topics = topics
+    this.#isAlwaysMaintained = isAlwaysMaintained
+  }
+
+  /** The id of the existing topic to which the jobs belong; null if there is none, or if that is not known yet. */
+  get topicId(): string | null {
+    const topicId = this.#topics.topicIdOf(this.#table.queue)
+    return topicId === this.#topicId ? topicId : null
+  }
+
+  get isEmpty(): boolean {
+    return this.#topicId === null
+  }
+
+  /** Whether {@link refresh} has nothing to do. */
+  get isCurrent(): boolean {
+    return this.isEmpty || this.topicId !== null
+  }
+
+  /** Removes the jobs of a deleted topic. Must run as a step. Errors: those of the coordinator and of the controller. */
+  async refresh(): Promise<void> {
+    if (this.isCurrent) return
+    const { queue, active } = this.#table
+    this.#topicId = undefined
+    await this.#table.whenCurrent()
+    if (!(await active.store.hasDelayedJobs(queue))) {
+      this.#topicId = null
+      return
+    }
+    const marker = markerOf(await this.#table.find(TOPIC_MARKER_ID))
+    if (marker?.topicId !== this.#topics.topicIdOf(queue)) await this.#topics.catchUp()
+    const topicId = this.#topics.topicIdOf(queue)
+    const isReliable = marker !== null && (marker.epoch === null || active.epoch <= marker.epoch + 1)
+    if (topicId === null || (isReliable && marker.topicId !== topicId)) {
+      // If this term ends first, the next one must not adopt what is left.
+      await this.#mark('')
+      await this.#removeAll()
+      this.#topicId = null
+      return
+    }
+    if (marker?.topicId !== topicId || marker.epoch !== null) await this.#mark(topicId)
+    this.#topicId = topicId
+  }
+
+  /** Prepares for adding jobs. Must run as a step. Errors: UNKNOWN_TOPIC_OR_PARTITION; as {@link refresh}. */
+  async bind(): Promise<void> {
+    const { queue } = this.#table
+    if (this.#topics.topicIdOf(queue) === null) await this.#topics.catchUp()
+    await this.refresh()
+    if (!this.isEmpty) return
+    const topicId = this.#topics.topicIdOf(queue)
+    if (topicId === null) {
+      throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `the queue ${queue} does not exist`, { topic: queue })
+    }
+    this.#topicId = undefined
+    await this.#mark(topicId)
+    this.#topicId = topicId
+  }
+
+  async #mark(topicId: string): Promise<void> {
+    const marker: Marker = { topicId, epoch: this.#isAlwaysMaintained() ? null : this.#table.active.epoch }
+    await this.#table.save({ added: [this.#markerJob(Buffer.from(JSON.stringify(marker)))] })
+  }
+
+  #markerJob(value: Buffer | null): DueJob {
+    return { groupId: this.#table.queue, jobId: TOPIC_MARKER_ID, dueMs: DUE_MS_MAX, value: { ...ID_ONLY, value } }
+  }
+
+  async #removeAll(): Promise<void> {
+    const { queue, active } = this.#table
+    for (let afterId = ''; ; ) {
+      const removed: RemovedJob[] = []
+      for await (const { isPut, isSchedule: _, ...job } of active.store.delayedEntries(queue, afterId)) {
+        if (job.jobId !== TOPIC_MARKER_ID) removed.push({ ...job, value: { isPut } })
+        if (removed.length === REMOVED_COUNT_MAX) break
+      }
+      if (removed.length === 0) break
+      await this.#table.save({ removed })
+      afterId = removed.at(-1)!.jobId
+    }
+    await this.#table.save({ removed: [this.#markerJob(null)], dispatch: null })
+  }
+}
+
+function markerOf(job: DueJob | null): Marker | null {
+  return job?.value.isPut && job.value.value !== null ? (JSON.parse(job.value.value.toString()) as Marker) : null
+}

@@ -1,0 +1,61 @@
+/**
+ * The ids under which a queue's delayed jobs are stored. Ids that begin with NUL belong to the broker:
+ *
+ * | Id | Stored under it |
+ * |---|---|
+ * | `\0now/ID` | a job that was put with ID and no time, and then its id; so a schedule with the same ID is left alone |
+ * | `\0redrive/...` | a redriven dead letter, and then its id |
+ * | `\0request/ID`, `\0import/ID` | a marker that makes a request safe to repeat |
+ * | `\0topic` | a marker with the id of the topic to which the jobs belong |
+ *
+ * Markers have the form of an enqueued job's id, so that release 0.2.0 keeps them until they expire and never enqueues them.
+ */
+
+const RESERVED = '\0'
+const IMMEDIATE = '\0now/'
+const REQUEST = '\0request/'
+const IMPORT = '\0import/'
+const SEQUENCE_DIGITS = 14
+
+export const TOPIC_MARKER_ID = '\0topic'
+/** Of the random part of a generated id. */
+export const ID_SUFFIX_BYTES = 9
+
+export function isReservedId(jobId: string): boolean {
+  return jobId.startsWith(RESERVED)
+}
+
+export function isMarkerId(storedId: string): boolean {
+  return storedId === TOPIC_MARKER_ID || storedId.startsWith(REQUEST) || storedId.startsWith(IMPORT)
+}
+
+export function immediateId(jobId: string): string {
+  return IMMEDIATE + jobId
+}
+
+export function requestMarkerId(requestId: string): string {
+  return REQUEST + requestId
+}
+
+export function importMarkerId(importId: string): string {
+  return IMPORT + importId
+}
+
+export function redriveId(letterId: string): string {
+  return `${RESERVED}redrive/${letterId}`
+}
+
+/** The id by which clients know a stored job; null for the broker's own. */
+export function publicId(storedId: string): string | null {
+  const jobId = storedId.startsWith(IMMEDIATE) ? storedId.slice(IMMEDIATE.length) : storedId
+  return isReservedId(jobId) ? null : jobId
+}
+
+/**
+ * An id in the form of a UUID. Ids sort by their sequence, which keeps their jobs in order below feature level 3 too.
+ * @param suffix {@link ID_SUFFIX_BYTES} random bytes in hexadecimal.
+ */
+export function generatedId(sequence: number, suffix: string): string {
+  const digits = sequence.toString(16).padStart(SEQUENCE_DIGITS, '0') + suffix
+  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}

@@ -1,0 +1,218 @@
+/**
+ * Stores the jobs of put requests, in the order in which the requests arrive.
+ *
+ * Each job gets a sequence number, which orders jobs with the same due time. Sequence numbers follow the clock, in microseconds, so that
+ * they also grow across coordinators and restored backups.
+ *
+ * A request with an id is stored together with a marker. A repeat finds the marker, stores nothing and returns the same job ids.
+ */
+import { randomBytes } from 'node:crypto'
+import { withResolvers } from '@stratalog/proto'
+import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
+import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { TopicBinding } from './delayed-job-binding.ts'
+import { assertStorable, storedBytes } from './delayed-job-check.ts'
+import { generatedId, ID_SUFFIX_BYTES, immediateId, requestMarkerId } from './delayed-job-ids.ts'
+import { JobPlan } from './delayed-job-plan.ts'
+import type { DelayedJobTable } from './delayed-job-table.ts'
+import { ID_KEPT_MS, ID_ONLY } from './job-times.ts'
+import type { TopicView } from './topic-view.ts'
+
+export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
+  /** ms since 1970. */
+  readonly dueMs: number
+  /** Set if `dueMs` was computed from a delay. The coordinator computes it again, so that only its clock orders the jobs. */
+  readonly delayMs?: number
+  /** Null = a generated one. */
+  readonly jobId: string | null
+  /** Whether it is dropped if a job with its id was put recently. */
+  readonly unlessPut: boolean
+}
+
+export interface AddedJobs {
+  readonly ids: readonly string[]
+  /** Whether a job that is due is not in the queue yet. */
+  readonly isPending: boolean
+}
+
+export interface JobIntakeOptions {
+  readonly table: DelayedJobTable
+  readonly binding: TopicBinding
+  readonly topics: Pick<TopicView, 'tryCatchUp'>
+  readonly clock: Pick<Clock, 'nowMs'>
+  /** Whether the feature level allows storing sequence numbers. */
+  readonly storesSequences: () => boolean
+  /** Runs a task while no job is enqueued or removed. */
+  readonly step: (task: () => Promise<void>) => Promise<void>
+}
+
+interface PutRequest {
+  readonly jobs: readonly NewDelayedJob[]
+  /** Null if the request needs no marker. */
+  readonly markerId: string | null
+  readonly bytes: number
+  readonly resolve: (added: Promise<AddedJobs>) => void
+  readonly reject: (error: unknown) => void
+}
+
+/** What the generated ids of a request derive from. */
+interface IdSeed {
+  readonly sequence: number
+  readonly suffix: string
+}
+
+/** How long a request waits for its due jobs to be enqueued. */
+const PUT_WAIT_MS = 5000
+/** Requests are saved together up to this size. */
+const BATCH_BYTES_MAX = 1024 * 1024
+const SEQUENCES_PER_MS = 1000
+
+export class JobIntake {
+  readonly #options: JobIntakeOptions
+  readonly #waiting: PutRequest[] = []
+  /** Markers that the store may not have applied yet. */
+  readonly #unapplied = new Set<string>()
+  #isDraining = false
+  #nextSequence = 1
+
+  constructor(options: JobIntakeOptions) {
+    this.#options = options
+  }
+
+  get isIdle(): boolean {
+    return !this.#isDraining
+  }
+
+  /**
+   * Resolves when the jobs are committed and those that are due are in the queue, or pending.
+   * Errors: MESSAGE_TOO_LARGE, UNKNOWN_TOPIC_OR_PARTITION; those of {@link DelayedJobTable.save}.
+   * @param requestId empty = none.
+   */
+  async add(jobs: readonly NewDelayedJob[], requestId: string): Promise<AddedJobs> {
+    if (jobs.length === 0) return { ids: [], isPending: false }
+    for (const job of jobs) assertStorable(this.#options.table.queue, job)
+    const { promise, resolve, reject } = withResolvers<AddedJobs>()
+    const isDeduplicated = jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
+    const markerId = requestId === '' || isDeduplicated ? null : requestMarkerId(requestId)
+    const bytes = jobs.reduce((sum, job) => sum + storedBytes(job), 0)
+    this.#waiting.push({ jobs, markerId, bytes, resolve, reject })
+    if (!this.#isDraining) void this.#drain()
+    return await promise
+  }
+
+  async #drain(): Promise<void> {
+    this.#isDraining = true
+    while (this.#waiting.length > 0) {
+      const requests = this.#takeBatch()
+      await this.#admit(requests).catch((error: unknown) => {
+        for (const { reject } of requests) reject(error)
+      })
+    }
+    this.#isDraining = false
+  }
+
+  #takeBatch(): readonly PutRequest[] {
+    let bytes = 0
+    const end = this.#waiting.findIndex((request, index) => {
+      bytes += request.bytes
+      return index > 0 && bytes > BATCH_BYTES_MAX
+    })
+    return this.#waiting.splice(0, end === -1 ? this.#waiting.length : end)
+  }
+
+  async #admit(requests: readonly PutRequest[]): Promise<void> {
+    const { binding, topics, step } = this.#options
+    // The topic may have been re-created through another broker a moment ago, and jobs that are stored for the old one would be removed.
+    await topics.tryCatchUp()
+    if ((await this.#areIndependent(requests)) && binding.topicId !== null) {
+      // The requests report a failure, and the next batch need not wait for this commit.
+      this.#store(requests, new Map()).catch(() => undefined)
+      return
+    }
+    await step(async () => {
+      await binding.bind()
+      await this.#store(requests, await this.#storedJobsOf(requests))
+    })
+  }
+
+  /** Whether no stored job can be affected: all ids are generated, and no request is a repeat. */
+  async #areIndependent(requests: readonly PutRequest[]): Promise<boolean> {
+    if (requests.some(({ jobs }) => jobs.some(({ jobId }) => jobId !== null))) return false
+    const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
+    return !markerIds.some((markerId) => this.#unapplied.has(markerId)) && (await this.#findAll(markerIds)).length === 0
+  }
+
+  async #storedJobsOf(requests: readonly PutRequest[]): Promise<ReadonlyMap<string, DueJob>> {
+    await this.#options.table.whenCurrent()
+    const markers = await this.#findAll(requests.flatMap(({ markerId }) => markerId ?? []))
+    const ids = requests.flatMap(({ jobs, markerId }) => {
+      const marker = markers.find(({ jobId }) => jobId === markerId)
+      return marker === undefined ? jobs.flatMap(({ jobId }) => jobId ?? []) : idsOf(jobs, seedOf(marker))
+    })
+    const jobs = await this.#findAll([...ids, ...ids.map(immediateId)])
+    return new Map([...markers, ...jobs].map((job) => [job.jobId, job]))
+  }
+
+  async #findAll(ids: readonly string[]): Promise<readonly DueJob[]> {
+    const found = await Promise.all([...new Set(ids)].map((jobId) => this.#options.table.find(jobId)))
+    return found.filter((job) => job !== null)
+  }
+
+  /** Begins the save before it returns. */
+  async #store(requests: readonly PutRequest[], stored: ReadonlyMap<string, DueJob>): Promise<void> {
+    const { table, clock } = this.#options
+    const nowMs = clock.nowMs()
+    const plan = new JobPlan(stored, nowMs)
+    const idLists = requests.map((request) => this.#plan(plan, request, nowMs))
+    const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
+    for (const markerId of markerIds) this.#unapplied.add(markerId)
+    const saved = table.save(plan.change)
+    for (const [index, ids] of idLists.entries()) {
+      const overdue = ids.flatMap((jobId) => plan.overdue(jobId))
+      const enqueued = table.whenRemoved(overdue, PUT_WAIT_MS)
+      requests[index]!.resolve(saved.then(async () => ({ ids, isPending: !(await enqueued) })))
+    }
+    const forget = (): void => {
+      for (const markerId of markerIds) this.#unapplied.delete(markerId)
+    }
+    table.whenCurrent().then(forget, forget)
+    await saved
+  }
+
+  /** @returns the ids of the request's jobs. */
+  #plan(plan: JobPlan, { jobs, markerId }: PutRequest, nowMs: number): readonly string[] {
+    const marker = markerId === null ? null : plan.find(markerId)
+    if (marker !== null) return idsOf(jobs, seedOf(marker))
+    const groupId = this.#options.table.queue
+    const storesSequences = this.#options.storesSequences()
+    const sequence = Math.max(this.#nextSequence, nowMs * SEQUENCES_PER_MS)
+    this.#nextSequence = sequence + jobs.length
+    const seed: IdSeed = { sequence, suffix: randomBytes(ID_SUFFIX_BYTES).toString('hex') }
+    const ids = idsOf(jobs, seed)
+    for (const [index, { jobId, dueMs, delayMs, unlessPut, ...content }] of jobs.entries()) {
+      const job = {
+        groupId,
+        jobId: ids[index]!,
+        dueMs: delayMs === undefined || content.cron !== '' ? dueMs : nowMs + delayMs,
+        ...(storesSequences && { sequence: sequence + index }),
+        value: { ...content, keepsId: jobId !== null, isPut: false },
+      }
+      if (jobId === null) plan.set(job)
+      else plan.put(job, { unlessPut, isRelative: delayMs !== undefined })
+    }
+    if (markerId !== null) {
+      const value = { ...ID_ONLY, value: Buffer.from(JSON.stringify(seed)) }
+      plan.set({ groupId, jobId: markerId, dueMs: nowMs + ID_KEPT_MS, value })
+    }
+    return ids
+  }
+}
+
+function seedOf(marker: DueJob): IdSeed {
+  return JSON.parse(String(marker.value.value)) as IdSeed
+}
+
+function idsOf(jobs: readonly NewDelayedJob[], { sequence, suffix }: IdSeed): readonly string[] {
+  return jobs.map(({ jobId }, index) => jobId ?? generatedId(sequence + index, suffix))
+}

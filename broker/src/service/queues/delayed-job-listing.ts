@@ -1,0 +1,75 @@
+/** Finds and lists a queue's delayed jobs and schedules as clients see them. Changes nothing. */
+import type { DueJob } from '../../coordinator/group-record-store.ts'
+import { type JobRecord, storedBytes } from './delayed-job-check.ts'
+import { immediateId, publicId } from './delayed-job-ids.ts'
+import type { DelayedJobTable } from './delayed-job-table.ts'
+import { isSchedule, type RunTimes } from './job-times.ts'
+
+export interface DelayedJobStatus extends JobRecord, RunTimes {
+  readonly jobId: string
+  /** Its next run, ms since 1970. */
+  readonly dueMs: number
+  readonly priority: number
+  /** The user whose permissions the runs of a schedule use; empty = none. */
+  readonly owner: string
+}
+
+export interface DelayedJobQuery {
+  /** True = schedules; false = jobs that run once. */
+  readonly schedules: boolean
+  readonly count: number
+  /** A page ends with the job that takes it to this size. */
+  readonly bytesMax: number
+  /** Empty for the first page. */
+  readonly afterId: string
+}
+
+export interface DelayedJobList {
+  /** By id. There may be fewer than requested, or none, although more follow. */
+  readonly jobs: readonly DelayedJobStatus[]
+  /** Empty on the last page. */
+  readonly afterId: string
+}
+
+/** Bounds the work for one page: each index entry costs 1, and reading a job costs more. */
+const COST_MAX = 200_000
+const READ_COST = 20
+
+/** The stored job that `cancel` and `find` mean by an id; null if it is in the queue already, or unknown. */
+export async function findWaiting(table: DelayedJobTable, jobId: string): Promise<DueJob | null> {
+  if (publicId(jobId) !== jobId) return null
+  await table.whenCurrent()
+  for (const storedId of [jobId, immediateId(jobId)]) {
+    const job = await table.find(storedId)
+    if (job !== null && !job.value.isPut) return job
+  }
+  return null
+}
+
+export async function listWaiting(table: DelayedJobTable, query: DelayedJobQuery): Promise<DelayedJobList> {
+  const { schedules, count, bytesMax } = query
+  await table.whenCurrent()
+  const jobs: DelayedJobStatus[] = []
+  let afterId = query.afterId
+  let bytes = 0
+  let cost = 0
+  for await (const entry of table.active.store.delayedEntries(table.queue, afterId)) {
+    const jobId = publicId(entry.jobId)
+    const mayMatch = jobId !== null && !entry.isPut && entry.isSchedule !== !schedules
+    const job = mayMatch ? await table.find(entry.jobId) : null
+    if (jobId !== null && job !== null && !job.value.isPut && isSchedule(job.value) === schedules) {
+      if (jobs.length >= count || bytes >= bytesMax) return { jobs, afterId }
+      jobs.push(statusOf(jobId, job))
+      bytes += storedBytes(job.value)
+    }
+    afterId = entry.jobId
+    cost += mayMatch ? READ_COST : 1
+    if (cost >= COST_MAX) return { jobs, afterId }
+  }
+  return { jobs, afterId: '' }
+}
+
+export function statusOf(jobId: string, { dueMs, value: job }: DueJob): DelayedJobStatus {
+  const { everyMs, cron, timeZone, priority, key, value, headers, owner } = job
+  return { jobId, dueMs, everyMs, cron, timeZone, priority, key, value, headers, owner: owner?.user ?? '' }
+}

@@ -1,0 +1,177 @@
+/** Delayed jobs as protobuf messages, and the requests about them that brokers forward to a queue's coordinator. */
+import * as v from '@badrap/valita'
+import { StratalogError, stratalog } from '@stratalog/proto'
+import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
+import { isUnknownRequest, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
+import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
+import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delayed-job-listing.ts'
+import type { DelayedJobs } from './delayed-jobs.ts'
+import { isSchedule } from './job-times.ts'
+import { bufferOf, bytesOf } from './queue-messages.ts'
+
+const v1 = stratalog.v1
+
+export interface DelayRequest {
+  readonly queue: string
+  readonly jobs: readonly NewDelayedJob[]
+  /** Empty = none. */
+  readonly requestId: string
+}
+
+interface JobName {
+  readonly queue: string
+  readonly jobId: string
+}
+
+type JobMessage = stratalog.v1.DelayedJob.$Properties
+type StatusMessage = stratalog.v1.DelayedJobStatus.$Properties
+type Coordinators = Pick<CoordinatorRequests, 'ask'>
+
+const TIMEOUT_MS = 10_000
+
+/** Release 0.2.0 sends and reads only the list of ids as the response. */
+const DELAY_JOBS: PeerRequestType<DelayRequest & { readonly readsPending: boolean }, AddedJobs | readonly string[]> = {
+  kind: 'delay-jobs',
+  timeoutMs: TIMEOUT_MS,
+  request: {
+    encode: ({ queue, jobs, requestId, readsPending }) => {
+      const writer = v1.DelayJobsRequest.encode({ queue, jobs: jobs.map(jobMessage), requestId })
+      v1.ForwardedSchedules.encode({ owner: jobs.find(isSchedule)?.owner ?? null }, writer)
+      const isRelative = jobs.map(({ delayMs }) => delayMs !== undefined)
+      return bytesOf(v1.ForwardedDelays.encode({ isRelative, readsPending }, writer))
+    },
+    decode: (bytes) => {
+      const { queue, jobs, requestId } = v1.DelayJobsRequest.decode(bytes)
+      const owner = ownerField(v1.ForwardedSchedules.decode(bytes).owner)
+      const { isRelative, readsPending } = v1.ForwardedDelays.decode(bytes)
+      const decoded = jobs.map((message, index) => {
+        const job = { ...delayedJobOf(message, 0), ...(isRelative[index] && { delayMs: message.delayMs ?? 0 }) }
+        return isSchedule(job) ? { ...job, ...owner } : job
+      })
+      return { queue, jobs: decoded, requestId, readsPending }
+    },
+  },
+  answer: jsonBody<AddedJobs | readonly string[]>(
+    v.union(v.array(v.string()), v.object({ ids: v.array(v.string()), isPending: v.boolean() })),
+  ),
+}
+
+const JOB_NAME: PeerRequestType<JobName, unknown>['request'] = {
+  encode: ({ queue, jobId }) => bytesOf(v1.CancelJobRequest.encode({ queue, id: jobId })),
+  decode: (bytes) => {
+    const { queue, id } = v1.CancelJobRequest.decode(bytes)
+    return { queue, jobId: id }
+  },
+}
+
+export const CANCEL_JOB: PeerRequestType<JobName, boolean> = {
+  kind: 'cancel-job',
+  timeoutMs: TIMEOUT_MS,
+  request: JOB_NAME,
+  answer: jsonBody(v.boolean()),
+}
+
+export const FIND_DELAYED_JOB: PeerRequestType<JobName, DelayedJobStatus | null> = {
+  kind: 'find-delayed-job',
+  timeoutMs: TIMEOUT_MS,
+  request: JOB_NAME,
+  answer: {
+    encode: (status) => bytesOf(v1.GetJobResponse.encode({ delayed: status && delayedStatusMessage(status) })),
+    decode: (bytes) => {
+      const { delayed } = v1.GetJobResponse.decode(bytes)
+      return delayed ? statusOfMessage(delayed) : null
+    },
+  },
+}
+
+export const LIST_DELAYED_JOBS: PeerRequestType<DelayedJobQuery & { readonly queue: string }, DelayedJobList> = {
+  kind: 'list-delayed-jobs',
+  timeoutMs: TIMEOUT_MS,
+  request: jsonBody(
+    v.object({
+      queue: v.string(),
+      schedules: v.boolean(),
+      count: v.number(),
+      bytesMax: v.number(),
+      afterId: v.string(),
+    }),
+  ),
+  answer: {
+    encode: ({ jobs, afterId }) =>
+      bytesOf(v1.ListDelayedJobsResponse.encode({ jobs: jobs.map(delayedStatusMessage), nextPageToken: afterId })),
+    decode: (bytes) => {
+      const { jobs, nextPageToken } = v1.ListDelayedJobsResponse.decode(bytes)
+      return { jobs: jobs.map(statusOfMessage), afterId: nextPageToken }
+    },
+  },
+}
+
+export function serveDelayedJobs(requests: Pick<PeerRequests, 'serve'>, delayed: DelayedJobs): void {
+  requests.serve(DELAY_JOBS, async ({ queue, jobs, requestId, readsPending }) => {
+    const added = await delayed.add(queue, jobs, requestId)
+    return readsPending ? added : added.ids
+  })
+  requests.serve(CANCEL_JOB, ({ queue, jobId }) => delayed.cancel(queue, jobId))
+  requests.serve(FIND_DELAYED_JOB, ({ queue, jobId }) => delayed.find(queue, jobId))
+  requests.serve(LIST_DELAYED_JOBS, ({ queue, ...query }) => delayed.list(queue, query))
+}
+
+/** Errors: those of {@link CoordinatorRequests.ask} and {@link DelayedJobs.add}. */
+export async function delayJobs(
+  coordinators: Coordinators,
+  request: DelayRequest,
+  isRepeatable: boolean,
+): Promise<AddedJobs> {
+  const added = await coordinators.ask(request.queue, DELAY_JOBS, { ...request, readsPending: true }, { isRepeatable })
+  return 'ids' in added ? added : { ids: added, isPending: false }
+}
+
+/** For a request that release 0.2.0 does not know. Errors: INVALID_REQUEST with the metadata `unsupported` if the coordinator runs it. */
+export async function askUpgraded<Request, Response>(
+  coordinators: Coordinators,
+  groupId: string,
+  type: PeerRequestType<Request, Response>,
+  request: Request,
+): Promise<Response> {
+  try {
+    return await coordinators.ask(groupId, type, request)
+  } catch (error) {
+    if (!isUnknownRequest(error, type)) throw error
+    const text = `the coordinator of ${groupId} runs a release before 0.3.0, which does not support this request`
+    const hint = 'Finish the rolling upgrade, then try again.'
+    throw new StratalogError('INVALID_REQUEST', text, { hint, metadata: { unsupported: 'true' } })
+  }
+}
+
+/** @param nowMs the date from which the delay counts. */
+export function delayedJobOf(message: JobMessage, nowMs: number): NewDelayedJob {
+  const { id, delayMs, atMs, everyMs, cron, timeZone, priority, unlessPut } = v1.DelayedJob.create(message)
+  return {
+    jobId: id || null,
+    ...(atMs === 0 ? { dueMs: nowMs + delayMs, delayMs } : { dueMs: atMs }),
+    everyMs,
+    cron,
+    timeZone,
+    priority,
+    unlessPut,
+    key: bufferOf(message.key),
+    value: bufferOf(message.value),
+    headers: (message.headers ?? []).map((header) => ({ key: header.key ?? '', value: bufferOf(header.value) })),
+  }
+}
+
+export function delayedStatusMessage({ owner, ...job }: DelayedJobStatus): StatusMessage {
+  return { job: jobMessage({ ...job, unlessPut: false }), owner }
+}
+
+function statusOfMessage({ job, owner }: StatusMessage): DelayedJobStatus {
+  const { jobId, dueMs, everyMs, cron, timeZone, priority, key, value, headers } = delayedJobOf(job ?? {}, 0)
+  return { jobId: jobId ?? '', dueMs, everyMs, cron, timeZone, priority, key, value, headers, owner: owner ?? '' }
+}
+
+function jobMessage({ jobId, dueMs, delayMs = 0, ...job }: NewDelayedJob): JobMessage {
+  const { everyMs, cron, timeZone, priority, unlessPut, key, value } = job
+  const headers = job.headers.map((header) => ({ key: header.key, value: header.value }))
+  return { id: jobId ?? '', atMs: dueMs, delayMs, everyMs, cron, timeZone, priority, unlessPut, key, value, headers }
+}

@@ -1,0 +1,95 @@
+/** Decides what new jobs do to the stored jobs with their ids: deduplication, replacement, and schedules that are declared again. */
+import { isDeepStrictEqual } from 'node:util'
+import type { DueJob } from '../../coordinator/group-record-store.ts'
+import { immediateId } from './delayed-job-ids.ts'
+import type { Change } from './delayed-job-table.ts'
+import { isSchedule, nextRunMs } from './job-times.ts'
+
+export interface PutRules {
+  /** Whether the job is dropped if one with its id was put recently. */
+  readonly unlessPut: boolean
+  /** Whether its due time was given as a delay instead of a date. */
+  readonly isRelative: boolean
+}
+
+export class JobPlan {
+  readonly #stored: ReadonlyMap<string, DueJob>
+  readonly #nowMs: number
+  /** Null = removed. */
+  readonly #changed = new Map<string, DueJob | null>()
+
+  /** @param stored every stored job with the id of a new job, or with its {@link immediateId}. */
+  constructor(stored: ReadonlyMap<string, DueJob>, nowMs: number) {
+    this.#stored = stored
+    this.#nowMs = nowMs
+  }
+
+  get change(): Change {
+    return {
+      removed: [...this.#changed.keys()].flatMap((jobId) => this.#stored.get(jobId) ?? []),
+      added: [...this.#changed.values()].filter((job) => job !== null),
+    }
+  }
+
+  /** The job with this stored id, once the change is saved. */
+  find(storedId: string): DueJob | null {
+    const changed = this.#changed.get(storedId)
+    return changed === undefined ? (this.#stored.get(storedId) ?? null) : changed
+  }
+
+  /** The jobs with this id that are due and not in the queue yet. */
+  overdue(jobId: string): readonly DueJob[] {
+    return this.#withId(jobId).filter(({ dueMs, value }) => !value.isPut && dueMs <= this.#nowMs)
+  }
+
+  /** Stores a job or a marker, whatever has its id. */
+  set(job: DueJob): void {
+    this.#changed.set(job.jobId, job)
+  }
+
+  put(job: DueJob, { unlessPut, isRelative }: PutRules): void {
+    if (unlessPut && this.#withId(job.jobId).some((other) => this.#isRecent(other))) return
+    const former = this.find(job.jobId)
+    if (unlessPut && job.dueMs <= this.#nowMs && !isSchedule(job.value)) {
+      // A coordinator of release 0.2.0 finds an id only under its own name, so that is preferred while jobs have no sequence numbers.
+      const keepsName = job.sequence === undefined && (former === null || former.value.isPut)
+      this.set(keepsName ? job : { ...job, jobId: immediateId(job.jobId) })
+    } else if (former !== null && isSchedule(former.value) && isSchedule(job.value)) {
+      const dueMs = redeclaredRunMs(former, job, isRelative, this.#nowMs)
+      if (dueMs !== former.dueMs || !isDeepStrictEqual(former.value, job.value)) this.set({ ...job, dueMs })
+    } else {
+      if (former?.value.isPut) this.#keepId(former)
+      this.set(job)
+    }
+  }
+
+  #withId(jobId: string): readonly DueJob[] {
+    return [this.find(jobId), this.find(immediateId(jobId))].filter((job) => job !== null)
+  }
+
+  /** Whether the job was enqueued in the deduplication window, or is about to be. */
+  #isRecent({ dueMs, value }: DueJob): boolean {
+    return value.isPut ? dueMs > this.#nowMs : dueMs <= this.#nowMs && !isSchedule(value)
+  }
+
+  /** An enqueued job's id still deduplicates after a job for later has taken its name. */
+  #keepId(enqueued: DueJob): void {
+    const jobId = immediateId(enqueued.jobId)
+    const other = this.find(jobId)
+    if (other === null || (other.value.isPut && other.dueMs < enqueued.dueMs)) this.set({ ...enqueued, jobId })
+  }
+}
+
+/** The next run of a schedule that replaces `former`. The declaration itself never causes or skips a run. */
+function redeclaredRunMs(former: DueJob, { dueMs, value }: DueJob, isRelative: boolean, nowMs: number): number {
+  if (former.dueMs <= nowMs) return former.dueMs
+  const { everyMs, cron, timeZone } = former.value
+  const hasSameTimes = everyMs === value.everyMs && cron === value.cron && timeZone === value.timeZone
+  // A delay counts from the first declaration.
+  if (hasSameTimes && isRelative) return former.dueMs
+  if (dueMs > nowMs) return dueMs
+  if (!isRelative || value.everyMs === 0) return nextRunMs(value, dueMs, nowMs) ?? former.dueMs
+  if (everyMs === 0) return nowMs + value.everyMs
+  const lastRunMs = Math.min(nowMs, former.dueMs - everyMs)
+  return Math.max(nowMs, lastRunMs + value.everyMs)
+}

@@ -1,0 +1,213 @@
+/**
+ * Moves due jobs into their queue, each exactly once.
+ *
+ * ```
+ *  due ─► dispatch saved (which jobs, producer, sequence) ─► batch in the queue ─► jobs and dispatch removed
+ * ```
+ * While more is due, the last save for one batch is also the first for the next. A new coordinator repeats the dispatch that it finds, and
+ * the queue's partition recognizes the producer's sequence. Every method must run as a step of the DelayedQueue.
+ */
+import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
+import type { ProducerIdentity } from '../../controller/controller-client.ts'
+import type { JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
+import type { DueJob } from '../../coordinator/group-record-store.ts'
+import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import type { BatchAppend } from './batch-append.ts'
+import { type JobBatch, nextBatch, withPriority, withPutId } from './delayed-job-batch.ts'
+import type { TopicBinding } from './delayed-job-binding.ts'
+import { buildJobBatch, storedBytes } from './delayed-job-check.ts'
+import type { Change, DelayedJobTable } from './delayed-job-table.ts'
+import { ID_KEPT_MS, ID_ONLY, nextRunMs } from './job-times.ts'
+import type { ScheduleOwners } from './schedule-owners.ts'
+import type { TopicView } from './topic-view.ts'
+
+export interface JobSenderOptions {
+  readonly topicView: TopicView
+  readonly appender: Pick<BatchAppend, 'append'>
+  readonly newProducer: () => Promise<ProducerIdentity>
+  /** Writes jobs that the queue rejects, such as those that are too large for it, to its dead letters. */
+  readonly giveUp: (queue: string, jobs: readonly DueJob[], error: StratalogError) => Promise<void>
+  readonly scheduleOwners: Pick<ScheduleOwners, 'mayRun' | 'charge'>
+  readonly clock: Clock
+}
+
+export const RETRY_MS = 200
+const DUE_COUNT_MAX = 2000
+/** The batch was not written, and would not be with this producer: another one writes it. */
+const OTHER_PRODUCER: ReadonlySet<ErrorName> = new Set([
+  'INVALID_PRODUCER_EPOCH',
+  'OUT_OF_ORDER_SEQUENCE_NUMBER',
+] as const)
+const NO_CHANGE: Change = {}
+
+export class JobSender {
+  readonly #table: DelayedJobTable
+  readonly #binding: TopicBinding
+  readonly #options: JobSenderOptions
+  /** With their next sequences, by topic id and partition. */
+  readonly #producers = new Map<string, Pick<JobDispatch, 'producerId' | 'sequence'>>()
+  /** Falls to 1 when the queue rejects a batch, to find the job that is at fault. */
+  #countMax = DUE_COUNT_MAX
+  #lastBatch = { partition: -1, timestampMs: -1 }
+
+  constructor(table: DelayedJobTable, binding: TopicBinding, options: JobSenderOptions) {
+    this.#table = table
+    this.#binding = binding
+    this.#options = options
+  }
+
+  /** Repeats the dispatch that a former coordinator, or a failure, has left. */
+  async recover(): Promise<void> {
+    const table = this.#table
+    await table.whenCurrent()
+    const dispatch = await table.active.store.dispatch(table.queue)
+    if (dispatch === null) return
+    const found = await Promise.all(dispatch.jobIds.map((jobId) => table.find(jobId)))
+    const jobs = found.filter((job) => job !== null)
+    await table.save(await this.#send(dispatch, jobs, true))
+  }
+
+  /** Sends batch after batch until nothing more is due, or `shouldYield` returns true. */
+  async sendDue(shouldYield: () => boolean): Promise<void> {
+    let change = NO_CHANGE
+    do change = await this.#sendNext(change)
+    while (this.#table.nextDueMs <= this.#options.clock.nowMs() && this.#binding.isCurrent && !shouldYield())
+    await this.#table.save(change)
+  }
+
+  /** @param unsaved what is still to be saved of the last batch. @returns the same for this one. */
+  async #sendNext(unsaved: Change): Promise<Change> {
+    const table = this.#table
+    const { clock, topicView, scheduleOwners } = this.#options
+    const due = await table.due(this.#countMax, unsaved.removed ?? [])
+    const expiredIds = due.filter(({ value }) => value.isPut)
+    const waiting = due.filter(({ value }) => !value.isPut)
+    const change = { ...unsaved, removed: [...(unsaved.removed ?? []), ...expiredIds] }
+    const { topicId } = this.#binding
+    if (waiting.length === 0) return change
+    if (topicId === null) {
+      table.nextDueMs = clock.nowMs() + RETRY_MS
+      return change
+    }
+    const denied = waiting.filter(({ value }) => !scheduleOwners.mayRun(table.queue, value))
+    if (denied.length > 0) return await this.#skip(change, denied)
+    const batch = nextBatch(waiting, topicView.layoutOf(table.queue))
+    if (batch.jobs.length < waiting.length) table.nextDueMs = clock.nowMs()
+    return await this.#dispatch(change, topicId, batch)
+  }
+
+  /** Advances schedules to their next run without writing a job. */
+  async #skip(unsaved: Change, jobs: readonly DueJob[]): Promise<Change> {
+    await this.#table.save(unsaved)
+    await this.#table.save(this.#afterRun(jobs))
+    this.#table.nextDueMs = this.#options.clock.nowMs()
+    return NO_CHANGE
+  }
+
+  /** Removes jobs that have run. A schedule whose owner is over its quota omits the runs until the owner is within it again. */
+  #afterRun(jobs: readonly DueJob[]): Change {
+    const { clock, scheduleOwners } = this.#options
+    const nowMs = clock.nowMs()
+    const added = jobs.map((job) => nextOf(job, nowMs + scheduleOwners.charge(job.value))).filter((job) => job !== null)
+    const waitingIds = new Set(added.filter(({ value }) => !value.isPut).map(({ jobId }) => jobId))
+    for (const { jobId } of jobs) if (!waitingIds.has(jobId)) this.#table.count.put(jobId)
+    return { removed: jobs, added }
+  }
+
+  async #dispatch(unsaved: Change, topicId: string, { partition, jobs }: JobBatch): Promise<Change> {
+    const target = targetOf({ topicId, partition })
+    let producer = this.#producers.get(target)
+    if (producer === undefined) {
+      producer = { producerId: (await this.#options.newProducer()).producerId, sequence: 0 }
+      this.#producers.set(target, producer)
+    }
+    const dispatch = { topicId, partition, ...producer, jobIds: jobs.map(({ jobId }) => jobId) }
+    await this.#table.save({ ...unsaved, dispatch })
+    return await this.#send(dispatch, jobs, false)
+  }
+
+  /** @param isRepeat whether the jobs may be in the queue already. @returns what is to be saved next. */
+  async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRepeat: boolean): Promise<Change> {
+    const table = this.#table
+    const { clock, giveUp } = this.#options
+    const error = jobs.length === 0 ? null : await this.#append(dispatch, jobs, isRepeat)
+    if (error !== null && (['QUEUE_FULL', 'UNKNOWN_TOPIC_ID'].includes(error.code) || OTHER_PRODUCER.has(error.code))) {
+      if (error.code !== 'QUEUE_FULL') this.#producers.delete(targetOf(dispatch))
+      table.nextDueMs = clock.nowMs() + RETRY_MS
+      return { dispatch: null }
+    }
+    if (error !== null && jobs.length > 1) {
+      this.#countMax = 1
+      table.nextDueMs = 0
+      return { dispatch: null }
+    }
+    this.#countMax = Math.min(DUE_COUNT_MAX, this.#countMax * 2)
+    if (error !== null) {
+      await giveUp(table.queue, jobs, error)
+      await table.save({ ...this.#afterRun(jobs), dispatch: null })
+      return NO_CHANGE
+    }
+    const sequence = (dispatch.sequence + dispatch.jobIds.length) % 2 ** 31
+    this.#producers.set(targetOf(dispatch), { producerId: dispatch.producerId, sequence })
+    return { ...this.#afterRun(jobs), dispatch: null }
+  }
+
+  /** @returns null when the batch is written, now or before; otherwise why it will not be. UNKNOWN_TOPIC_ID = its topic is deleted. */
+  async #append(
+    { topicId, partition, producerId, sequence }: JobDispatch,
+    jobs: readonly DueJob[],
+    isRepeat: boolean,
+  ): Promise<StratalogError | null> {
+    const { appender, clock, topicView } = this.#options
+    const { queue, active } = this.#table
+    const isDeleted = (): boolean => this.#binding.topicId !== topicId
+    if (isDeleted()) return new StratalogError('UNKNOWN_TOPIC_ID')
+    const layout = topicView.layoutOf(queue)
+    const records = jobs.map((job) => withPriority(withPutId(job), layout))
+    const batch = buildJobBatch(records, await this.#timestampFor(partition), producerId, sequence)
+    // The headers that the broker adds must not make a job too large.
+    const extraBytes = jobs.length > 1 ? 0 : Math.max(0, storedBytes(records[0]!) - storedBytes(jobs[0]!.value))
+    for (let mayBeThere = isRepeat; !isDeleted(); ) {
+      try {
+        await appender.append({ topic: queue, topicId, partition, extraBytes }, batch)
+        return null
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        if (error.code === 'DUPLICATE_SEQUENCE_NUMBER') return null
+        if (!isTransient(error) || OTHER_PRODUCER.has(error.code)) return error
+        // An attempt without a response may still be in flight, whatever the response to the next one is.
+        if (error.code === 'QUEUE_FULL' && !mayBeThere) return error
+        if (error.code !== 'QUEUE_FULL') mayBeThere = true
+        await pauseOn(clock, RETRY_MS)
+        // The next coordinator repeats it.
+        if (active.isOver) throw new StratalogError('NOT_COORDINATOR')
+      }
+    }
+    return new StratalogError('UNKNOWN_TOPIC_ID')
+  }
+
+  /** Timestamps order the jobs of a key across partitions, so consecutive batches for different partitions never share one. */
+  async #timestampFor(partition: number): Promise<number> {
+    const { clock } = this.#options
+    const last = this.#lastBatch
+    while (partition !== last.partition && clock.nowMs() === last.timestampMs) await pauseOn(clock, 1)
+    this.#lastBatch = { partition, timestampMs: clock.nowMs() }
+    return this.#lastBatch.timestampMs
+  }
+}
+
+/** The partition's leader may not know a new topic yet. */
+function isTransient({ code, retriable }: StratalogError): boolean {
+  return retriable || code === 'UNKNOWN_TOPIC_ID' || code === 'UNKNOWN_TOPIC_OR_PARTITION'
+}
+
+function targetOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'partition'>): string {
+  return `${topicId}-${partition}`
+}
+
+/** What remains of a job after a run: its next run, or its id for a while. */
+function nextOf({ value, ...job }: DueJob, nowMs: number): DueJob | null {
+  const dueMs = nextRunMs(value, job.dueMs, nowMs)
+  if (dueMs !== null) return { ...job, dueMs, value }
+  return value.keepsId ? { ...job, dueMs: nowMs + ID_KEPT_MS, value: ID_ONLY } : null
+}

@@ -1,0 +1,180 @@
+/**
+ * One queue's stored jobs during one term of its coordinator: writes changes to the groups' log and finds the jobs that are due.
+ *
+ * The store lags behind the log, so queries hide jobs whose removal is committed but not applied.
+ */
+import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
+import type { DelayedJob, DelayedRecord, JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
+import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DelayedJobTime } from '../../coordinator/group-rows.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import { JobCount } from './job-count.ts'
+
+export interface RemovedJob extends DelayedJobTime {
+  readonly value: Pick<DelayedJob, 'isPut'>
+}
+
+/** Committed atomically, removals first. */
+export interface Change {
+  readonly removed?: readonly RemovedJob[]
+  readonly added?: readonly DueJob[]
+  /** Null = it is complete. */
+  readonly dispatch?: JobDispatch | null
+}
+
+interface Removal {
+  readonly names: ReadonlySet<string>
+  isApplied: boolean
+}
+
+export class DelayedJobTable {
+  readonly queue: string
+  readonly active: ActiveCoordinator
+  readonly count: JobCount
+  /** No job is due before this date. */
+  nextDueMs = 0
+  readonly #clock: Clock
+  readonly #onApplied: () => void
+  /** Callbacks for the removal of a job, by its name. */
+  readonly #waiters = new Map<string, Set<() => void>>()
+  #removals: Removal[] = []
+  #saving: Promise<unknown> = Promise.resolve()
+  #isLooking = false
+  /** See DueQuery. */
+  #from: string | null = null
+  /** Jobs with due times up to here were found, unless they were added later. */
+  #lookedUntilMs = 0
+  #lateCount = 0
+
+  /** @param onApplied is called whenever the store has applied a change. */
+  constructor(queue: string, active: ActiveCoordinator, clock: Clock, onApplied: () => void) {
+    this.queue = queue
+    this.active = active
+    this.#clock = clock
+    this.#onApplied = onApplied
+    this.count = new JobCount(() => this.#storedIds())
+    this.count.begin()
+  }
+
+  /** Resolves when the store has every change that was begun before the call. Errors: NOT_COORDINATOR. */
+  async whenCurrent(): Promise<void> {
+    await this.#saving
+    await this.active.whenApplied()
+    if (this.active.isOver) throw new StratalogError('NOT_COORDINATOR')
+  }
+
+  /** Reads the store as it is: see {@link whenCurrent}. Errors: StoreError. */
+  find(jobId: string): Promise<DueJob | null> {
+    return this.active.store.delayedJob({ groupId: this.queue, jobId })
+  }
+
+  /** The first jobs that are due, in order. One call at a time. @param unsaved removals that are still to be saved. */
+  async due(countMax: number, unsaved: readonly RemovedJob[]): Promise<readonly DueJob[]> {
+    const over = new Set(unsaved.map(nameOf))
+    const nowMs = this.#clock.nowMs()
+    const lateCount = this.#lateCount
+    this.#isLooking = true
+    this.#lookedUntilMs = Math.max(nowMs, this.#lookedUntilMs)
+    this.nextDueMs = Number.POSITIVE_INFINITY
+    const isOver = (job: DelayedJobTime): boolean =>
+      over.has(nameOf(job)) || this.#removals.some(({ names }) => names.has(nameOf(job)))
+    try {
+      const query = { groupId: this.queue, untilMs: nowMs, countMax, from: this.#from, isOver }
+      const { jobs, from, nextDueMs } = await this.active.store.dueJobs(query)
+      if (this.#lateCount === lateCount) this.#from = from
+      this.nextDueMs = Math.min(this.nextDueMs, nextDueMs ?? Number.POSITIVE_INFINITY)
+      return jobs
+    } finally {
+      this.#isLooking = false
+      this.#forgetRemovals()
+    }
+  }
+
+  /** Resolves with true when all of the jobs have been enqueued, cancelled or replaced, and with false after `timeoutMs`. */
+  async whenRemoved(jobs: readonly DelayedJobTime[], timeoutMs: number): Promise<boolean> {
+    const names = new Set(jobs.map(nameOf))
+    if (names.size === 0) return true
+    const { promise, resolve } = withResolvers<boolean>()
+    let leftCount = names.size
+    const onRemoved = (): void => {
+      if (--leftCount === 0) resolve(true)
+    }
+    for (const name of names) this.#waiters.set(name, (this.#waiters.get(name) ?? new Set()).add(onRemoved))
+    const cancel = this.#clock.schedule(timeoutMs, () => resolve(false))
+    const areRemoved = await promise
+    cancel()
+    for (const name of names) {
+      const waiters = this.#waiters.get(name)
+      if (waiters?.delete(onRemoved) && waiters.size === 0) this.#waiters.delete(name)
+    }
+    return areRemoved
+  }
+
+  /** Resolves when the change is committed. Errors: those of the coordinator; NETWORK_EXCEPTION, after which it may be. */
+  save(change: Change): Promise<void> {
+    const saved = this.#save(change)
+    this.#saving = Promise.allSettled([this.#saving, saved]).then(() => undefined)
+    return saved
+  }
+
+  async #save({ removed = [], added = [], dispatch }: Change): Promise<void> {
+    const { active, queue } = this
+    const records: DelayedRecord[] = [
+      ...removed.map((job) => ({ ...job, type: 'delayed-job', value: null }) as const),
+      ...added.map((job) => ({ ...job, type: 'delayed-job' }) as const),
+    ]
+    if (dispatch !== undefined) records.push({ type: 'job-dispatch', groupId: queue, value: dispatch })
+    if (records.length === 0) return
+    if (active.isOver) throw new StratalogError('NOT_COORDINATOR')
+    try {
+      await active.run(queue, (shard, nowMs) => shard.queues.save(queue, records, nowMs))
+    } catch (error) {
+      if (!isStratalogError(error, 'NOT_COORDINATOR')) throw error
+      const text = `the coordinator of ${queue} changed during the request, which may have taken effect`
+      throw new StratalogError('NETWORK_EXCEPTION', text)
+    }
+    this.#onCommitted(removed, added)
+  }
+
+  #onCommitted(removed: readonly RemovedJob[], added: readonly DueJob[]): void {
+    const removal = { names: new Set(removed.map(nameOf)), isApplied: false }
+    if (removed.length > 0) this.#removals.push(removal)
+    for (const { jobId, value } of removed) if (!value.isPut) this.count.changed(jobId, false)
+    for (const { jobId, value } of added) if (!value.isPut) this.count.changed(jobId, true)
+    // A replacement without a sequence number may have the name of the job that it replaces.
+    const addedNames = new Set(added.map(nameOf))
+    for (const name of removal.names) {
+      if (addedNames.has(name)) continue
+      for (const onRemoved of this.#waiters.get(name) ?? []) onRemoved()
+      this.#waiters.delete(name)
+    }
+    const firstDueMs = Math.min(...added.map(({ dueMs }) => dueMs))
+    void this.active.whenApplied().then(() => {
+      removal.isApplied = true
+      this.#forgetRemovals()
+      if (firstDueMs <= this.#lookedUntilMs) this.#lookFromStart()
+      this.nextDueMs = Math.min(this.nextDueMs, firstDueMs)
+      this.#onApplied()
+    })
+  }
+
+  /** A query in progress may have begun before they were applied. */
+  #forgetRemovals(): void {
+    if (!this.#isLooking) this.#removals = this.#removals.filter(({ isApplied }) => !isApplied)
+  }
+
+  #lookFromStart(): void {
+    this.#from = null
+    this.#lateCount++
+  }
+
+  async *#storedIds(): AsyncGenerator<string> {
+    await this.active.whenApplied()
+    yield* this.active.store.delayedJobIds(this.queue)
+  }
+}
+
+function nameOf({ dueMs, sequence = 0, jobId }: DelayedJobTime): string {
+  return `${dueMs}/${sequence}/${jobId}`
+}

@@ -1,0 +1,43 @@
+/** Assembles the services for delayed jobs and dead letters, which write through each other. */
+import { featureGate } from '../../config/feature-levels.ts'
+import type { ControllerClient } from '../../controller/controller-client.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import { BatchAppend, type BatchAppendOptions } from './batch-append.ts'
+import { DeadLetters, type DeadLettersOptions } from './dead-letters.ts'
+import { serveDelayedJobs } from './delayed-job-messages.ts'
+import { DelayedJobs, type DelayedJobsOptions } from './delayed-jobs.ts'
+import { JobWriter, type JobWriterOptions } from './job-writer.ts'
+import { topicViewOf } from './topic-view.ts'
+
+export interface DelayedServicesOptions
+  extends BatchAppendOptions,
+    Pick<DeadLettersOptions, 'topics'>,
+    Pick<JobWriterOptions, 'coordinators' | 'topicDefaults'>,
+    Pick<DelayedJobsOptions, 'coordinator' | 'scheduleOwners' | 'clock' | 'warn'> {
+  readonly image: () => MetadataImage
+  readonly lookup: TopicLookup
+  readonly controller: () => ControllerClient
+}
+
+export interface DelayedServices {
+  readonly delayed: DelayedJobs
+  readonly deadLetters: DeadLetters
+  readonly writer: JobWriter
+}
+
+export function openDelayedServices(options: DelayedServicesOptions): DelayedServices {
+  const { image, controller, requests } = options
+  const producing = { appender: new BatchAppend(options), newProducer: () => controller().allocateProducerId() }
+  const writer = new JobWriter({ ...options, ...producing })
+  const deadLetters = new DeadLetters({ ...options, writer })
+  const delayed = new DelayedJobs({
+    ...options,
+    ...producing,
+    features: featureGate(() => image().featureLevel),
+    topicView: topicViewOf(options),
+    giveUp: (queue, jobs, error) => deadLetters.addRejected(queue, jobs, error),
+  })
+  serveDelayedJobs(requests, delayed)
+  return { delayed, deadLetters, writer }
+}

@@ -1,0 +1,99 @@
+/**
+ * Writes the jobs that the broker moves between a queue and its dead letters.
+ *
+ * They pass through the coordinator of their destination, which drops a job whose id it has seen in the last five minutes. A job that is too
+ * large for the coordinator, or for the topic, is appended directly: it may then be written twice if the caller's broker fails.
+ */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { BATCH_BYTES_MAX, RecordBatchBuilder } from '@stratalog/proto/records'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { ProducerIdentity } from '../../controller/controller-client.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import type { BatchAppend } from './batch-append.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
+import { type PrioritizedJob, partitionOf, withPriority } from './delayed-job-batch.ts'
+import { buildJobBatch, type JobRecord, STORED_BYTES_MAX, storedBytes } from './delayed-job-check.ts'
+import { delayJobs } from './delayed-job-messages.ts'
+import { layoutOf } from './topic-view.ts'
+
+export interface MovedJob extends PrioritizedJob {
+  /** The same whenever this move is repeated. */
+  readonly jobId: string
+}
+
+export interface JobWriterOptions {
+  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly appender: Pick<BatchAppend, 'append'>
+  readonly newProducer: () => Promise<ProducerIdentity>
+  readonly topicDefaults: TopicDefaults
+  readonly clock: Clock
+}
+
+/** Above the largest `max.message.bytes`, and below the limit of messages between brokers. */
+const APPENDED_BYTES_MAX = 61 * 1024 * 1024
+const APPEND_RETRY_MS = 200
+const APPEND_TIMEOUT_MS = 10_000
+
+export class JobWriter {
+  readonly #options: JobWriterOptions
+
+  constructor(options: JobWriterOptions) {
+    this.#options = options
+  }
+
+  /** Whether the job needs {@link append} instead of {@link put}. */
+  isOversized(topic: TopicImage, job: JobRecord): boolean {
+    return storedBytes(job) > Math.min(STORED_BYTES_MAX, this.#bytesMaxOf(topic))
+  }
+
+  /** Resolves when a majority has the jobs. They wait at the coordinator while the topic is full. Errors: those of the coordinator. */
+  async put({ name }: TopicImage, jobs: readonly MovedJob[]): Promise<void> {
+    const { coordinators, clock } = this.#options
+    const now = { everyMs: 0, cron: '', timeZone: '', dueMs: clock.nowMs(), delayMs: 0, unlessPut: true }
+    const request = { queue: name, jobs: jobs.map((job) => ({ ...job, ...now })), requestId: '' }
+    await delayJobs(coordinators, request, true)
+  }
+
+  /**
+   * Resolves when a majority has the job. Errors: MESSAGE_TOO_LARGE, QUEUE_FULL and others of the partition.
+   * @param allowedExcess bytes by which its batch may exceed `max.message.bytes`.
+   */
+  async append(topic: TopicImage, job: PrioritizedJob, allowedExcess: number): Promise<void> {
+    const { appender, newProducer, topicDefaults, clock } = this.#options
+    const layout = layoutOf(topic, topicDefaults)
+    const bytesMax = this.#bytesMaxOf(topic)
+    const extraBytes = Math.min(allowedExcess, APPENDED_BYTES_MAX - bytesMax)
+    const batch = await this.#batchOf(withPriority(job, layout), (await newProducer()).producerId, bytesMax)
+    if (batch === null || batch.length > bytesMax + extraBytes) {
+      const text = `the job has ${storedBytes(job)} bytes; max.message.bytes of ${topic.name} is ${bytesMax}`
+      throw new StratalogError('MESSAGE_TOO_LARGE', text, { topic: topic.name })
+    }
+    const target = { topic: topic.name, topicId: topic.topicId, partition: partitionOf(job, layout), extraBytes }
+    for (const endMs = clock.monotonicMs() + APPEND_TIMEOUT_MS; ; await pauseOn(clock, APPEND_RETRY_MS)) {
+      try {
+        return await appender.append(target, batch)
+      } catch (error) {
+        if (isStratalogError(error, 'DUPLICATE_SEQUENCE_NUMBER')) return
+        const mayRetry = isStratalogError(error) && error.retriable && error.code !== 'QUEUE_FULL'
+        if (!mayRetry || clock.monotonicMs() >= endMs) throw error
+      }
+    }
+  }
+
+  /** The job may have fitted into its queue only because its producer compressed it. Null if no batch can hold it. */
+  async #batchOf(job: JobRecord, producerId: number, bytesMax: number): Promise<Buffer | null> {
+    const bytes = storedBytes(job)
+    if (bytes > BATCH_BYTES_MAX) return null
+    const timestamp = this.#options.clock.nowMs()
+    if (bytes <= bytesMax) return buildJobBatch([job], timestamp, producerId, 0)
+    const builder = new RecordBatchBuilder({ codec: 'gzip', initialBytes: bytes })
+    builder.append({ key: job.key, value: job.value, headers: [...job.headers], timestamp })
+    const compressed = await builder.build({ producerId, producerEpoch: 0, baseSequence: 0 })
+    return compressed.length < bytes ? compressed : buildJobBatch([job], timestamp, producerId, 0)
+  }
+
+  #bytesMaxOf({ configs }: TopicImage): number {
+    return resolveTopicConfig(configs, this.#options.topicDefaults).maxMessageBytes
+  }
+}

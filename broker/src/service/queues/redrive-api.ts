@@ -1,0 +1,94 @@
+/** RedriveJobs: authorizes a redrive, and has the coordinator of the dead letters carry it out in rounds of bounded size. */
+import { DEAD_SUFFIX, isStratalogError } from '@stratalog/proto'
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { Quotas } from '../quotas.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
+import { askUpgraded } from './delayed-job-messages.ts'
+import { REDRIVE_JOBS, type RedriveProgress, type RedriveRound } from './redrive-host.ts'
+
+export interface RedriveApiOptions {
+  readonly access: Pick<AccessControl, 'assert'>
+  readonly lookup: Pick<TopicLookup, 'topic'>
+  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly quotas: Pick<Quotas, 'admitWrite' | 'written'>
+}
+
+const COUNT_MAX = 1000
+const LETTER_ID = /^(0|[1-9]\d{0,8})@(0|[1-9]\d{0,14})$/
+
+export class RedriveApi {
+  readonly #options: RedriveApiOptions
+
+  constructor(options: RedriveApiOptions) {
+    this.#options = options
+  }
+
+  /**
+   * @param request a count of 0 = 1,000. Ids of letters that do not exist are skipped.
+   * @returns how many letters were moved; fewer than requested if the queue became full.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, QUEUE_FULL, MESSAGE_TOO_LARGE.
+   */
+  async redrive(context: RequestContext, request: RedriveRound): Promise<number> {
+    const { queue } = request
+    this.#authorize(context, queue)
+    checkRequest(request)
+    await this.#options.lookup.topic(queue)
+    if (!(await this.#exists(queue + DEAD_SUFFIX))) return 0
+    let ids = [...new Set(request.ids)]
+    const wantedCount = ids.length || request.count || COUNT_MAX
+    let count = 0
+    try {
+      while (count < wantedCount && !context.signal.aborted) {
+        const { redrivenCount, nextId } = await this.#round(context, { queue, ids, count: wantedCount - count })
+        count += redrivenCount
+        if (nextId === null) break
+        if (ids.length > 0) ids = ids.slice(ids.indexOf(nextId))
+      }
+    } catch (error) {
+      if (count === 0 || !isStratalogError(error, 'QUEUE_FULL')) throw error
+    }
+    return count
+  }
+
+  async #round(context: RequestContext, round: RedriveRound): Promise<RedriveProgress> {
+    const { coordinators, quotas } = this.#options
+    // The size of the jobs is known only afterwards.
+    await quotas.admitWrite(context, () => 0)
+    this.#authorize(context, round.queue)
+    const progress = await askUpgraded(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
+    if (quotas.written.isUsed) quotas.written.spend(context, progress.bytes)
+    return progress
+  }
+
+  #authorize(context: RequestContext, queue: string): void {
+    const { access } = this.#options
+    if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
+    access.assert(context, 'write', 'topic', queue)
+    access.assert(context, 'read', 'topic', queue + DEAD_SUFFIX)
+    access.assert(context, 'read', 'group', queue + DEAD_SUFFIX)
+  }
+
+  async #exists(topic: string): Promise<boolean> {
+    try {
+      await this.#options.lookup.topic(topic)
+      return true
+    } catch (error) {
+      if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return false
+      throw error
+    }
+  }
+}
+
+function checkRequest({ ids, count }: RedriveRound): void {
+  if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
+  if (ids.length > COUNT_MAX)
+    throw invalidField('ids', `ids has ${ids.length} entries; at most ${COUNT_MAX} are allowed`)
+  if (ids.length > 0 && count > 0) throw invalidField('count', 'count is given together with ids; give one of them')
+  const invalid = ids.find((id) => !LETTER_ID.test(id))
+  if (invalid === undefined) return
+  const text = `the id ${JSON.stringify(invalid.slice(0, 64))} is not valid; it must be PARTITION@OFFSET of a dead letter, such as 0@17`
+  throw invalidField('ids', text)
+}

@@ -1,0 +1,162 @@
+/**
+ * Moves dead letters back to their queue, on the coordinator of the dead letters' group.
+ *
+ * A letter is never taken, so a redrive that fails uses no attempt and leaves no lock. It is removed only after its job is durable, and the
+ * job's id derives from the letter's offset: a redrive that is repeated after a failover writes it once (see JobWriter for the limits).
+ * Rounds for one queue run one at a time.
+ */
+import * as v from '@badrap/valita'
+import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { Delivery, JobPlace } from '../../coordinator/queues/queue-types.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { KeyedQueue } from '../../runtime/keyed-queue.ts'
+import { totalRecordBytes } from '../record-bytes.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import { toRedrivenJob } from './dead-letter-format.ts'
+import { partitionOf } from './delayed-job-batch.ts'
+import { storedBytes } from './delayed-job-check.ts'
+import { redriveId } from './delayed-job-ids.ts'
+import { JobReader, type JobReaderOptions } from './job-reader.ts'
+import type { JobWriter, MovedJob } from './job-writer.ts'
+import type { Queue } from './queue.ts'
+import type { QueueHost } from './queue-host.ts'
+import { layoutOf } from './topic-view.ts'
+
+export interface RedriveRound {
+  /** Without `.dead`. */
+  readonly queue: string
+  /** `PARTITION@OFFSET` of the letters, without duplicates; empty = the oldest ones. */
+  readonly ids: readonly string[]
+  readonly count: number
+}
+
+export interface RedriveProgress {
+  readonly redrivenCount: number
+  /** Of the redriven jobs, as quotas count them. */
+  readonly bytes: number
+  /** The first letter that this round has left for the next one; null if there is none. */
+  readonly nextId: string | null
+}
+
+export interface RedriveHostOptions extends Pick<JobReaderOptions, 'read' | 'clock'> {
+  readonly requests: Pick<PeerRequests, 'serve'>
+  readonly lookup: Pick<TopicLookup, 'topic'>
+  readonly host: Pick<QueueHost, 'open' | 'openToWork'>
+  readonly writer: JobWriter
+  readonly topicDefaults: TopicDefaults
+}
+
+interface Move {
+  /** `PARTITION@OFFSET` of the letter. */
+  readonly id: string
+  readonly job: MovedJob
+}
+
+export const REDRIVE_JOBS: PeerRequestType<RedriveRound, RedriveProgress> = {
+  kind: 'redrive-jobs',
+  timeoutMs: 30_000,
+  request: jsonBody<RedriveRound>(v.object({ queue: v.string(), ids: v.array(v.string()), count: v.number() })),
+  answer: jsonBody(v.object({ redrivenCount: v.number(), bytes: v.number(), nextId: v.union(v.string(), v.null()) })),
+}
+
+/** A round moves jobs of this size in all, or one larger job. */
+const ROUND_BYTES_MAX = 1024 * 1024
+/** For the headers that the broker adds to a job that its queue had accepted: two of a redrive, the priority and the id. */
+const ADDED_BYTES_MAX = 2048
+const READ_COUNT_MAX = 1000
+
+export class RedriveHost {
+  readonly #options: RedriveHostOptions
+  readonly #rounds = new KeyedQueue()
+
+  constructor(options: RedriveHostOptions) {
+    this.#options = options
+    options.requests.serve(REDRIVE_JOBS, (round) => this.#rounds.run(round.queue, () => this.#run(round)))
+  }
+
+  /** Errors: QUEUE_FULL if no letter fits; those of {@link JobWriter} and of the coordinator. */
+  async #run(round: RedriveRound): Promise<RedriveProgress> {
+    const { lookup, host, writer } = this.#options
+    const name = { queue: round.queue + DEAD_SUFFIX, groupId: round.queue + DEAD_SUFFIX }
+    const topic = await lookup.topic(round.queue)
+    const { topicId } = await lookup.topic(name.queue)
+    const found: Move[] = []
+    let bytes = 0
+    let nextId: string | null = null
+    for await (const { partition, offset, content } of lettersOf(await host.open(name), round)) {
+      const id = `${partition}@${offset}`
+      const job = { ...toRedrivenJob(topic.name, content), jobId: redriveId(`${topicId}/${id}`) }
+      // An oversized job has a round of its own.
+      bytes += writer.isOversized(topic, job) ? Number.POSITIVE_INFINITY : storedBytes(job)
+      if (found.length > 0 && bytes > ROUND_BYTES_MAX) {
+        nextId = id
+        break
+      }
+      if (found.push({ id, job }) === round.count) break
+    }
+    if (found.length === 0) return { redrivenCount: 0, bytes: 0, nextId: null }
+    const moves = await this.#fitting(topic, found)
+    const letters = await host.openToWork(name)
+    await this.#write(topic, moves)
+    await Promise.all(moves.map(({ id }) => letters.removeJob(id)))
+    const jobs = moves.map(({ job }) => job)
+    return { redrivenCount: moves.length, bytes: totalRecordBytes(jobs), nextId: found[moves.length]?.id ?? nextId }
+  }
+
+  async #write(topic: TopicImage, moves: readonly Move[]): Promise<void> {
+    const { writer } = this.#options
+    const { id, job } = moves[0]!
+    const jobs = moves.map((move) => move.job)
+    if (!writer.isOversized(topic, job)) return await writer.put(topic, jobs)
+    try {
+      await writer.append(topic, job, ADDED_BYTES_MAX)
+    } catch (error) {
+      if (!isStratalogError(error, 'MESSAGE_TOO_LARGE')) throw error
+      const hint = 'Raise max.message.bytes of the queue, or remove the dead letter.'
+      const text = `the dead letter ${id} cannot be redriven: ${error.message}`
+      throw new StratalogError(error.code, text, { topic: topic.name, hint })
+    }
+  }
+
+  /** The first moves, for which `queue.max.records` leaves capacity. Errors: QUEUE_FULL. */
+  async #fitting(topic: TopicImage, moves: readonly Move[]): Promise<readonly Move[]> {
+    const { topicDefaults } = this.#options
+    const { recordCountMax } = resolveTopicConfig(topic.configs, topicDefaults)
+    if (recordCountMax < 0) return moves
+    const layout = layoutOf(topic, topicDefaults)
+    const counts = await this.#recordCounts(topic)
+    const end = moves.findIndex(({ job }) => counts[partitionOf(job, layout)]!++ >= recordCountMax)
+    if (end !== 0) return end === -1 ? moves : moves.slice(0, end)
+    const text = `${topic.name} holds as many jobs as queue.max.records allows (${recordCountMax}), so no dead letter was redriven`
+    throw new StratalogError('QUEUE_FULL', text, { topic: topic.name })
+  }
+
+  /** By partition. Offsets without a record are counted too if they lie beyond the first read. */
+  async #recordCounts({ name, topicId, partitions }: TopicImage): Promise<number[]> {
+    const { read, clock } = this.#options
+    const topic = { name, topicId, partitionCount: partitions.length }
+    const reader = new JobReader({ topic, read, clock }, new AbortController().signal)
+    const all = [...partitions.keys()]
+    const ends = await reader.ends()
+    const starts = (await reader.read(all, ends, { count: 1, waitMs: 0 })).map(({ logStartOffset }) => logStartOffset)
+    const firstReads = await reader.read(all, starts, { count: READ_COUNT_MAX, waitMs: 0 })
+    return firstReads.map(({ jobs, nextOffset }, partition) => jobs.length + Math.max(0, ends[partition]! - nextOffset))
+  }
+}
+
+/** Without ids, letters that a worker of the dead letters holds are left to that worker. */
+async function* lettersOf(letters: Queue, { ids, count }: RedriveRound): AsyncGenerator<Delivery> {
+  for (const id of ids) {
+    const status = await letters.findJob(id)
+    if (status !== null) yield status.job
+  }
+  if (ids.length > 0) return
+  let after: JobPlace | null = null
+  do {
+    const page = await letters.listJobs({ state: null, count, after })
+    for (const { state, job } of page.jobs) if (state !== 'taken') yield job
+    after = page.next
+  } while (after !== null)
+}

@@ -1,0 +1,45 @@
+/** What the coordinator of delayed jobs needs to know about topics. The view is this broker's, and may lag. */
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { ControllerClient } from '../../controller/controller-client.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { GatheredRuns } from '../../runtime/gathered-runs.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+
+export interface QueueLayout {
+  readonly partitionCount: number
+  readonly hasPriorities: boolean
+  readonly isByKey: boolean
+}
+
+export interface TopicView {
+  /** Null for a topic that is not known. */
+  topicIdOf(queue: string): string | null
+  /** The topic must be known. */
+  layoutOf(queue: string): QueueLayout
+  /** Updates the view if that is possible within about a second. */
+  tryCatchUp(): Promise<void>
+  /** Resolves when the view has everything that was committed before the call. Errors: those of the controller. */
+  catchUp(): Promise<void>
+}
+
+export interface TopicViewOptions {
+  readonly image: () => Pick<MetadataImage, 'topicsByName'>
+  readonly lookup: Pick<TopicLookup, 'catchUp'>
+  readonly controller: () => Pick<ControllerClient, 'catchUp'>
+  readonly topicDefaults: TopicDefaults
+}
+
+export function topicViewOf({ image, lookup, controller, topicDefaults }: TopicViewOptions): TopicView {
+  const barriers = new GatheredRuns(async () => await controller().catchUp())
+  return {
+    topicIdOf: (queue) => image().topicsByName.get(queue)?.topicId ?? null,
+    layoutOf: (queue) => layoutOf(image().topicsByName.get(queue)!, topicDefaults),
+    tryCatchUp: () => lookup.catchUp(),
+    catchUp: () => barriers.run(),
+  }
+}
+
+export function layoutOf({ partitions, configs }: TopicImage, topicDefaults: TopicDefaults): QueueLayout {
+  const { queuePriorities, queueOrder } = resolveTopicConfig(configs, topicDefaults)
+  return { partitionCount: partitions.length, hasPriorities: queuePriorities === 'yes', isByKey: queueOrder === 'key' }
+}
