@@ -31,6 +31,7 @@ import { ConsoleSessions } from './console-sessions.ts'
 import { FetchApi } from './fetch-api.ts'
 import { GroupApi } from './group-api.ts'
 import { HostApi } from './health/host-api.ts'
+import { JobApi } from './job-api.ts'
 import { LeaderErrorDelay } from './leader-error-delay.ts'
 import { LeaderErrors } from './leader-errors.ts'
 import { LoginApi, type LoginRules } from './login-api.ts'
@@ -43,6 +44,7 @@ import { DelayedJobApi } from './queues/delayed-job-api.ts'
 import { openDelayedServices } from './queues/delayed-services.ts'
 import { DoneJobs } from './queues/done-jobs.ts'
 import { JobAnswers } from './queues/job-answers.ts'
+import { serveJobRequests } from './queues/job-host.ts'
 import type { ReadRecords } from './queues/job-reader.ts'
 import { OpenQueues } from './queues/open-queues.ts'
 import { type QueueAdminOptions, QueueAdminServices } from './queues/queue-admin-services.ts'
@@ -151,6 +153,7 @@ export class ClientServices {
   readonly queues: QueueApi
   readonly delayedJobs: DelayedJobApi
   readonly redrives: RedriveApi
+  readonly jobs: JobApi
   readonly doneJobs: DoneJobs
   readonly queueAdmin: QueueAdminServices
   readonly shares: ShareApi
@@ -231,6 +234,7 @@ export class ClientServices {
     this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings })
     this.redrives = new RedriveApi(withQueues)
     this.queues = new QueueApi({ ...withQueues, delayedJobs: this.delayedJobs, host: queueHost, answers, queueTopics })
+    this.jobs = new JobApi({ ...withQueues, queues: this.queues })
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, ...limits, queues: queueHost })
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
@@ -274,6 +278,7 @@ export class ClientServices {
       read: (request, signal) => fetch.fetchOwn(request, signal),
     })
     new RedriveHost({ ...parts, host: queues, writer, read: (request, signal) => fetch.fetchOwn(request, signal) })
+    serveJobRequests({ ...parts, queues, answers })
     serveBackupRequests({ ...parts, queues, delayed })
     return queues
   }

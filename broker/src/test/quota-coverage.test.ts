@@ -50,6 +50,7 @@ const WITHOUT_RECORDS = [
   ...['QueueAdmin.AlterQueue', 'http.alterQueue'],
   ...['Backup.ExportGroups', 'Backup.ImportGroupState', 'Backup.ExportSettings'],
   ...['http.resetOffsets', 'http.deleteOffsets', 'http.cancelJob', 'http.purgeQueue'],
+  ...['QueueAdmin.RemoveJob', 'http.removeJob'],
   ...['http.endJob', 'http.retryJob', 'http.failJob', 'http.extendJob', 'http.reportProgress'],
 ]
 
@@ -235,6 +236,11 @@ const GRPC_PROBES: Record<string, Probe> = {
     ),
   },
   'Queues.PeekJobs': { read: 1, run: grpc((client) => client.call(QueuesService.peekJobs, { queue: SOURCE })) },
+  'QueueAdmin.ListJobs': { read: 1, run: grpc((client) => client.call(QueueAdminService.listJobs, { queue: SOURCE })) },
+  'QueueAdmin.GetJob': {
+    read: 1,
+    run: grpc((client) => client.call(QueueAdminService.getJob, { queue: SOURCE, id: `0@${sourceOffset}` })),
+  },
   'Queues.DelayJobs': {
     written: 2,
     run: grpc((client) => {
@@ -326,6 +332,8 @@ const HTTP_PROBES: Record<string, Probe> = {
     read: 1,
     run: (bootstrap) => http(bootstrap, 'POST', `/queues/${SOURCE}/take?group=${newName()}&waitMs=30000`, ''),
   },
+  'GET /v1/queues/{queue}/entries': reads(() => `/queues/${SOURCE}/entries`),
+  'GET /v1/queues/{queue}/entries/{id}': reads(() => `/queues/${SOURCE}/entries/0@${sourceOffset}`),
   'GET /v1/queues/{queue}/jobs': reads(() => `/queues/${SOURCE}/jobs`),
 }
 

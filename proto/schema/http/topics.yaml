@@ -173,6 +173,7 @@ schemas:
         { type: string, description: "Empty without describe-configs on the topic, and then `retentionMs` is null." }
       groups: { type: array, items: { $ref: TopicGroup }, description: Those that read it. }
       hasProblem: { type: boolean, description: "Whether a partition lacks a leader, a replica or room." }
+      isQueue: { type: boolean, description: Whether it is configured as a queue. Left out in lists. }
       rights:
         {
           type: array,

@@ -479,6 +479,33 @@ export interface FollowRecordsParameters {
   /** Such as `key=C-20* amount>500`; see searches. */
   filter: string
 }
+/** Exactly one field is set. */
+export interface FoundJob {
+  job?: JobEntry
+  delayed?: DelayedJob
+}
+export interface JobEntry {
+  /** `PARTITION@OFFSET`. */
+  id: string
+  /** The id with which the job or its schedule was put. */
+  putId?: string
+  /** `delayed`: it waits for its retry backoff. */
+  state: 'ready' | 'taken' | 'delayed'
+  /** Deliveries that count against the limit of attempts; 0 before the first. */
+  attempt: number
+  putAtMs: number | null
+  lockedUntilMs?: number
+  retryAtMs?: number
+  /** The last value that its current worker reported. */
+  progress?: {} | unknown[] | string | number | boolean | null
+  /** The error message of its last failed attempt. */
+  lastError?: string
+  key?: string | null
+  keyBase64?: string
+  value?: string | null
+  valueBase64?: string
+  headers?: Header[]
+}
 /** Records that were deleted before they could be sent. */
 export interface Gap {
   partition: number
@@ -489,6 +516,13 @@ export interface Gap {
 }
 export interface GapLine {
   gap: Gap
+}
+export interface GetJobParameters {
+  queue: string
+  /** `PARTITION@OFFSET`, or the id with which the job was put. */
+  id: string
+  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  group?: string
 }
 export interface Group {
   group: string
@@ -581,6 +615,11 @@ export interface Job {
   valueBase64?: string
   headers?: Header[]
 }
+export interface JobEntryPage {
+  jobs: JobEntry[]
+  /** Null on the last page. */
+  nextPageToken: string | null
+}
 /** The handler's error, which is recorded in the dead letter. Longer texts are truncated. */
 export interface JobError {
   /** Code or class name; 255 characters. */
@@ -597,6 +636,10 @@ export interface JobList {
   jobs: Job[]
   /** Guarantees that the queue cannot give. Omitted if there are none. */
   warnings?: string[]
+}
+export interface JobRemoval {
+  /** False for a job that is finished or unknown. */
+  removed: boolean
 }
 export interface KeepBrokerParameters {
   brokerId: number
@@ -644,6 +687,15 @@ export interface ListDelayedJobsParameters {
   pageToken: string
 }
 export interface ListGroupsParameters {}
+export interface ListJobsParameters {
+  queue: string
+  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  group?: string
+  state?: 'ready' | 'taken' | 'delayed'
+  count: number
+  /** The `nextPageToken` of the previous page. */
+  pageToken: string
+}
 export interface ListPartitionsParameters {
   topic: string
 }
@@ -1007,6 +1059,13 @@ export interface RedriveRequest {
 export interface RedriveResult {
   redrivenCount: number
 }
+export interface RemoveJobParameters {
+  queue: string
+  /** `PARTITION@OFFSET`, or the id with which the job was put. */
+  id: string
+  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  group?: string
+}
 export interface RemoveUserParameters {
   user: string
   /** Check and describe the change without making it. */
@@ -1176,6 +1235,8 @@ export interface Topic {
   groups: TopicGroup[]
   /** Whether a partition lacks a leader, a replica or room. */
   hasProblem: boolean
+  /** Whether it is configured as a queue. Left out in lists. */
+  isQueue?: boolean
   /** What the user may do with it. Left out in lists. */
   rights?: ('read' | 'write' | 'alter' | 'delete' | 'alter-configs')[]
 }
@@ -1339,6 +1400,12 @@ export interface GroupsOperations {
   deleteGroup: { parameters: DeleteGroupParameters; body: null; answer: null }
   resetOffsets: { parameters: ResetOffsetsParameters; body: ResetRequest; answer: ResetAnswer }
   deleteOffsets: { parameters: DeleteOffsetsParameters; body: null; answer: null }
+}
+/** `null`: no body; as an answer also what is not JSON. */
+export interface JobsOperations {
+  listJobs: { parameters: ListJobsParameters; body: null; answer: JobEntryPage }
+  getJob: { parameters: GetJobParameters; body: null; answer: FoundJob }
+  removeJob: { parameters: RemoveJobParameters; body: null; answer: JobRemoval }
 }
 /** `null`: no body; as an answer also what is not JSON. */
 export interface QueuesOperations {

@@ -20,6 +20,7 @@ import { FetchStreamHandler } from './fetch-stream-handler.ts'
 import { bindGroups } from './groups.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import { Health } from './health.ts'
+import { bindJobs } from './jobs.ts'
 import { bindMetadata } from './metadata.ts'
 import { bindProduceCalls } from './produce-calls.ts'
 import { ProduceStreamHandler } from './produce-stream-handler.ts'
@@ -81,6 +82,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindQueues(server, services.queues, assertServing)
     bindQueueControls(server, services.queueAdmin)
     bindDelayedJobs(server, services)
+    bindJobs(server, services.jobs)
     bindTransactions(server, services.transactions.api)
     bindAdmin(server, services.topics, services.cluster)
     bindBackup(server, services.backup, settings['limits.message.bytes.max'])

@@ -7,7 +7,7 @@ import type { HttpCall } from './http-call.ts'
 import { isReadOnly } from './http-logins.ts'
 
 /** Operations outside the area `records` that return the contents of records. */
-const JOB_READS = new Set(['listSchedules', 'listDelayedJobs', 'peekJobs', 'takeJobs'])
+const JOB_READS = new Set(['listSchedules', 'listDelayedJobs', 'peekJobs', 'takeJobs', 'listJobs', 'getJob'])
 
 /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
 export function assertPageMay(

@@ -79,6 +79,11 @@ export class QueueTopics {
     throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: queue, hint })
   }
 
+  /** See DeadLetterAccess.isQueue. */
+  isQueue(topic: string): boolean {
+    return this.#options.deadLetterAccess.isQueue(topic)
+  }
+
   /** Null for a topic that does not exist. */
   async find(name: string): Promise<TopicImage | null> {
     try {

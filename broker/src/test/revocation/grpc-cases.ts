@@ -199,6 +199,14 @@ const QUEUES: readonly RevocationCase[] = [
     await scene.exhaustQuotas()
     return { queue: scene.name }
   }),
+  unary(QueueAdminService.listJobs, ['topic', 'group'], async (scene) => {
+    await scene.exhaustQuotas()
+    return { queue: scene.name }
+  }),
+  unary(QueueAdminService.getJob, ['topic', 'group'], async (scene) => {
+    await scene.exhaustQuotas()
+    return { queue: scene.name, id: 'x' }
+  }),
   unary(QueuesService.delayJobs, ['topic'], async (scene) => {
     await scene.exhaustQuotas()
     return { queue: scene.name, jobs: [{ delayMs: 1000, value: Buffer.from('late') }] }

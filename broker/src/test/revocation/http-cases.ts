@@ -8,7 +8,7 @@ import { LONG_WAIT_MS, type Resource, type RevocationCase, type Scene } from './
 function urlOf({ broker, name }: Scene, operation: string, query: string): string {
   const path = ROUTES.get(operation)!
     .path.replace(/\{(topic|queue)\}/, name)
-    .replace(/\{(partition|offset)\}/g, '0')
+    .replace(/\{(partition|offset|id)\}/g, '0')
     .replace('{job}', '0-0-1-1')
   return `${broker.bootstrap}${path}?${query}`
 }
@@ -99,6 +99,8 @@ export const HTTP_CASES: readonly RevocationCase[] = [
   overQuota('readRecord', ['topic']),
   overQuota('downloadValue', ['topic']),
   overQuota('peekJobs', ['topic', 'group']),
+  overQuota('listJobs', ['topic', 'group']),
+  overQuota('getJob', ['topic', 'group']),
   streaming('watchChanges', []),
   streaming('tailRecords', ['topic']),
   streaming('followRecords', ['topic']),

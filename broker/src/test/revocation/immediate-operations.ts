@@ -21,7 +21,7 @@ export const IMMEDIATE_GRPC: readonly string[] = names(`
   Groups.DeleteGroup Groups.ListGroups Groups.DescribeGroup Groups.ResetOffsets Metadata.DescribeCluster
   Metadata.DescribeHosts Produce.InitProducerId Produce.RestoreBatches Queues.CreateQueue Queues.SettleJobs
   Queues.CancelJob Queues.AnswerJob Queues.DescribeQueue Queues.PurgeQueue Transactions.End Transactions.List
-  Transactions.Abort Transactions.Init Health.Check
+  Transactions.Abort Transactions.Init Health.Check QueueAdmin.RemoveJob
   QueueAdmin.ListQueues QueueAdmin.AlterQueue
 `)
 
@@ -46,7 +46,7 @@ export const IMMEDIATE_HTTP: readonly string[] = names(`
   describeQueue cancelJob purgeQueue endJob retryJob failJob extendJob readActivity describeSharedSettings
   changeSharedSettings describeBrokerSettings changeBrokerSettings listTopics createTopic describeTopic deleteTopic
   describeTopicSettings changeTopicSettings listTopicGroups listPartitions addPartitions describePartition
-  transferLeadership movePartition cancelMove deleteRecords
+  transferLeadership movePartition cancelMove deleteRecords removeJob
   listQueues alterQueue
 `)
 

@@ -220,6 +220,9 @@ const QUEUES: readonly GrpcRow[] = [
   row([QueuesService.cancelJob], { queue: TOPIC, id: 'x' }, [need(29, 'write topic')]),
   row([QueuesService.describeQueue], QUEUE, [need(29, 'describe topic'), need(30, 'describe group')]),
   row([QueuesService.peekJobs], QUEUE, WORKS),
+  row([QueueAdminService.listJobs], QUEUE, WORKS),
+  row([QueueAdminService.getJob], { ...QUEUE, id: 'x' }, WORKS),
+  row([QueueAdminService.removeJob], { ...QUEUE, id: 'x' }, WORKS),
   row([QueuesService.purgeQueue], QUEUE, [need(29, 'delete topic'), ...WORKS]),
 ]
 

@@ -121,6 +121,7 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   describeQueue: { query: WORKERS, needs: [need(29, 'describe topic'), need(30, 'describe group')] },
   takeJobs: { query: WORKERS, needs: WORKS },
   peekJobs: { query: WORKERS, needs: WORKS },
+  ...Object.fromEntries(['listJobs', 'getJob', 'removeJob'].map((id) => [id, { query: WORKERS, needs: WORKS }])),
   purgeQueue: { query: WORKERS, needs: [need(29, 'delete topic'), ...WORKS] },
   ...Object.fromEntries(
     ['endJob', 'retryJob', 'failJob', 'extendJob', 'reportProgress'].map((id) => [

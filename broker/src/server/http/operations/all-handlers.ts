@@ -8,6 +8,7 @@ import { clusterHandlers } from './cluster.ts'
 import { delayedJobHandlers } from './delayed-jobs.ts'
 import { groupHandlers } from './groups.ts'
 import { historyHandlers } from './history.ts'
+import { jobHandlers } from './jobs.ts'
 import { metricsHandlers } from './metrics.ts'
 import { queueControlHandlers } from './queue-controls.ts'
 import { queueHandlers } from './queues.ts'
@@ -30,6 +31,7 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...groupHandlers(options),
     ...queueControlHandlers(options),
     ...queueHandlers(options),
+    ...jobHandlers(options),
     ...recordHandlers(options),
     ...sessionHandlers(options),
     ...settingsHandlers(options),

@@ -34,10 +34,7 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
     throw featureRefusal('queue-controls')
   }
   if (priority !== undefined && !priorities) {
-    throw invalidField(
-      'priority',
-      `the queue '${queue}' has no priorities: ${warnings.at(-1) ?? 'it was created without'}`,
-    )
+    throw invalidField('priority', [`the queue '${queue}' has no priorities`, ...warnings.slice(-1)].join(': '))
   }
   const level = PRIORITIES[priority ?? 'normal']
   const isNow = delayMs === 0 && everyMs === 0 && cron === ''

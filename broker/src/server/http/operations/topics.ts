@@ -19,9 +19,10 @@ const RIGHTS = ['read', 'write', 'alter', 'delete', 'alter-configs'] as const sa
 const NO_COMMAND_ID = ''
 
 export function topicHandlers({ services }: HandlerOptions): Handlers<Operations> {
-  const { topics, topicList, partitionList, access, groups } = services
+  const { topics, topicList, partitionList, access, groups, queues } = services
   const withRights = (call: HttpCall, topic: ListedTopic): Topic => {
-    return { ...topicOf(topic), rights: RIGHTS.filter((right) => access.allows(call, right, 'topic', topic.name)) }
+    const rights = RIGHTS.filter((right) => access.allows(call, right, 'topic', topic.name))
+    return { ...topicOf(topic), isQueue: queues.topics.isQueue(topic.name), rights }
   }
   return {
     listTopics: async (call, { q, sort, offset, limit, internal }) => {

@@ -1,0 +1,28 @@
+/** Serves the requests about single jobs on the group's coordinator. */
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { JobAnswers } from './job-answers.ts'
+import { FIND_JOB, LIST_JOBS, positionId, REMOVE_JOB } from './job-messages.ts'
+import type { QueueHost } from './queue-host.ts'
+
+export interface JobHostOptions {
+  readonly requests: Pick<PeerRequests, 'serve'>
+  readonly queues: Pick<QueueHost, 'open'>
+  readonly answers: Pick<JobAnswers, 'failed'>
+}
+
+export function serveJobRequests({ requests, queues, answers }: JobHostOptions): void {
+  requests.serve(LIST_JOBS, async (request) => (await queues.open(request)).listJobs(request))
+  requests.serve(FIND_JOB, async (request) => (await queues.open(request)).findJob(request.jobId))
+  requests.serve(REMOVE_JOB, async (request) => {
+    const queue = await queues.open(request)
+    const found = await queue.findJob(request.jobId)
+    // Before `begin`, so that an unknown id creates no group.
+    if (found === null) return false
+    await queue.begin()
+    const isRemoved = await queue.removeJob(positionId(found.job))
+    if (isRemoved && request.groupId === request.queue) {
+      void answers.failed(request.queue, found.job.content.headers, 'the job was removed')
+    }
+    return isRemoved
+  })
+}

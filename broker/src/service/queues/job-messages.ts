@@ -1,0 +1,103 @@
+/** The status of single jobs as protobuf messages, and the requests about them that brokers forward (feature level 3). */
+import * as v from '@badrap/valita'
+import { stratalog } from '@stratalog/proto'
+import type { JobPage, JobPlace, JobQuery, JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
+import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { invalidField } from '../invalid-field.ts'
+import { bytesOf, deliveryOfJob, jobMessage, type QueueName } from './queue-messages.ts'
+
+export type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
+
+const v1 = stratalog.v1
+
+export interface JobName extends QueueName {
+  /** `PARTITION@OFFSET`, or the id with which the job was put. */
+  readonly jobId: string
+}
+
+const TIMEOUT_MS = 10_000
+const POSITION = /^(\d{1,9})@(\d{1,15})$/
+const STATES: Readonly<Record<JobState, stratalog.v1.JobState>> = {
+  ready: v1.JobState.JOB_STATE_READY,
+  taken: v1.JobState.JOB_STATE_TAKEN,
+  delayed: v1.JobState.JOB_STATE_DELAYED,
+}
+
+/** Null for JOB_STATE_UNSPECIFIED. Errors: INVALID_REQUEST. */
+export function jobStateOf(code: stratalog.v1.JobState): JobState | null {
+  const state = (Object.keys(STATES) as JobState[]).find((name) => STATES[name] === code)
+  if (state !== undefined || code === v1.JobState.JOB_STATE_UNSPECIFIED) return state ?? null
+  throw invalidField('state', `state is ${code}; it must be ready (1), taken (2), delayed (3), or 0 for any`)
+}
+
+/** `PARTITION@OFFSET`. The position of the last job of a page is also its page token. */
+export function positionId({ partition, offset }: JobPlace): string {
+  return `${partition}@${offset}`
+}
+
+/** Null for any other text. */
+export function positionOf(id: string): JobPlace | null {
+  const [, partition, offset] = POSITION.exec(id) ?? []
+  return offset === undefined ? null : { partition: Number(partition), offset: Number(offset) }
+}
+
+export function jobStatusMessage(status: JobStatus): stratalog.v1.JobStatus.$Properties {
+  const { job, state, retryAtMs, progress, lastError } = status
+  return { job: jobMessage(job), state: STATES[state], retryAtMs: Math.round(retryAtMs ?? 0), progress, lastError }
+}
+
+function jobStatusOf(message: stratalog.v1.JobStatus.$Properties): JobStatus {
+  return {
+    job: deliveryOfJob(message.job ?? {}),
+    state: jobStateOf(message.state ?? 0) ?? 'ready',
+    retryAtMs: message.retryAtMs || null,
+    progress: message.progress || null,
+    lastError: message.lastError || null,
+  }
+}
+
+const nameFields = { queue: v.string(), groupId: v.string() }
+const JOB_NAME = jsonBody<JobName>(v.object({ ...nameFields, jobId: v.string() }))
+
+export const LIST_JOBS: PeerRequestType<QueueName & JobQuery, JobPage> = {
+  kind: 'list-jobs',
+  timeoutMs: TIMEOUT_MS,
+  request: jsonBody<QueueName & JobQuery>(
+    v.object({
+      ...nameFields,
+      state: v.union(v.literal('ready'), v.literal('taken'), v.literal('delayed'), v.null()),
+      count: v.number(),
+      after: v.object({ partition: v.number(), offset: v.number() }).nullable(),
+    }),
+  ),
+  answer: {
+    encode: ({ jobs, next }) =>
+      bytesOf(
+        v1.ListJobsResponse.encode({ jobs: jobs.map(jobStatusMessage), nextPageToken: next && positionId(next) }),
+      ),
+    decode: (bytes) => {
+      const { jobs, nextPageToken } = v1.ListJobsResponse.decode(bytes)
+      return { jobs: jobs.map(jobStatusOf), next: positionOf(nextPageToken) }
+    },
+  },
+}
+
+export const FIND_JOB: PeerRequestType<JobName, JobStatus | null> = {
+  kind: 'find-job',
+  timeoutMs: TIMEOUT_MS,
+  request: JOB_NAME,
+  answer: {
+    encode: (status) => bytesOf(v1.GetJobResponse.encode({ job: status && jobStatusMessage(status) })),
+    decode: (bytes) => {
+      const { job } = v1.GetJobResponse.decode(bytes)
+      return job ? jobStatusOf(job) : null
+    },
+  },
+}
+
+export const REMOVE_JOB: PeerRequestType<JobName, boolean> = {
+  kind: 'remove-job',
+  timeoutMs: 2 * TIMEOUT_MS,
+  request: JOB_NAME,
+  answer: jsonBody(v.boolean()),
+}
