@@ -62,8 +62,13 @@ export function checkCertificate({ cert, key, ca }: TlsFileContents): CheckedCer
   return checked
 }
 
+/** The certificates of a PEM text, each in PEM. */
+export function certificateBlocks(pem: string): string[] {
+  return pem.match(CERTIFICATE) ?? []
+}
+
 function readCertificates(file: NamedFile): X509Certificate[] {
-  const blocks = textOf(file).match(CERTIFICATE) ?? []
+  const blocks = certificateBlocks(textOf(file))
   if (blocks.length === 0) throw unusable(file, 'has no certificate in PEM form (-----BEGIN CERTIFICATE-----)')
   return blocks.map((block, index) => {
     try {

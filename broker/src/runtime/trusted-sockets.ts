@@ -1,8 +1,7 @@
 /** Closes open TLS connections whose certificate is no longer trusted because its CA was removed from the CA file. */
 import { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
-
-const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
+import { certificateBlocks } from './tls-certificate.ts'
 
 export class TrustedSockets {
   /** With the certificate that the other side presented. */
@@ -37,5 +36,5 @@ export class TrustedSockets {
 }
 
 function certificatesOf(pem: string | undefined): X509Certificate[] {
-  return (pem?.match(PEM_CERTIFICATE) ?? []).map((each) => new X509Certificate(each))
+  return certificateBlocks(pem ?? '').map((each) => new X509Certificate(each))
 }

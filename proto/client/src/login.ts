@@ -6,7 +6,14 @@
  */
 import { randomUUID } from 'node:crypto'
 import { Metadata } from '@grpc/grpc-js'
-import { checkOptions, messageOf, type OptionNames, StratalogError } from '@stratalog/proto'
+import {
+  checkOptions,
+  messageOf,
+  type OptionNames,
+  REAUTHENTICATE_HEADER,
+  SESSION_HEADER,
+  StratalogError,
+} from '@stratalog/proto'
 
 export interface PasswordLogin {
   readonly user: string
@@ -37,9 +44,6 @@ const RENEWAL_PART = 0.8
 const USE_MS_MIN = 1_000
 /** After a renewal that failed while the old token is good. */
 const RENEWAL_PAUSE_MS = 1_000
-/** On every call. A re-authentication extends only the calls that carried its id. */
-const SESSION_HEADER = 'stratalog-session-id'
-const REAUTHENTICATE_HEADER = 'stratalog-reauthenticate'
 
 export class ClientLogin {
   readonly #auth: Credentials | CredentialsProvider

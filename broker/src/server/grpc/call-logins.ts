@@ -1,6 +1,6 @@
 /** Whom calls act for: their header `authorization`, else the certificate of their connection, else ANONYMOUS where that is allowed. */
 import { Metadata } from '@grpc/grpc-js'
-import { asStratalogError } from '@stratalog/proto'
+import { asStratalogError, REAUTHENTICATE_HEADER, SESSION_HEADER } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
 import { HeaderLogins } from '../../service/header-logins.ts'
 import type { LoginApi } from '../../service/login-api.ts'
@@ -21,10 +21,6 @@ const OPEN_SERVICE = '/grpc.health.v1.Health/'
 const HEADER = 'authorization'
 /** In the first metadata of a stream: how long it may last, so that its client re-authenticates or opens another in time. */
 const LIFETIME_HEADER = 'stratalog-session-lifetime-ms'
-/** Chosen at random by a client. It separates the clients of one user that share a connection through a proxy. */
-const SESSION_HEADER = 'stratalog-session-id'
-/** Makes a health check a re-authentication. */
-const REAUTHENTICATE_HEADER = 'stratalog-reauthenticate'
 
 export function isOpenToAll(path: string): boolean {
   return path.startsWith(OPEN_SERVICE)
