@@ -13,19 +13,22 @@
  *
  * Freed memory is kept for the next payload: else there are up to 70 page faults for each replicated MB.
  */
-import { setFlagsFromString } from 'node:v8'
+
 import { keepFreedMemory } from '@stratalog/proto'
+import { setV8Flags } from '@stratalog/proto/v8-flags'
 
 const YOUNG_GENERATION_MIB = 32
 /** After a full collection the limit is the live heap times (1 + percent / 100). */
 const HEAP_GROWING_PERCENT = 200
 
-/** Call this before the process allocates much. Later versions of V8 ignore flags that they do not know. */
+/** Call this before the process allocates much. */
 export function tuneHeapForBroker(): void {
-  setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${YOUNG_GENERATION_MIB}`)
-  setFlagsFromString('--no-parallel-scavenge')
-  setFlagsFromString('--no-allocation-site-pretenuring')
-  setFlagsFromString('--external-memory-accounted-in-global-limit')
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`)
+  setV8Flags({
+    'scavenger-max-new-space-capacity-mb': YOUNG_GENERATION_MIB,
+    'parallel-scavenge': false,
+    'allocation-site-pretenuring': false,
+    'external-memory-accounted-in-global-limit': true,
+    'heap-growing-percent': HEAP_GROWING_PERCENT,
+  })
   keepFreedMemory()
 }

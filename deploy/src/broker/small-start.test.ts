@@ -25,7 +25,7 @@ const PROGRAM = `
 `
 
 test('a function that was called during the start is compiled soon after it', async () => {
-  const args = ['--allow-natives-syntax', '--input-type=module', '--eval', PROGRAM]
+  const args = ['--conditions=typescript-source', '--allow-natives-syntax', '--input-type=module', '--eval', PROGRAM]
   const { stdout } = await promisify(execFile)(process.execPath, args)
   assert.equal(stdout.trim(), 'compiled')
 })

@@ -8,36 +8,36 @@
  * A function that V8 looks at while a compiler is off is next looked at after the calls that the compiler after that wants: 3,000 instead of
  * 400. A broker with large batches would run in the interpreter for minutes, so at the start both want 400.
  */
-import { setFlagsFromString } from 'node:v8'
+import { setV8Flags, type V8Flags } from '@stratalog/proto/v8-flags'
 
 /** The factor by which the young generation grows when much of it survives; V8's default is 2. */
-const STARTING_FLAGS = [
-  '--semi-space-growth-factor=1',
-  '--no-turbofan',
-  '--no-sparkplug',
-  '--no-maglev',
-  '--invocation-count-for-turbofan=400',
-]
-const SERVING_FLAGS = [
-  '--semi-space-growth-factor=2',
-  '--sparkplug',
-  '--maglev',
-  '--invocation-count-for-turbofan=3000',
-]
+const STARTING_FLAGS: V8Flags = {
+  'semi-space-growth-factor': 1,
+  turbofan: false,
+  sparkplug: false,
+  maglev: false,
+  'invocation-count-for-turbofan': 400,
+}
+const SERVING_FLAGS: V8Flags = {
+  'semi-space-growth-factor': 2,
+  sparkplug: true,
+  maglev: true,
+  'invocation-count-for-turbofan': 3000,
+}
 
 /** Call this before the broker's modules are loaded. */
 export function startSmall(): void {
   // The native package of CRC-32C brings mimalloc, which would take a huge page of 2 MB for the little that it needs.
   process.env['MIMALLOC_ALLOW_THP'] ??= '0'
-  for (const flag of STARTING_FLAGS) setFlagsFromString(flag)
+  setV8Flags(STARTING_FLAGS)
 }
 
 /** Call this when the broker serves, or before it recovers data. */
 export function endSmallStart(): void {
-  for (const flag of SERVING_FLAGS) setFlagsFromString(flag)
+  setV8Flags(SERVING_FLAGS)
 }
 
 /** Code that it has compiled stays in use when it is switched off. */
 export function useOptimizingCompiler(isUsed: boolean): void {
-  setFlagsFromString(isUsed ? '--turbofan' : '--no-turbofan')
+  setV8Flags({ turbofan: isUsed })
 }

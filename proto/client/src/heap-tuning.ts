@@ -7,17 +7,20 @@
  * payloads are found sooner: at most 450 MB are in use, not 550. Every batch that is read needs new memory, and page faults take a
  * seventh of a consumer's CPU time unless freed memory is kept.
  */
-import { setFlagsFromString } from 'node:v8'
+
 import { keepFreedMemory } from '@stratalog/proto'
+import { setV8Flags } from '@stratalog/proto/v8-flags'
 
 const YOUNG_GENERATION_MIB = 8
 /** After a full collection the heap may grow to what is left times (1 + percent / 100). */
 const HEAP_GROWING_PERCENT = 200
 
-/** To be called first in the process. Later versions of V8 ignore flags that they do not know. */
+/** To be called first in the process. */
 export function tuneHeapForPayloads(): void {
-  setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${YOUNG_GENERATION_MIB}`)
-  setFlagsFromString('--external-memory-accounted-in-global-limit')
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`)
+  setV8Flags({
+    'scavenger-max-new-space-capacity-mb': YOUNG_GENERATION_MIB,
+    'external-memory-accounted-in-global-limit': true,
+    'heap-growing-percent': HEAP_GROWING_PERCENT,
+  })
   keepFreedMemory()
 }

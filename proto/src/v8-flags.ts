@@ -1,0 +1,47 @@
+/**
+ * Sets V8's tuning flags. They are not a stable interface, and V8 prints an error for a flag that it does not know.
+ *
+ * This module imports no other one of ours, because a broker sets flags before it loads its code.
+ */
+import { setFlagsFromString } from 'node:v8'
+
+/** V8 versions as 100 * major + minor. Node 20 has 1103, 22 has 1204, 24 has 1306, 25 has 1401 and 26 has 1406. */
+interface VersionRange {
+  readonly first: number
+  readonly last: number
+}
+
+/** Later versions run with V8's defaults until `node --v8-options` has been checked against the table. */
+const LAST_CHECKED = 1406
+const ALL: VersionRange = { first: 1103, last: LAST_CHECKED }
+
+export const V8_FLAGS = {
+  'allocation-site-pretenuring': ALL,
+  'external-memory-accounted-in-global-limit': { first: 1306, last: LAST_CHECKED },
+  'heap-growing-percent': ALL,
+  'invocation-count-for-turbofan': { first: 1204, last: LAST_CHECKED },
+  maglev: ALL,
+  'parallel-scavenge': ALL,
+  'scavenger-max-new-space-capacity-mb': { first: 1204, last: 1306 },
+  'semi-space-growth-factor': ALL,
+  sparkplug: ALL,
+  turbofan: ALL,
+} as const satisfies Readonly<Record<string, VersionRange>>
+
+export type V8Flags = { readonly [Name in keyof typeof V8_FLAGS]?: number | boolean }
+
+/** Sets those of the flags that this version of V8 has. */
+export function setV8Flags(flags: V8Flags): void {
+  for (const argument of v8Arguments(flags, process.versions.v8)) setFlagsFromString(argument)
+}
+
+/** @param v8Version such as `13.6.233.17-node.53`. */
+export function v8Arguments(flags: V8Flags, v8Version: string): string[] {
+  const [major = 0, minor = 0] = v8Version.split('.').map(Number)
+  const version = 100 * major + minor
+  return Object.entries(flags).flatMap(([name, value]) => {
+    const { first, last } = V8_FLAGS[name as keyof V8Flags]
+    if (version < first || version > last) return []
+    return typeof value === 'number' ? `--${name}=${value}` : `--${value ? '' : 'no-'}${name}`
+  })
+}
