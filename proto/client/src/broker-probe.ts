@@ -14,22 +14,22 @@ import { ClosedAfterHandshakeError } from './call-error.ts'
 import { startDeadline } from './deadline.ts'
 import { type ClientTls, certificateError } from './tls.ts'
 
-/** Resolves with the peer's HTTP/2 settings. Rejects with the system's error, a timeout, or the abort. */
+/** Resolves with the peer's limit of concurrent streams. Rejects with the system's error, a timeout, or the abort. */
 export function probeBroker(
   address: BrokerAddress,
   tls: ClientTls | null,
   timeoutMs: number,
   signal: AbortSignal,
-): Promise<void> {
-  return new Promise<void>((resolve, reject) => {
+): Promise<number> {
+  return new Promise<number>((resolve, reject) => {
     const socket = connectTcp({ host: address.host, port: address.port, noDelay: true })
     const opened: { destroy(): void }[] = [socket]
-    const finish = (error: Error | null): void => {
+    const finish = (outcome: Error | number): void => {
       cancelDeadline()
       stop()
       for (const each of opened.toReversed()) each.destroy()
-      if (error === null) resolve()
-      else reject(error)
+      if (typeof outcome === 'number') resolve(outcome)
+      else reject(outcome)
     }
     const cancelDeadline = startDeadline(timeoutMs, () => {
       const reason =
@@ -54,7 +54,7 @@ export function probeBroker(
       const session = connectHttp2(`${scheme}://probe`, { createConnection: () => carrier })
       opened.push(carrier, session)
       session.on('error', fail)
-      session.once('remoteSettings', () => finish(null))
+      session.once('remoteSettings', ({ maxConcurrentStreams = Infinity }) => finish(maxConcurrentStreams))
       session.once('close', () => fail(new Error('the peer closed the connection')))
     })
   })

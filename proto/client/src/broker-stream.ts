@@ -6,11 +6,13 @@
  * count messages and accept any number of bytes.
  * A stream does not reconnect: only its owner knows what must be sent again.
  */
+
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import type { StratalogError } from '@stratalog/proto'
 import type { BrokerAddress } from './address.ts'
 import { fromCallError } from './call-error.ts'
 import type { BrokerConnection } from './connection.ts'
+import type { ConnectionSet, Reservation } from './connection-set.ts'
 import { observeFrame } from './frame-memory.ts'
 import type { CallChannel, CallStream } from './local-transport.ts'
 
@@ -56,7 +58,8 @@ interface GivenMessage<RequestIn> {
 
 export class BrokerStream<RequestIn, ResponseOut> {
   readonly address: BrokerAddress
-  readonly #connection: BrokerConnection
+  readonly #reservation: Reservation
+  #connection: BrokerConnection
   readonly #method: StreamMethod<RequestIn, ResponseOut>
   readonly #handlers: StreamHandlers<ResponseOut>
   readonly #writeBufferBytesMax: number
@@ -74,18 +77,19 @@ export class BrokerStream<RequestIn, ResponseOut> {
   #drainWaiters: (() => void)[] = []
 
   constructor(
-    connection: BrokerConnection,
+    connections: ConnectionSet,
     method: StreamMethod<RequestIn, ResponseOut>,
     handlers: StreamHandlers<ResponseOut>,
     options: StreamOptions = {},
   ) {
-    this.address = connection.address
-    this.#connection = connection
+    this.address = connections.first.address
+    this.#connection = connections.first
+    this.#reservation = connections.reserveLongLived()
     this.#method = method
     this.#handlers = handlers
     this.#writeBufferBytesMax = options.writeBufferBytesMax ?? WRITE_BUFFER_BYTES_MAX
     this.#onClose = options.onClose ?? (() => {})
-    connection.forCall().then(
+    this.#connect().then(
       ({ client, metadata }) => this.#open(client, metadata),
       (error: StratalogError) => this.#finish(error),
     )
@@ -165,6 +169,11 @@ export class BrokerStream<RequestIn, ResponseOut> {
     if (!wasOver) this.#handlers.onEnd(error)
   }
 
+  async #connect(): ReturnType<BrokerConnection['forCall']> {
+    this.#connection = await this.#reservation.connection
+    return await this.#connection.forCall()
+  }
+
   #open(channel: CallChannel, metadata: Metadata): void {
     if (this.#over) return
     this.#channel = channel
@@ -210,6 +219,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
 
   #end(): void {
     this.#over = true
+    this.#reservation.release()
     this.#stopRenewing?.()
     this.#stopRenewing = null
     this.#early = []

@@ -1,19 +1,21 @@
 /**
  * All channels of one client, by broker address and purpose.
  *
- * Bound: brokers of the cluster times four purposes. If a broker moves to another address, the entry of the old one
+ * Bound: brokers of the cluster times four purposes, each with the connections of a ConnectionSet. If a broker moves to another address, the entry of the old one
  * stays, idle, until the client is closed.
  */
+
 import { HealthService, StratalogError } from '@stratalog/proto'
 import { type BrokerAddress, formatAddress } from './address.ts'
 import { BrokerConnection, type Purpose } from './connection.ts'
+import { CONNECTION_COUNT_MAX, ConnectionSet } from './connection-set.ts'
 import { ConnectionWatch } from './connection-watch.ts'
 import type { ResolvedClientOptions } from './options.ts'
 import { callOnce } from './unary-call.ts'
 
 export class ConnectionPool {
   readonly #options: ResolvedClientOptions
-  readonly #connections = new Map<string, BrokerConnection>()
+  readonly #connections = new Map<string, ConnectionSet>()
   readonly #watch: ConnectionWatch
   /** Those over which this client is logging in, although it has nothing to ask yet. */
   readonly #loggingIn = new Set<BrokerConnection>()
@@ -26,30 +28,43 @@ export class ConnectionPool {
     })
   }
 
-  /** The connection to a broker for a purpose; a new one is not connected yet. Errors: CLIENT_CLOSED. */
-  get(address: BrokerAddress, purpose: Purpose): BrokerConnection {
+  /** The connections to a broker for a purpose; a new one is not connected yet. Errors: CLIENT_CLOSED. */
+  get(address: BrokerAddress, purpose: Purpose): ConnectionSet {
     if (this.#closing.signal.aborted) throw new StratalogError('CLIENT_CLOSED')
     const key = `${purpose} ${formatAddress(address)}`
-    let connection = this.#connections.get(key)
-    if (connection === undefined) {
-      connection = new BrokerConnection(address, purpose, this.#options, this.#watch)
-      this.#connections.set(key, connection)
+    let connections = this.#connections.get(key)
+    if (connections === undefined) {
+      connections = this.#createSet(address, purpose)
+      this.#connections.set(key, connections)
     }
-    return connection
+    return connections
   }
 
   /** Connects in the background; a failure is ignored. Errors: CLIENT_CLOSED. */
   connect(address: BrokerAddress, purpose: Purpose): void {
-    const connection = this.get(address, purpose)
-    if (this.#options.login === null) connection.ready().catch(() => {})
-    else void this.#logIn(connection)
+    const connections = this.get(address, purpose)
+    if (this.#options.login === null) connections.first.ready().catch(() => {})
+    else void this.#logIn(connections)
+  }
+
+  #createSet(address: BrokerAddress, purpose: Purpose): ConnectionSet {
+    let hasWarned = false
+    const onFull = (): void => {
+      if (hasWarned) return
+      hasWarned = true
+      const text = `streams and long polls fill all ${CONNECTION_COUNT_MAX} connections to a broker, so further ones wait`
+      const hint = 'Use several clients, or raise limits.connection.streams.max on the broker.'
+      this.#options.logger.warn({ broker: formatAddress(address), purpose, hint }, text)
+    }
+    return new ConnectionSet(() => new BrokerConnection(address, purpose, this.#options, this.#watch), onFull)
   }
 
   /** Brokers soon close connections over which nobody has logged in. Never rejects. */
-  async #logIn(connection: BrokerConnection): Promise<void> {
+  async #logIn(connections: ConnectionSet): Promise<void> {
+    const connection = connections.first
     if (connection.isConnected || this.#loggingIn.has(connection)) return
     this.#loggingIn.add(connection)
-    await callOnce(connection, HealthService.check, {}, this.#options.requestTimeoutMs, this.#closing.signal)
+    await callOnce(connections, HealthService.check, {}, this.#options.requestTimeoutMs, this.#closing.signal)
     this.#loggingIn.delete(connection)
   }
 
@@ -59,7 +74,7 @@ export class ConnectionPool {
 
   close(): void {
     this.#closing.abort(new StratalogError('CLIENT_CLOSED'))
-    for (const connection of this.#connections.values()) connection.close()
+    for (const connections of this.#connections.values()) connections.close()
     this.#connections.clear()
   }
 }

@@ -33,6 +33,8 @@ const NOTHING = (): void => undefined
 export class BrokerConnection {
   readonly address: BrokerAddress
   readonly purpose: Purpose
+  /** The broker's limit of concurrent calls, as of the last connection; null before the first. */
+  streamCountMax: number | null = null
   readonly #options: ResolvedClientOptions
   readonly #watch: ConnectionWatch
   readonly #closing = new AbortController()
@@ -117,6 +119,7 @@ export class BrokerConnection {
     const { transport, clientId } = this.#options
     if (transport === null) return await this.#connectOverNetwork()
     this.#channel = transport.openChannel(clientId)
+    this.streamCountMax = Infinity
     return this.#channel
   }
 
@@ -127,7 +130,7 @@ export class BrokerConnection {
     const name = formatAddress(this.address)
     let channel: GrpcClient | null = null
     try {
-      await probeBroker(this.address, tls, connectTimeoutMs, signal)
+      this.streamCountMax = await probeBroker(this.address, tls, connectTimeoutMs, signal)
       this.#watch.heard(this.address)
       const onSocket = (socket: Socket): void => {
         this.#socket = socket

@@ -4,9 +4,10 @@ import { type RpcMethod, StratalogError } from '@stratalog/proto'
 import { abortError, onAbort, withAbort } from './abort.ts'
 import { type BrokerAddress, formatAddress } from './address.ts'
 import { fromCallError } from './call-error.ts'
-import type { BrokerConnection } from './connection.ts'
+import type { ConnectionSet } from './connection-set.ts'
 import { startDeadline } from './deadline.ts'
 import type { CallChannel } from './local-transport.ts'
+import { isLongPoll } from './long-polls.ts'
 
 /** `sent`: whether the broker may have acted on the call. */
 export interface CallFailure {
@@ -19,7 +20,7 @@ export interface CallFailure {
  * @param mayBegin asked once connected; if false nothing is sent and the outcome is CANCELLED. Never rejects.
  */
 export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
-  connection: BrokerConnection,
+  connections: ConnectionSet,
   method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
   request: RequestIn,
   timeoutMs: number,
@@ -30,11 +31,13 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   const stopListening = onAbort(signal, (error) => ending.abort(error))
   let problem = 'could not be reached in time'
   const cancelDeadline = startDeadline(timeoutMs, () => {
-    const text = `broker ${formatAddress(connection.address)} ${problem} (${Math.round(timeoutMs)} ms)`
+    const text = `broker ${formatAddress(connections.first.address)} ${problem} (${Math.round(timeoutMs)} ms)`
     ending.abort(new StratalogError('REQUEST_TIMED_OUT', text))
   })
   let stopRenewing: (() => void) | undefined
+  const reservation = isLongPoll(method.path, request) ? connections.reserveLongLived() : null
   try {
+    const connection = reservation === null ? connections.first : await withAbort(reservation.connection, ending.signal)
     const { client, metadata } = await withAbort(connection.forCall(), ending.signal)
     if (!mayBegin()) return { error: new StratalogError('CANCELLED'), sent: false }
     problem = 'did not answer in time'
@@ -47,6 +50,7 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     return { error: error as StratalogError, sent: false }
   } finally {
     stopRenewing?.()
+    reservation?.release()
     cancelDeadline()
     stopListening()
   }

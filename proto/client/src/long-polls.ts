@@ -1,0 +1,17 @@
+/** Unary calls that the broker may hold until something happens. */
+import { FetchService, GroupsService, MetadataService, QueuesService } from '@stratalog/proto'
+
+/** By path: the request field that lets the call wait; null if it always waits. */
+const WAIT_FIELDS: ReadonlyMap<string, string | null> = new Map([
+  [FetchService.fetchRecords.path, 'maxWaitMs'],
+  [GroupsService.heartbeat.path, 'maxWaitMs'],
+  [MetadataService.describeTopics.path, 'wait'],
+  [QueuesService.requestJob.path, null],
+  [QueuesService.takeJobs.path, 'waitMs'],
+])
+
+export function isLongPoll(path: string, request: unknown): boolean {
+  const field = WAIT_FIELDS.get(path)
+  if (field === undefined) return false
+  return field === null || Boolean((request as Readonly<Record<string, unknown>> | null)?.[field])
+}
