@@ -42,7 +42,7 @@ export interface SubscriptionEvents {
   skipped: [StratalogError]
 }
 
-/** A record has been processed for longer than `maxProcessingTimeMs`. */
+/** A record has been processed, or has waited for the application to read it, for longer than `maxProcessingTimeMs`. */
 export interface HandlerStalledEvent extends TopicPartition {
   readonly offset: number
   readonly forMs: number

@@ -2,6 +2,7 @@
  * A membership in a group, from joining to leaving: carries out what the membership core decides, and tracks which records
  * the application is processing.
  */
+
 import { StratalogError } from '@stratalog/client'
 import { Milestone } from '../change-signal.ts'
 import { type Item, trackDelivery } from '../delivery-tracking.ts'
@@ -13,6 +14,7 @@ import type { MemberEffect } from './member-effects.ts'
 import type { DeliveredEntry, OffsetTracker } from './offset-tracker.ts'
 import { type GroupContext, PartitionHandover } from './partition-handover.ts'
 import { type StalledEntry, StalledHandlerDetector } from './stalled-handler-detector.ts'
+import { type Unattended, UnattendedPartitions } from './unattended-partitions.ts'
 
 /** Unfinished records of one partition: from here on it gets no new ones until they are half as many. */
 const UNFINISHED_MAX = 10_000
@@ -27,15 +29,20 @@ export class GroupSession<K, V> {
   readonly #ending = new AbortController()
   /** Lost partitions with a record that is still being processed; the member joins again when there is none. */
   readonly #stalled = new Set<OffsetTracker>()
+  readonly #unattended: UnattendedPartitions<PartitionState>
+  /** The member has left because its records were not read, and joins again when the application reads. */
+  #awaitsReader = false
 
   constructor(context: GroupContext) {
     const { client, options } = context
     this.#context = context
+    this.#unattended = new UnattendedPartitions(options.maxProcessingTimeMs)
     this.stalledHandlers = new StalledHandlerDetector(
       options,
       () => this.handover.partitions,
       (stalled) => this.#onStalled(stalled),
       () => this.member.dispatch((membership, nowMs) => membership.onClockGap(nowMs)),
+      () => this.#checkReading(),
     )
     this.member = new MemberDriver(
       client,
@@ -53,6 +60,11 @@ export class GroupSession<K, V> {
   /** Aborted when the member has left, or has failed. */
   get ended(): AbortSignal {
     return this.#ending.signal
+  }
+
+  /** Whether the application is processing any record. */
+  get isProcessing(): boolean {
+    return [...this.handover.partitions].some(({ tracker }) => (tracker?.processing.size ?? 0) > 0)
   }
 
   /** Begins to join. Errors: CANCELLED; network errors that last for `timeoutMs`. */
@@ -132,6 +144,38 @@ export class GroupSession<K, V> {
       emit('handlerStalled', event)
     }
     if (options.onStalled === 'leave') void this.#leaveWhileStalled(stalled)
+  }
+
+  #checkReading(): void {
+    const { core, hasReadyRecords, hasReader } = this.#context
+    if (this.#awaitsReader) {
+      // Partitions that it still owns would be kept, without a new stream for `partitions()`.
+      if (core.partitions.length > 0 || !hasReader()) return
+      this.#awaitsReader = false
+      this.member.dispatch((membership, nowMs) => membership.rejoin(nowMs))
+      return
+    }
+    const ready = this.isProcessing ? [] : core.partitions.filter(hasReadyRecords)
+    const unattended = this.#unattended.check(ready, this.stalledHandlers.nowMs)
+    if (unattended.length > 0) this.#onUnattended(unattended)
+  }
+
+  #onUnattended(unattended: readonly Unattended<PartitionState>[]): void {
+    const { client, options, emit } = this.#context
+    const { group, memberId } = this.member
+    const text = 'records are waiting, but the application does not read them'
+    const hint = 'Call run() again after it has failed, continue the loop, or close the subscription.'
+    for (const { partition: state, forMs } of unattended) {
+      const { topic, partition } = state
+      const offset = state.returned.firstOffset ?? state.position
+      const event = { topic, partition, offset, forMs: Math.round(forMs) }
+      client.options.logger.warn({ group, memberId, ...event, hint }, text)
+      emit('handlerStalled', event)
+    }
+    if (options.onStalled !== 'leave') return
+    this.#awaitsReader = true
+    const reason = new StratalogError('STALLED', text, { hint })
+    this.member.dispatch((membership, nowMs) => membership.leaveWhileStalled([], reason, nowMs))
   }
 
   /** Leaves the group until the stalled handlers have returned; what was processed before is committed first. */

@@ -46,6 +46,8 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   readonly #unread: UnreadNotice
   /** The events of every subscription are among those of a group's. */
   readonly #emit = this.emitLater as EmitEvent<GroupSubscriptionEvents>
+  /** Loops over `partitions()` that wait for an assignment. */
+  #partitionWaiterCount = 0
   #closeTimeoutMs: number | undefined
   #failure: StratalogError | null = null
   #closing: Promise<void> | null = null
@@ -73,6 +75,8 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
         this.#emit(name, ...event)
       },
       control: this,
+      hasReadyRecords: (state) => this.delivery.cursor(state).available,
+      hasReader: () => this.delivery.readerCount > 0 || this.#partitionWaiterCount > 0,
       onRemoved: (state) => {
         this.delivery.forget(state)
         this.#topicCheck.schedule()
@@ -84,7 +88,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       client,
       group: subscribe.group,
       partitions: () => this.assignment,
-      isBusy: () => [...session.handover.partitions].some(({ tracker }) => (tracker?.processing.size ?? 0) > 0),
+      isBusy: () => session.isProcessing,
       maxProcessingTimeMs: subscribe.maxProcessingTimeMs,
     })
     this.#observer = {
@@ -147,7 +151,9 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
         throwIfAborted(options.signal)
         const next = this.core.partitions.find((state) => !given.has(state) && !state.halted)
         if (next === undefined) {
+          this.#partitionWaiterCount++
           await assigned.wait()
+          this.#partitionWaiterCount--
           continue
         }
         given.add(next)

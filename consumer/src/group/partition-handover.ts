@@ -31,6 +31,10 @@ export interface GroupContext {
   readonly fetcher: Fetcher
   readonly emit: EmitEvent<GroupSubscriptionEvents>
   readonly control: PositionControl
+  /** Whether the partition has records that a reader could take now. */
+  readonly hasReadyRecords: (state: PartitionState) => boolean
+  /** Whether the application is iterating over records or partitions. */
+  readonly hasReader: () => boolean
   readonly onRemoved: (state: PartitionState) => void
   readonly onFailed: (error: StratalogError) => void
 }

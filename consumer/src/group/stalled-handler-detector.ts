@@ -22,6 +22,7 @@ export class StalledHandlerDetector {
   readonly #partitions: () => Iterable<GroupPartition>
   readonly #onStalled: (stalled: readonly StalledEntry[]) => void
   readonly #onClockGap: () => void
+  readonly #onTick: () => void
   #timer: NodeJS.Timeout | null = null
   #lastTickMs = 0
   /** ms for which the process was running. */
@@ -33,11 +34,13 @@ export class StalledHandlerDetector {
     partitions: () => Iterable<GroupPartition>,
     onStalled: (stalled: readonly StalledEntry[]) => void,
     onClockGap: () => void,
+    onTick: () => void,
   ) {
     this.#options = options
     this.#partitions = partitions
     this.#onStalled = onStalled
     this.#onClockGap = onClockGap
+    this.#onTick = onTick
     this.#tickMs = Math.max(10, Math.min(500, Math.floor(options.maxProcessingTimeMs / 8)))
   }
 
@@ -83,5 +86,6 @@ export class StalledHandlerDetector {
       }
     }
     if (stalled.length > 0) this.#onStalled(stalled)
+    this.#onTick()
   }
 }

@@ -51,11 +51,14 @@ export interface SubscribeOptions {
   readonly autoCommit?: boolean | undefined
   /** 10..3,600,000 ms, default 5,000. */
   readonly autoCommitIntervalMs?: number | undefined
-  /** For how long a record (or batch) may be processed until `handlerStalled`; 100..86,400,000 ms, default 300,000. */
+  /**
+   * How long a record (or batch) may be processed until `handlerStalled`, and how long records may be ready while the application reads
+   * and processes nothing; 100..86,400,000 ms, default 300,000. Kafka: `max.poll.interval.ms`.
+   */
   readonly maxProcessingTimeMs?: number | undefined
   /**
    * What follows the event: `report` (the default) = nothing; `leave` = the member leaves the group, so that others get its
-   * partitions, and joins again when the record is processed.
+   * partitions, and joins again when the record is processed or the application reads again.
    */
   readonly onStalled?: 'report' | 'leave' | undefined
   /** How long `close` waits unless the call says; 0..3,600,000 ms. Default: the consumer's. */

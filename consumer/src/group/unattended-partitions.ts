@@ -1,0 +1,52 @@
+/**
+ * Finds partitions of a member whose records are ready but that the application does not read: `run` has failed, a loop was left, or
+ * reading never began. This is the case that Kafka's `max.poll.interval.ms` covers in addition to a slow handler.
+ *
+ * Paused partitions and those that wait for a broker have no ready records, so they never count.
+ */
+
+export interface ReadProgress {
+  readonly position: number
+}
+
+interface Waiting {
+  readonly position: number
+  readonly sinceMs: number
+  isReported: boolean
+}
+
+export interface Unattended<Partition> {
+  readonly partition: Partition
+  readonly forMs: number
+}
+
+export class UnattendedPartitions<Partition extends ReadProgress> {
+  readonly #limitMs: number
+  #waiting = new Map<Partition, Waiting>()
+
+  constructor(limitMs: number) {
+    this.#limitMs = limitMs
+  }
+
+  /**
+   * @param ready partitions with records that a reader could take now; none while the application is processing any record.
+   * @returns those that have been ready at the same position for the limit, each once.
+   */
+  check(ready: readonly Partition[], nowMs: number): Unattended<Partition>[] {
+    const before = this.#waiting
+    if (ready.length === 0 && before.size === 0) return []
+    this.#waiting = new Map()
+    const found: Unattended<Partition>[] = []
+    for (const partition of ready) {
+      const { position } = partition
+      const known = before.get(partition)
+      const waiting = known?.position === position ? known : { position, sinceMs: nowMs, isReported: false }
+      this.#waiting.set(partition, waiting)
+      const forMs = nowMs - waiting.sinceMs
+      if (waiting.isReported || forMs < this.#limitMs) continue
+      waiting.isReported = true
+      found.push({ partition, forMs })
+    }
+    return found
+  }
+}
