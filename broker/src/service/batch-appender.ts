@@ -4,6 +4,7 @@
  * Invariant: the outcomes of a partition come in the order in which the partition gave them, also when an error is delayed
  * until a leader is elected: clients rely on that.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { internalTopic, isInternalTopic } from '../metadata/topic-name.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -12,6 +13,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { AccessControl } from '../security/access-control.ts'
 import { invalidField } from './invalid-field.ts'
 import type { ErrorCallback, LeaderErrorDelay } from './leader-error-delay.ts'
+import { applyPassedTime } from './passed-time.ts'
 import type { Quotas } from './quotas.ts'
 import type { RequestContext } from './request-context.ts'
 import { TopicRights } from './topic-rights.ts'
@@ -33,7 +35,7 @@ export interface BatchAppenderOptions {
   }
   readonly errorDelay: Pick<LeaderErrorDelay, 'report'>
   readonly quotas: Pick<Quotas, 'written'>
-  readonly clock: Pick<Clock, 'schedule'>
+  readonly clock: Pick<Clock, 'schedule' | 'nowMs' | 'aheadMs'>
   /** Counts refused batches by the code of their error. */
   readonly refusals: Map<string, number>
   readonly produceTimeoutDefaultMs: number
@@ -119,6 +121,8 @@ export class BatchAppender {
       this.#refuse(target, found, finish)
       return
     }
+    const { clock } = this.#options
+    if (clock.aheadMs) applyPassedTime(batch, clock.nowMs(), clock.aheadMs)
     found.produce(batch, options, (outcome) => {
       if (outcome.kind === 'error') this.#refuse(target, outcome.error, finish)
       else if (this.#delayed.size === 0) finish(outcome)

@@ -42,7 +42,10 @@ export interface TestBroker extends AsyncDisposable {
   close(options?: { readonly timeoutMs?: number | undefined }): Promise<void>
   /** Stops it if it runs, and starts it again on the same folder and port. */
   restart(): Promise<void>
-  /** Sets its date ahead: jobs that are to be put later come due, records get old. Locks, sessions and timeouts go on as before. */
+  /**
+   * Moves its date ahead: delayed jobs and retries come due, jobs expire and records age. New delays, TTLs and record timestamps count
+   * from the new date. Locks, sessions and timeouts stay in real time.
+   */
   passTime(ms: number): void
 }
 

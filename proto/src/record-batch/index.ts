@@ -50,6 +50,7 @@ export {
   type ProducerStamp,
   patchProducer,
   removeProducer,
+  shiftTimestamps,
   stampAppendTime,
   stampBatch,
   stampMaxTimestamp,

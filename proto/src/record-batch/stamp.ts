@@ -6,7 +6,7 @@
  */
 import { invariant } from '../invariant.ts'
 import { crc32c } from './crc32c.ts'
-import { sizeOf } from './header-fields.ts'
+import { baseTimestampOf, maxTimestampOf, sizeOf } from './header-fields.ts'
 import { writeInt64 } from './int64.ts'
 import * as layout from './layout.ts'
 
@@ -44,6 +44,14 @@ export function stampAppendTime(buffer: Buffer, position: number, timestampMs: n
 /** For a batch whose encoder has left out the greatest timestamp. */
 export function stampMaxTimestamp(buffer: Buffer, position: number, timestampMs: number): void {
   writeInt64(buffer, position + layout.MAX_TIMESTAMP_POSITION, timestampMs)
+  stampCrc(buffer, position)
+}
+
+/** Adds `deltaMs` to the timestamps of all records, which are stored relative to the base timestamp. */
+export function shiftTimestamps(buffer: Buffer, position: number, deltaMs: number): void {
+  const maxTimestampMs = maxTimestampOf(buffer, position)
+  writeInt64(buffer, position + layout.BASE_TIMESTAMP_POSITION, baseTimestampOf(buffer, position) + deltaMs)
+  if (maxTimestampMs !== -1) writeInt64(buffer, position + layout.MAX_TIMESTAMP_POSITION, maxTimestampMs + deltaMs)
   stampCrc(buffer, position)
 }
 
