@@ -33,6 +33,7 @@ import { resetAppliedPositions } from './coordinator/group-record-store.ts'
 import { clientSettings, coreSettings } from './core-settings.ts'
 import { createInitialTopics, type InitialTopic } from './initial-topics.ts'
 import { CompactionThread } from './log/compaction-thread.ts'
+import { type CompactionEngine, InlineCompactionEngine } from './log/compaction-work.ts'
 import { prepareLogins, storesLogins } from './login-rules.ts'
 import type { SecurityRecord } from './metadata/security-image.ts'
 import { ListenerAddresses } from './peer/listener-addresses.ts'
@@ -393,8 +394,6 @@ async function startCore(
   const { network, peerCertificate } = await startNetwork(config, dependencies, { identity, logger, clock, random })
   teardown.add('peers', () => network.close())
   const peerAddress = settings['peer.advertised'] === '' ? network.address : parseHostPort(settings['peer.advertised'])
-  const compactionEngine = new CompactionThread()
-  teardown.add('thread of compaction', () => compactionEngine.close())
   const core = await BrokerCore.start({
     identity,
     rack: settings['broker.rack'],
@@ -426,7 +425,7 @@ async function startCore(
     peerCertificate,
     certificates: () => certificates.map(({ expiry }) => expiry),
     metadataAgeMsMax: metadataAgeLimit(settings, peerCertificate, dependencies),
-    compactionEngine,
+    compactionEngine: openCompactionEngine(teardown),
     ...coreSettings(dynamicSettings),
     clients: parts.clients,
     onInvariantBroken: parts.onInvariantBroken,
@@ -437,6 +436,13 @@ async function startCore(
   })
   teardown.add('core', () => core.close())
   return core
+}
+
+function openCompactionEngine(teardown: Teardown): CompactionEngine {
+  if (!CompactionThread.isAvailable) return new InlineCompactionEngine()
+  const thread = new CompactionThread()
+  teardown.add('thread of compaction', () => thread.close())
+  return thread
 }
 
 /** A broker whose settings name no other broker founds a cluster of its own. */

@@ -5,6 +5,7 @@
  * The thread starts with the first round and ends after a pause, so brokers without compacted topics have none. Chunks
  * are copied once, into memory that is transferred. One round at a time.
  */
+import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import { invariant, type Resolvers, withResolvers } from '@stratalog/proto'
 import {
@@ -22,6 +23,11 @@ import type { CompactionReply, CompactionRequest, SentChunk } from './compaction
 const IDLE_MS = 30_000
 
 export class CompactionThread implements CompactionEngine {
+  /** False in a bundled program, which lacks the thread's file. */
+  static get isAvailable(): boolean {
+    return workerEntry() !== null
+  }
+
   #worker: Worker | null = null
   #pending: Resolvers<CompactionReply> | null = null
   #idleTimer: NodeJS.Timeout | undefined
@@ -82,9 +88,9 @@ export class CompactionThread implements CompactionEngine {
   }
 
   #start(): Worker {
-    // `.ts` from source, `.js` when compiled.
-    const extension = import.meta.url.slice(-3)
-    const worker = new Worker(new URL(`./compaction-worker${extension}`, import.meta.url), { name: 'compaction' })
+    const entry = workerEntry()
+    invariant(entry !== null, 'the file of the compaction thread exists')
+    const worker = new Worker(entry, { name: 'compaction' })
     worker.on('message', (reply: CompactionReply) => this.#pending?.resolve(reply))
     worker.on('error', (error) => this.#ended(worker, error))
     worker.on('exit', (code) => this.#ended(worker, new Error(`the compaction thread has exited with code ${code}`)))
@@ -95,6 +101,16 @@ export class CompactionThread implements CompactionEngine {
     if (this.#worker === worker) this.#worker = null
     this.#pending?.reject(error)
   }
+}
+
+function workerEntry(): URL | null {
+  // Code that is bundled as CommonJS has no URL.
+  const here: string | undefined = import.meta.url
+  if (here === undefined) return null
+  // `.ts` from source, `.js` when compiled.
+  const extension = here.slice(-3)
+  const entry = new URL(`./compaction-worker${extension}`, here)
+  return existsSync(entry) ? entry : null
 }
 
 /** Copies the chunk into memory that can be transferred. */

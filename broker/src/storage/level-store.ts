@@ -13,7 +13,7 @@
 import { open, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32c } from '@stratalog/proto/records'
-import { Level } from 'level'
+import type { Level } from 'level'
 import { fileErrorCode } from './file-system.ts'
 import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from './key-value-store.ts'
 
@@ -186,6 +186,8 @@ export class LevelStore implements KeyValueStore {
 }
 
 async function openHandle(path: string, createIfMissing: boolean): Promise<Handle> {
+  // Its native code is loaded here, so that a bundled program can run an in-memory broker without it.
+  const { Level } = await import('level')
   const handle: Handle = new Level(path, { keyEncoding: 'utf8', valueEncoding: 'buffer', createIfMissing })
   try {
     await handle.open()

@@ -1,8 +1,9 @@
 /** Loads optional native packages, which lack a binary for some platforms. */
-import { createRequire } from 'node:module'
+// Not a named import, which would collide with the `createRequire` that a bundler's banner declares.
+import nodeModule from 'node:module'
 
 /** In a CommonJS bundle this code has a file name and no URL. */
-const load = createRequire(import.meta.url ?? __filename)
+const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
 /** Null when the package is not installed or has no binary for this platform. */
 export function loadNative<Module>(packageName: string): Module | null {

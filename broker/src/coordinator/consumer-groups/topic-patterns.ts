@@ -2,13 +2,14 @@
  * The regular expressions that members subscribe with (RE2 syntax: linear time), and the topics whose whole names they match. The
  * matches are kept up to date, so that a new topic costs one match per pattern, whatever the number of groups.
  */
-import { createRequire } from 'node:module'
+// Not a named import, which would collide with the `createRequire` that a bundler's banner declares.
+import nodeModule from 'node:module'
 import { messageOf, StratalogError } from '@stratalog/proto'
 import type { RE2JS } from 're2js'
 import { isMatchable, type TopicCatalog, type TopicSummary, type TopicsDelta } from './topic-catalog.ts'
 
 /** Bundled as CommonJS, this code has a file name and no URL. */
-const load = createRequire(import.meta.url ?? __filename)
+const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
 /** Above this number all patterns are forgotten, and matched again when they are needed. */
 const PATTERN_COUNT_MAX = 1000
