@@ -89,12 +89,14 @@ export class GroupApi {
   readonly classic: ClassicGroupApi
   readonly locator: GroupLocator
   readonly positions: LogPositions
+  readonly #brokerId: number
   readonly #options: GroupApiOptions
   readonly #resets: OffsetResets
   readonly #rights: GroupRights
   readonly #stable: StableOffsets
 
   constructor(context: BrokerContext, options: GroupApiOptions) {
+    this.#brokerId = context.brokerId
     this.#options = options
     const { coordinator, cluster } = options
     const positions = new LogPositions(context, cluster)
@@ -328,7 +330,7 @@ export class GroupApi {
     return await this.withCoordinator(context, groupId, this.#options.coordinator.run(groupId, command))
   }
 
-  /** Adds the coordinator's address to the error NOT_COORDINATOR. */
+  /** Adds the coordinator's address to the error NOT_COORDINATOR, which never names this broker. */
   async withCoordinator<Answer>(context: RequestContext, groupId: string, answer: Promise<Answer>): Promise<Answer> {
     try {
       return await answer
@@ -336,13 +338,18 @@ export class GroupApi {
       const place = isStratalogError(error, 'NOT_COORDINATOR') ? this.locator.placeOf(groupId) : null
       if (place === null) throw error
       const { leaderId, leaderEpoch, partition } = place
+      const metadata = { group: groupId, partition: String(partition) }
+      if (leaderId === this.#brokerId) {
+        const text = `this broker coordinates group ${groupId}, but is not ready yet`
+        throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', text, { cause: error, metadata })
+      }
       const { host = null, port = null } = this.#options.addresses.leader(context, place).endpoint ?? {}
       const who =
         leaderId === null ? 'nobody does at the moment' : `broker ${leaderId} does, since leader epoch ${leaderEpoch}`
       throw new StratalogError('NOT_COORDINATOR', `this broker does not coordinate group ${groupId}: ${who}`, {
         cause: error,
         leader: { leaderId, leaderEpoch, host, port },
-        metadata: { group: groupId, partition: String(partition) },
+        metadata,
       })
     }
   }
