@@ -12,10 +12,12 @@
  * its deadline otherwise. So a rebalance does not wait for the next heartbeats. JoinGroup and SyncGroup of classic members wait until
  * the group answers them.
  */
+
 import { type ErrorName, StratalogError, withResolvers } from '@stratalog/proto'
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
 import { type Clock, MonotonicTime } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
+import { IN_PROCESS_ADDRESS } from '../runtime/in-process-client.ts'
 import type { AppliedPosition } from './applied-position.ts'
 import { CheckpointWriter } from './checkpoint-writer.ts'
 import type { ClassicAnswer, ClassicJoin, ClassicSync, JoinAnswer, SyncAnswer } from './classic-groups/classic-types.ts'
@@ -75,6 +77,8 @@ export interface ActiveCoordinatorOptions {
   readonly topics: TopicCatalog
   /** Resolves when {@link ActiveCoordinator.topicsChanged} has had all metadata that was committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
+  /** Whether this run of the broker has not coordinated the groups before. Its stored in-process members are dead then. */
+  readonly isFirstLead?: boolean
   /** See CheckpointWriter. */
   readonly checkpointBytesMin: number
   /** A batch was not committed, so the state in memory is invalid. Called once. */
@@ -137,6 +141,7 @@ export class ActiveCoordinator {
     this.#tickDueMs = this.#time.nowMs() + TICK_MS
     this.#stopTicking = clock.every(TICK_MS, () => this.#tick())
     this.#apply(shard.takeLead(topics, this.#time.nowMs()))
+    if (options.isFirstLead) this.#apply(shard.removeMembersAt(IN_PROCESS_ADDRESS, this.#time.nowMs()))
     if (shard.hasUnknownTopics()) this.#dropDeletedTopics()
   }
 

@@ -122,7 +122,7 @@ test('a batch that is refused takes the groups back to what is committed, and th
   await clock.advance(100)
   assert.equal(await refused, 'DISK_FULL')
   assert.equal(await underWay, 'DISK_FULL')
-  assert.equal(await codeOf(fetched(partition)), 'NOT_COORDINATOR')
+  assert.equal(await codeOf(fetched(partition)), 'COORDINATOR_LOAD_IN_PROGRESS', 'it still leads')
   assert.deepEqual(warnings, ['records of groups were not committed: the groups are built again'])
   log.refusal = null
   await clock.advance(200)

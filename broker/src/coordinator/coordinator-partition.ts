@@ -66,6 +66,8 @@ export class CoordinatorPartition {
   #lastPosition: AppliedPosition
   #state: State = { kind: 'following' }
   #cancelRebuild: (() => void) | null = null
+  /** Until it has led, all in-process clients in the stored state belong to an earlier run of the broker. */
+  #hasLed = false
 
   private constructor(options: CoordinatorPartitionOptions, rows: GroupLogState) {
     this.#options = options
@@ -113,8 +115,9 @@ export class CoordinatorPartition {
   get active(): ActiveCoordinator | StratalogError {
     const state = this.#state
     if (state.kind === 'leading') return state.active
-    if (state.kind === 'loading') return this.#loadInProgress()
-    return state.kind === 'ended' ? state.error : this.#notCoordinator()
+    if (state.kind === 'ended') return state.error
+    // A leader that is not loading yet is about to; NOT_COORDINATOR would refer the client to this broker.
+    return state.kind === 'loading' || this.#options.log.isLeader ? this.#loadInProgress() : this.#notCoordinator()
   }
 
   /** Null while another broker coordinates the groups, or nobody does. */
@@ -173,12 +176,14 @@ export class CoordinatorPartition {
     const active = new ActiveCoordinator({
       ...{ shard, log, store, clock, topics: topics(), checkpointBytesMin, onFailed, onRebalance, logger },
       catchUpMetadata: this.#options.catchUpMetadata,
+      isFirstLead: !this.#hasLed,
       applyUpTo: (offset) => void this.#follower.reached(offset).catch(() => undefined),
     })
     if (this.#state !== loading) {
       active.end(this.#notCoordinator())
       return
     }
+    this.#hasLed = true
     this.#become({ kind: 'leading', epoch: loading.epoch, active }, this.#loadInProgress())
     const tookMs = Math.round(clock.monotonicMs() - loading.sinceMs)
     logger.info({ ...this.#name, groups: shard.groupCount, epoch: loading.epoch, tookMs }, 'coordinates groups')

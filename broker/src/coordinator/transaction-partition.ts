@@ -9,8 +9,10 @@
  * ```
  * Nothing is kept beside the log: followers only store it, and a new leader reads it from its start. Leaders keep it short.
  */
+
 import { InvariantError, StratalogError } from '@stratalog/proto'
 import { type DecodedBatch, LogFollower, type ReplicatedState } from '../replication/log-follower.ts'
+import { IN_PROCESS_USER } from '../runtime/in-process-client.ts'
 import { ActiveTransactions, type ActiveTransactionsOptions } from './active-transactions.ts'
 import { decodeTransactionRecord } from './transactions/transaction-codec.ts'
 import type { TransactionConfig } from './transactions/transaction-requests.ts'
@@ -38,6 +40,8 @@ export class TransactionPartition {
   readonly #stopListening: () => void
   #state: State = { kind: 'following' }
   #cancelRebuild: (() => void) | null = null
+  /** Until it has led, all in-process clients in the stored state belong to an earlier run of the broker. */
+  #hasLed = false
 
   constructor(options: TransactionPartitionOptions) {
     this.#options = options
@@ -55,8 +59,9 @@ export class TransactionPartition {
   get active(): ActiveTransactions | StratalogError {
     const state = this.#state
     if (state.kind === 'leading') return state.active
-    if (state.kind === 'loading') return this.#loadInProgress()
-    return state.kind === 'ended' ? state.error : this.#notCoordinator()
+    if (state.kind === 'ended') return state.error
+    // A leader that is not loading yet is about to; NOT_COORDINATOR would refer the client to this broker.
+    return state.kind === 'loading' || this.#options.log.isLeader ? this.#loadInProgress() : this.#notCoordinator()
   }
 
   /** Null while another broker coordinates its transactions, or nobody does. */
@@ -102,6 +107,8 @@ export class TransactionPartition {
   #lead(epoch: number, shard: TransactionShard): void {
     const { topic, partition, logger } = this.#options
     const onFailed = (error: StratalogError): void => this.#onAppendFailed(active, error)
+    if (!this.#hasLed) shard.markDead(IN_PROCESS_USER)
+    this.#hasLed = true
     const active = new ActiveTransactions({ ...this.#options, shard, onFailed })
     this.#become({ kind: 'leading', epoch, active }, this.#loadInProgress())
     const producers = shard.producerIds().length

@@ -1,4 +1,5 @@
 /** Who a client is, once it has proved it. */
+import { IN_PROCESS_USER } from '../runtime/in-process-client.ts'
 
 export interface Principal {
   readonly kind: 'User'
@@ -11,7 +12,7 @@ export interface Principal {
 export const ANONYMOUS: Principal = { kind: 'User', name: 'ANONYMOUS' }
 
 /** The program that this broker is part of. It may do everything, and needs no login. */
-export const OWN_PROGRAM: Principal = { kind: 'User', name: '<own program>' }
+export const OWN_PROGRAM: Principal = { kind: 'User', name: IN_PROCESS_USER }
 
 /** As ACLs name it: `User:NAME`. */
 export function principalText({ kind, name }: Principal): string {

@@ -30,7 +30,7 @@ import {
   type Result,
 } from './group-types.ts'
 import { Member } from './member.ts'
-import { handleHeartbeat, leave, removeOverdue, removeUnanswered } from './membership.ts'
+import { handleHeartbeat, leave, removeMembersAt, removeOverdue, removeUnanswered } from './membership.ts'
 import { OffsetRequests } from './offset-requests.ts'
 import { checkEmpty, dropGroup, dropTopic, expire, nextExpiryMs } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
@@ -136,6 +136,11 @@ export class GroupShard {
     const member = pending.group.members.get(memberId)
     if (member !== undefined) this.#table.deadlines.schedule(member)
     return this.#table.finish(pending, response, memberId)
+  }
+
+  /** Removes the members that joined from an address whose process has exited, without waiting for their session timeout. */
+  removeMembersAt(address: string, nowMs: number): GroupChange[] {
+    return this.#changeAll(nowMs, (pending) => removeMembersAt(pending, address))
   }
 
   /** Removes a group without members, and its offsets. */

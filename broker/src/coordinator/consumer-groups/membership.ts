@@ -93,6 +93,17 @@ export function removeOverdue(pending: PendingRecords, members: readonly Member[
   if (hasRemoved && !maybeBecomeClassic(pending)) assignPartitions(pending, true)
 }
 
+/** Removes the members at an address as if their sessions had timed out. */
+export function removeMembersAt(pending: PendingRecords, address: string): void {
+  const dead = [...pending.group.members.values()].filter(({ value }) => value.address === address)
+  for (const member of dead) {
+    pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: its process exited`)
+    if (!member.current.away) noteSilence(pending, member)
+    removeMember(pending, member)
+  }
+  if (dead.length > 0 && !maybeBecomeClassic(pending)) assignPartitions(pending, true)
+}
+
 /**
  * Removes members that got no answer when they joined, as the records were lost with the former leader. @returns whether there
  * were any.

@@ -30,6 +30,8 @@ export class Producer implements Timed {
   expiresAtMs: number = Number.POSITIVE_INFINITY
   /** Null while nobody has asked or joined. Leader only. */
   reports: Reports | null = null
+  /** Its process is known to have exited. Leader only. */
+  isDead = false
   /** By key of the participant. Null = none. Leader only. */
   #unconfirmed: Map<string, Unconfirmed> | null = null
 

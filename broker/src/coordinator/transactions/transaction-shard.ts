@@ -95,6 +95,11 @@ export class TransactionShard {
     return markers
   }
 
+  /** The present producers of a principal have exited: their open transactions are aborted without waiting for the timeout. */
+  markDead(principal: string): void {
+    for (const producer of this.#table.values()) if (producer.value.principal === principal) producer.isDead = true
+  }
+
   /** How many of {@link addFreshIds} are left. */
   get freshIdCount(): number {
     return this.#table.freshIdCount
@@ -168,7 +173,8 @@ export class TransactionShard {
       return ended(transaction, isCommitted ? 'commit' : 'abort', participant, [])
     }
     this.#table.use(producer, nowMs)
-    const timeLeftMs = isAbandoned ? 0 : Math.min(producer.value.timeoutMs - ageMs, producer.timeoutAtMs - nowMs)
+    const timeLeftMs =
+      isAbandoned || producer.isDead ? 0 : Math.min(producer.value.timeoutMs - ageMs, producer.timeoutAtMs - nowMs)
     if (timeLeftMs > 0) {
       producer.report(participant, nowMs - ageMs)
       this.#table.schedule(producer)

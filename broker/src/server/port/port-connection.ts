@@ -1,9 +1,11 @@
 /** A client's connection: its addresses, its budgets, and when something last came over it. */
+
 import type { Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
 import { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { CertificateIdentity } from '../../runtime/certificate-identity.ts'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
+import { IN_PROCESS_ADDRESS } from '../../runtime/in-process-client.ts'
 import type { Live } from '../../runtime/live.ts'
 import { sentBytesOf } from '../../runtime/socket-progress.ts'
 import type { ClientConnection, Listener, Newcomer, Principal } from '../../service/request-context.ts'
@@ -60,7 +62,7 @@ export class PortConnection implements ClientConnection {
     this.#tcpSocket = socket
     this.#socket = socket
     this.listener = listener
-    this.clientAddress = socket === null ? 'this process' : `${socket.remoteAddress}:${socket.remotePort}`
+    this.clientAddress = socket === null ? IN_PROCESS_ADDRESS : `${socket.remoteAddress}:${socket.remotePort}`
     this.brokerAddress = { host: withoutIpv4Mapping(socket?.localAddress ?? ''), port: socket?.localPort ?? 0 }
     this.produceBudget = new ByteBudget(budgets.produceUnansweredBytes, budgets.produceBudget)
     this.fetchBudget = new ByteBudget(budgets.fetchOutstandingBytes)
