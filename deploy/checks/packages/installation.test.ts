@@ -1,65 +1,26 @@
 /** Packs the packages as `npm publish` would, installs them in a folder elsewhere and runs a service there. */
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { promisify } from 'node:util'
-import { missingTool } from '@stratalog/test-support'
 import { ROOT } from '../tidy/source-tree.ts'
+import { Installation, OLDEST_NODE, run } from './installation.ts'
 
 /** Packages that are also installed by themselves. */
 const LIBRARIES = ['proto', 'proto/client', 'proto/kafka', 'producer', 'consumer']
-/** What npm says when it cannot ask its registry for the packages of others. */
-const UNREACHABLE =
-  /\b(ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|ERR_SOCKET_TIMEOUT|ENOTCACHED)\b/
-const INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund']
-const PROGRAM_TIMEOUT_MS = 300_000
 
-let folder: string
-let app: string
+const installation = new Installation()
+const { app } = installation
 let skip: string | false = false
 
-async function run(command: string, args: readonly string[], cwd: string): Promise<string> {
-  const shell = process.platform === 'win32' && command === 'npm'
-  const { stdout } = await promisify(execFile)(command, args, { cwd, shell, maxBuffer: 2 ** 26 })
-  return stdout
-}
-
-/** Installs a release of Node from the npm registry, and returns the path of its executable. */
-async function installNode(version: string): Promise<string> {
-  const isWindows = process.platform === 'win32'
-  const platform = `${isWindows ? 'win' : process.platform}-${process.arch}`
-  const name = platform === 'darwin-arm64' ? `node-bin-${platform}` : `node-${platform}`
-  const prefix = join(folder, 'node')
-  await mkdir(prefix)
-  await run('npm', [...INSTALL, '--prefix', prefix, `${name}@${version}`], prefix)
-  return join(prefix, 'node_modules', name, 'bin', isWindows ? 'node.exe' : 'node')
-}
-
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratalog-installation-'))
-  app = join(folder, 'app')
-  await mkdir(app)
-  await writeFile(join(app, 'package.json'), JSON.stringify({ name: 'app', type: 'module' }))
-  const folders = ['.', ...LIBRARIES.map((each) => `./${each}`)]
-  await run('npm', ['pack', '--silent', '--pack-destination', folder, ...folders], ROOT)
-  const packed = (await readdir(folder)).filter((name) => name.endsWith('.tgz')).map((name) => join(folder, name))
-  try {
-    await run('npm', [...INSTALL, ...packed], app)
-  } catch (error) {
-    const code = UNREACHABLE.exec(String(error))?.[0]
-    if (code === undefined) throw error
-    skip = missingTool(`the npm registry (${code})`)
-  }
+  skip = await installation.installPackages(LIBRARIES)
 })
 
-after(() => rm(folder, { recursive: true, force: true }))
+after(() => installation.remove())
 
 test('a service elsewhere compiles and runs with the installed package', async (t) => {
   if (skip) return t.skip(skip)
-  await cp(join(import.meta.dirname, 'testdata', 'service.ts'), join(app, 'service.ts'))
   const compilerOptions = {
     strict: true,
     exactOptionalPropertyTypes: true,
@@ -73,22 +34,14 @@ test('a service elsewhere compiles and runs with the installed package', async (
   }
   await writeFile(join(app, 'tsconfig.json'), JSON.stringify({ files: ['service.ts'], compilerOptions }))
   await run(process.execPath, [join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc'), '-p', app], app)
-  assert.match(await run(process.execPath, ['service.ts'], app), /the service ran/)
+  assert.match((await run(process.execPath, ['service.ts'], app)).stdout, /the service ran/)
 })
 
 test('the libraries work on the oldest supported Node', async (t) => {
   if (skip) return t.skip(skip)
-  const { engines } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8')) as { engines: { node: string } }
-  const version = `${engines.node.replace('>=', '')}.0`
-  const node = await installNode(version)
-  await cp(join(import.meta.dirname, 'testdata', 'oldest-node.mjs'), join(app, 'oldest-node.mjs'))
-  const env = { ...process.env, NODE_OPTIONS: '' }
-  const { stdout } = await promisify(execFile)(node, ['oldest-node.mjs'], {
-    cwd: app,
-    env,
-    timeout: PROGRAM_TIMEOUT_MS,
-  })
-  assert.ok(stdout.includes(`the libraries ran on v${version}`), stdout)
+  const node = await installation.installNode(OLDEST_NODE)
+  const { stdout } = await run(node, ['features.mjs'], app)
+  assert.ok(stdout.includes(`the libraries ran on v${OLDEST_NODE}`), stdout)
 })
 
 test('the libraries load as packages of their own', async (t) => {

@@ -1,0 +1,83 @@
+/** An application outside the checkout, with the packages installed as `npm publish` would pack them. */
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync } from 'node:fs'
+import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { missingTool } from '@stratalog/test-support'
+import { ROOT } from '../tidy/source-tree.ts'
+
+const { engines } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { engines: { node: string } }
+export const OLDEST_NODE: string = `${engines.node.replace('>=', '')}.0`
+
+/** Errors of npm when it cannot reach its registry. */
+const UNREACHABLE =
+  /\b(ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|ERR_SOCKET_TIMEOUT|ENOTCACHED)\b/
+const INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund']
+/** Only detects a hang. */
+const PROGRAM_TIMEOUT_MS = 900_000
+
+export interface ProgramOutput {
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/** Rejects unless the program exits with status 0. It does not inherit the Node options of the test run. */
+export function run(command: string, args: readonly string[], cwd: string): Promise<ProgramOutput> {
+  const shell = process.platform === 'win32' && command === 'npm'
+  const env = { ...process.env, NODE_OPTIONS: '' }
+  return promisify(execFile)(command, args, { cwd, env, shell, maxBuffer: 2 ** 26, timeout: PROGRAM_TIMEOUT_MS })
+}
+
+export class Installation {
+  readonly #directory = mkdtempSync(join(tmpdir(), 'stratalog-installation-'))
+  /** Has the programs of `testdata`. */
+  readonly app: string = join(this.#directory, 'app')
+
+  /**
+   * Installs the root package.
+   * @param libraries directories of packages to install in addition.
+   * @returns the reason to skip tests if the registry is unreachable, otherwise false.
+   */
+  async installPackages(libraries: readonly string[] = []): Promise<string | false> {
+    await cp(join(import.meta.dirname, 'testdata'), this.app, { recursive: true })
+    await writeFile(join(this.app, 'package.json'), JSON.stringify({ name: 'app', type: 'module' }))
+    const packages = ['.', ...libraries.map((each) => `./${each}`)]
+    await run('npm', ['pack', '--silent', '--pack-destination', this.#directory, ...packages], ROOT)
+    const packed = (await readdir(this.#directory)).filter((name) => name.endsWith('.tgz'))
+    try {
+      await run('npm', [...INSTALL, ...packed.map((name) => join(this.#directory, name))], this.app)
+      return false
+    } catch (error) {
+      const code = UNREACHABLE.exec(String(error))?.[0]
+      if (code === undefined) throw error
+      return missingTool(`the npm registry (${code})`)
+    }
+  }
+
+  /** Installs a package from the registry outside the application. @returns its directory. */
+  async installTool(name: string, version: string): Promise<string> {
+    const prefix = join(this.#directory, `${name}-${version}`)
+    await mkdir(prefix)
+    await run('npm', [...INSTALL, '--prefix', prefix, `${name}@${version}`], prefix)
+    return join(prefix, 'node_modules', name)
+  }
+
+  /** @returns the path of its executable. */
+  async installNode(version: string): Promise<string> {
+    const isWindows = process.platform === 'win32'
+    const platform = `${isWindows ? 'win' : process.platform}-${process.arch}`
+    const name = platform === 'darwin-arm64' ? `node-bin-${platform}` : `node-${platform}`
+    return join(await this.installTool(name, version), 'bin', isWindows ? 'node.exe' : 'node')
+  }
+
+  async omitOptionalDependencies(): Promise<void> {
+    await rm(join(this.app, 'node_modules'), { recursive: true })
+    await run('npm', [...INSTALL, '--omit=optional'], this.app)
+  }
+
+  remove(): Promise<void> {
+    return rm(this.#directory, { recursive: true, force: true })
+  }
+}

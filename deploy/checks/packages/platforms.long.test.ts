@@ -1,0 +1,79 @@
+/** The installed package on every supported Node version, in Jest, and without its optional dependencies. */
+import assert from 'node:assert/strict'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { V8_FLAGS, v8Arguments } from '@stratalog/proto/v8-flags'
+import { NEWER_APIS_PATH } from '../tidy/node-rules.ts'
+import { Installation, OLDEST_NODE, run } from './installation.ts'
+
+/** The oldest version that the CLI supports. */
+const OLDEST_CLI_NODE = '22.18.0'
+/** A major version stands for its latest release. */
+const NODE_VERSIONS = [OLDEST_NODE, '20', OLDEST_CLI_NODE, '24', '25', '26']
+const JEST_VERSION = '30.5.2'
+
+const installation = new Installation()
+const { app } = installation
+let skip: string | false = false
+let jest: string
+
+before(async () => {
+  skip = await installation.installPackages()
+  if (!skip) jest = join(await installation.installTool('jest', JEST_VERSION), 'bin', 'jest.js')
+})
+
+after(() => installation.remove())
+
+async function assertRuns(node: string, args: readonly string[]): Promise<void> {
+  const { stdout, stderr } = await run(node, args, app)
+  assert.equal(stderr, '')
+  assert.match(stdout, /ran on v/)
+}
+
+async function assertKnowsFlags(node: string): Promise<void> {
+  const version = (await run(node, ['--print', 'process.versions.v8'], app)).stdout
+  const options = (await run(node, ['--v8-options'], app)).stdout
+  const known = Object.keys(V8_FLAGS).filter((name) => options.includes(`  --${name} `))
+  const all = Object.fromEntries(Object.keys(V8_FLAGS).map((name) => [name, true]))
+  const expected = known.map((name) => `--${name}`)
+  assert.deepEqual(v8Arguments(all, version), expected, `V8_FLAGS for V8 ${version}`)
+}
+
+async function assertListsNewerApis(oldest: string): Promise<void> {
+  const apisOf = async (node: string): Promise<string[]> => (await run(node, ['list-apis.mjs'], app)).stdout.split('\n')
+  const old = new Set(await apisOf(oldest))
+  const added = new Set((await apisOf(process.execPath)).filter((name) => !old.has(name)))
+  const withoutMembers = [...added].filter((name) => !name.includes('.') || !added.has(name.split('.')[0]!))
+  const text = `${withoutMembers.join('\n')}\n`
+  if (process.env['UPDATE'] === '1') writeFileSync(NEWER_APIS_PATH, text)
+  assert.equal(readFileSync(NEWER_APIS_PATH, 'utf8'), text, 'run this test with UPDATE=1')
+}
+
+for (const version of NODE_VERSIONS) {
+  test(`Node ${version}`, async (t) => {
+    if (skip) return t.skip(skip)
+    const node = await installation.installNode(version)
+    await t.test('the libraries work as ES modules', () => assertRuns(node, ['features.mjs']))
+    await t.test('the libraries work in Jest', async () => {
+      const { stderr } = await run(node, [jest, '--no-cache', '--testMatch', '**/features.jest.cjs'], app)
+      assert.match(stderr, /Tests: +2 passed, 2 total/)
+      assert.doesNotMatch(stderr, /did not exit|torn down/)
+    })
+    await t.test('require() loads every entry, and the ES module where Node can', () =>
+      assertRuns(node, ['require.cjs']),
+    )
+    await t.test('only V8 flags that it knows are set', () => assertKnowsFlags(node))
+    if (version === OLDEST_NODE) await t.test('the list of newer APIs is current', () => assertListsNewerApis(node))
+    if (version.startsWith('20')) return
+    await t.test('the CLI works and prints no stray errors', () => assertRuns(node, ['cli.mjs']))
+  })
+}
+
+test('the libraries and the CLI work without optional dependencies', async (t) => {
+  if (skip) return t.skip(skip)
+  await installation.omitOptionalDependencies()
+  assert.equal(existsSync(join(app, 'node_modules', 'koffi')), false)
+  await assertRuns(process.execPath, ['features.mjs', '--without-optional'])
+  await assertRuns(process.execPath, ['cli.mjs'])
+})

@@ -1,0 +1,32 @@
+// Starts a broker with the installed CLI, and writes and reads a record. Standard error may contain the broker's JSON log only.
+import assert from 'node:assert/strict'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync } from 'node:fs'
+
+const CLI = 'node_modules/stratalog/deploy/bin/stratalog.mjs'
+
+const listeners = ['--listen', '127.0.0.1:0', '--set', 'peer.listen=127.0.0.1:0']
+const broker = spawn(process.execPath, [CLI, 'broker', '--data', mkdtempSync('data-'), ...listeners, '--output', 'json'])
+const closed = once(broker, 'close')
+let log = ''
+broker.stderr.on('data', (text) => (log += text))
+try {
+  const [ready] = await Promise.race([once(broker.stdout, 'data'), closed.then(() => assert.fail(log))])
+  const cli = (args, input = '') => {
+    const all = [CLI, ...args, '--bootstrap', JSON.parse(ready).address]
+    const { status, stdout, stderr } = spawnSync(process.execPath, all, { input, encoding: 'utf8' })
+    assert.equal(status, 0, stderr)
+    assert.doesNotMatch(stderr, /error|warning/i)
+    return stdout
+  }
+  cli(['topic', 'create', 'orders'])
+  cli(['produce', 'orders'], 'one\n')
+  assert.match(cli(['consume', 'orders', '--from', 'earliest', '--count', '1']), /one/)
+} finally {
+  broker.kill()
+  await closed
+}
+const stray = log.split('\n').filter((line) => line !== '' && !line.startsWith('{'))
+assert.deepEqual(stray, [])
+console.log(`the CLI ran on ${process.version}`)

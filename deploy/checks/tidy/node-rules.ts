@@ -1,0 +1,64 @@
+/**
+ * Keeps the libraries on the APIs of the oldest supported Node.
+ *
+ * The compiler rejects newer methods of the language as long as its `lib` stays old. It cannot do so for Node's own APIs, whose types
+ * are those of a current Node, so these are compared with a list.
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { isTestFile, type SourceFile } from './source-tree.ts'
+import { importSpecifiers, readSyntax } from './syntax.ts'
+
+/** What the checkout's Node has and the oldest one lacks. `packages/platforms.long.test.ts` verifies it, and writes it with `UPDATE=1`. */
+export const NEWER_APIS_PATH: string = join(import.meta.dirname, 'testdata', 'newer-node-apis.txt')
+
+/** All that the package's entries load, except the CLI, which requires a newer Node. */
+const LIBRARY = /^(broker|consumer|producer|proto)\/(.*\/)?src\/|^deploy\/src\/(embed|exports)\//
+/** Runs only in this checkout. */
+const MUTATION_HARNESS = 'broker/raft-ts/src/testing/harness/'
+const ALLOWED_LIBS: ReadonlySet<string> = new Set(['ES2023', 'ESNext.Disposable', 'DOM', 'DOM.Iterable'])
+const IMPORT = /^import (?!type )([^']+?) from '([^']+)'/gm
+
+export function newerApis(files: readonly SourceFile[]): string[] {
+  const newer = new Set(readFileSync(NEWER_APIS_PATH, 'utf8').split('\n'))
+  return files
+    .filter(({ path }) => LIBRARY.test(path) && !isTestFile(path) && !path.startsWith(MUTATION_HARNESS))
+    .flatMap((file) =>
+      [...new Set(apisOf(file))]
+        .filter((name) => newer.has(name))
+        .map((name) => `${file.path} uses ${name}, which the oldest supported Node lacks`),
+    )
+}
+
+/** @param files TypeScript configurations. */
+export function newerLibraries(files: readonly SourceFile[]): string[] {
+  return files.flatMap(({ path, text }) => {
+    const { compilerOptions } = JSON.parse(text) as { compilerOptions?: { lib?: string[] } }
+    return (compilerOptions?.lib ?? [])
+      .filter((lib) => !ALLOWED_LIBS.has(lib))
+      .map((lib) => `${path} has the lib ${lib}, which the oldest supported Node lacks`)
+  })
+}
+
+/** Globals as `URL.parse`, modules as `node:fs` and their exports as `node:fs.glob`. */
+function apisOf(file: SourceFile): string[] {
+  const bindings = importedBindings(file.text)
+  const read = readSyntax(file).names.map(({ name }) => {
+    const [first = '', ...rest] = name.split('.')
+    return [bindings.get(first) ?? first, ...rest].join('.')
+  })
+  return [...importSpecifiers(file.text), ...bindings.values(), ...read]
+}
+
+/** What each imported name stands for: a module, or `module.export`. */
+function importedBindings(text: string): Map<string, string> {
+  const bindings = new Map<string, string>()
+  for (const [, clause = '', module = ''] of text.matchAll(IMPORT)) {
+    const whole = /^(?:\* as )?(\w+)/.exec(clause)?.[1]
+    if (whole !== undefined) bindings.set(whole, module)
+    for (const [, name = '', alias = name] of clause.matchAll(/[{,]\s*(?!type )(\w+)(?: as (\w+))?/g)) {
+      bindings.set(alias, `${module}.${name}`)
+    }
+  }
+  return bindings
+}
