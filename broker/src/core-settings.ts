@@ -105,6 +105,7 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
     defaultReplicationFactor: () => settings['topic.defaults.replication.factor'],
     topicDefaults,
     createsTopics: () => settings['auto.create.topics.enable'],
+    savesDeliveries: settings['queue.deliveries.durable'],
     login: loginRules(settings),
     rights: {
       mode: settings.rights,

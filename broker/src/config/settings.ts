@@ -79,6 +79,7 @@ export interface Settings extends SecuritySettings, HttpSettings {
   readonly 'group.rebalance.timeout.ms': number
   readonly 'group.max.size': number
   readonly 'group.initial.rebalance.delay.ms': number
+  readonly 'queue.deliveries.durable': boolean
   readonly 'auto.create.topics.enable': boolean
   /** Used if the creator of a topic does not say. */
   readonly 'topic.defaults.partition.count': number
@@ -304,6 +305,9 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   ),
   'group.initial.rebalance.delay.ms': integer({ default: 3000, min: 0, max: HOUR_MS }).changeable(
     'How long an empty group of Kafka clients that assign partitions themselves waits for more members before its first assignment. Longer means fewer rebalances when many start at once.',
+  ),
+  'queue.deliveries.durable': boolean(false).describe(
+    'Whether each delivery of a job is saved before its worker receives it, so that the attempt counts even if the broker crashes. Use it where a job can crash the broker, as in an embedded one. It adds one commit to the latency of each delivery.',
   ),
   'auto.create.topics.enable': boolean(true).changeable(
     'Whether a topic is created when a Kafka client first asks for it and wishes so, as most producers do. Other clients create topics themselves.',

@@ -92,6 +92,8 @@ export interface ClientSettings {
   readonly topicDefaults: TopicDefaults
   /** Whether topics are created when a client that wishes so first asks for them. */
   readonly createsTopics: Live<boolean>
+  /** Whether the delivery of a job is saved before its worker receives it. */
+  readonly savesDeliveries: boolean
   readonly login: LoginRules
   readonly rights: RightsSettings
   /** All of them, as clients are shown them. */

@@ -36,6 +36,7 @@ export function testClients(): ClientSettings {
     defaultReplicationFactor: 0,
     topicDefaults: new Map(),
     createsTopics: true,
+    savesDeliveries: false,
     login: NO_LOGINS,
     rights: { mode: 'off', superUsers: new Set(), allowsWithoutRules: false },
     brokerSettings: [],

@@ -1,7 +1,7 @@
 /** Why a queue refuses what a worker says of a job. */
 import { StratalogError } from '@stratalog/proto'
-import type { Job } from './job-ledger.ts'
 import type { DeliveryId, JobPlace } from './queue-types.ts'
+import type { Job } from './stored-job.ts'
 
 /** Whether a waiting job has not been handed out again since. @param present epoch of the coordinator. */
 export function isLatest({ attempts }: Job, { attempt, epoch }: DeliveryId, present: number): boolean {
@@ -16,6 +16,14 @@ export function lockLost({ partition, offset, attempt }: DeliveryId): StratalogE
 export function stagedElsewhere({ partition, offset }: JobPlace): StratalogError {
   const text = `job ${partition}@${offset} is part of another transaction, whose end is not known yet`
   return new StratalogError('CONCURRENT_TRANSACTIONS', text, { partition })
+}
+
+export function tooManyRemoved(partition: number, countMax: number): StratalogError {
+  const text = `${countMax} jobs of partition ${partition} were removed ahead of the workers, which is the limit`
+  return new StratalogError('INVALID_REQUEST', text, {
+    partition,
+    hint: 'Remove the oldest jobs first, or purge the queue.',
+  })
 }
 
 export function unknownPartition(partition: number, count: number): StratalogError {

@@ -1,15 +1,5 @@
-/** What the contents of a job say to its queue. */
+/** The size and the key of a job's content. */
 import type { JobContent } from './queue-types.ts'
-
-/** ms for which a job is worth doing. */
-const TTL_HEADER = 'stratalog.ttl-ms'
-
-/** When it is no longer worth doing, ms since 1970: by the queue's rule, or by its own. */
-export function expiryMs({ timestampMs, headers }: JobContent, ttlMs: number): number {
-  const own = headers.find(({ key }) => key === TTL_HEADER)?.value?.toString() ?? ''
-  const ownMs = /^\d{1,15}$/.test(own) ? Number(own) : Number.POSITIVE_INFINITY
-  return timestampMs + Math.min(ttlMs, ownMs)
-}
 
 /** Bytes of memory, roughly. */
 export function sizeOf({ key, value, headers }: JobContent): number {

@@ -100,6 +100,10 @@ test('what a worker had that is gone is with others at once, or when its lock is
   queue.advance(LOCK_MS - 1)
   assert.equal(jobs.length, 2)
   queue.advance(1)
+  for (const job of jobs.slice(0, 2)) queue.settle(job)
+  // They were lost together twice, so each comes alone.
+  assert.deepEqual(offsetsOf(jobs), [2, 3, 0])
+  queue.settle(jobs[2]!)
   assert.deepEqual(offsetsOf(jobs), [2, 3, 0, 1])
 })
 

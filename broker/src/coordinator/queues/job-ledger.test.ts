@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { GroupQueues } from '../consumer-groups/group-queues.ts'
-import { type Job, JobLedger } from './job-ledger.ts'
+import { JobLedger } from './job-ledger.ts'
+import type { Job } from './stored-job.ts'
 
 const PLACE = { groupId: 'emails', topicId: 'a'.repeat(32), partition: 0 }
 const LOCK_MS = 30_000
@@ -52,7 +53,7 @@ test('jobs that were written without the end that includes them are gone when th
   log.apply({ type: 'queue-end', ...PLACE, value: { endOffset: 0 } })
   const next = reopened(log)
   assert.deepEqual([records.length, next.nextOffset, next.openCount], [3, 0, 0])
-  next.skipTo(9000)
+  skipTo(next, 9000)
   for (const record of next.takeChanges()) log.apply(record)
   assert.deepEqual([reopened(log).nextOffset, reopened(log).openCount], [9000, 0])
 })
@@ -120,7 +121,7 @@ test('property: what was answered holds, and everything else comes again, whatev
         } else if (kind === 'write') write(Number.POSITIVE_INFINITY)
         else if (kind === 'skip') {
           const end = Math.max(0, ledger.nextOffset - 1)
-          ledger.skipTo(end)
+          skipTo(ledger, end)
           const skipped = [...given].filter((offset) => offset < end)
           for (const offset of skipped) ended.add(offset)
           unanswered.push(() => {
@@ -159,3 +160,8 @@ test('property: what was answered holds, and everything else comes again, whatev
     { numRuns: 2000 },
   )
 })
+
+function skipTo(ledger: JobLedger, offset: number): void {
+  for (const job of ledger.openJobs()) if (job.offset < offset) ledger.finish(job)
+  ledger.pass(offset - 1)
+}

@@ -7,30 +7,22 @@
  * ```
  * Only open jobs have an entry, so one that takes long costs no more than itself, however many later ones are done.
  *
- * Nothing is written when a job is handed out. What a new coordinator does not know of comes again: {@link takeChanges}.
+ * A new job that is removed or expires while earlier ones are still new is finished early: it has a marker until the end passes it.
+ *
+ * Nothing is written when a job is handed out, unless {@link storeDelivery} is called. What a new coordinator does not know of comes again: {@link takeChanges}.
  * Invariant: open jobs lie below `nextOffset`.
  */
 import { invariant } from '@stratalog/proto'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
 import type { QueueProgress } from '../consumer-groups/group-queues.ts'
 import { type OpenJob, QUEUE_PAGE_OFFSETS, type QueueRecord } from '../consumer-groups/group-records.ts'
+import { tooManyRemoved } from './delivery-errors.ts'
+import { type DeliveryKind, finishedEarly, isFinishedEarly, type Job, restoredJob, storedJob } from './stored-job.ts'
 
 export interface LedgerPlace {
   readonly groupId: string
   readonly topicId: string
   readonly partition: number
-}
-
-/** Changed only by its ledger. */
-export interface Job {
-  readonly offset: number
-  /** How often it was handed out, with the delivery under way. */
-  readonly attempts: number
-  /** Of the attempts: those that do not count, as no worker had begun. */
-  readonly freeCount: number
-  readonly isTaken: boolean
-  /** ms since 1970: of a taken job the end of its lock, else when it may be handed out again. */
-  readonly deadlineMs: number
 }
 
 type Entry = { -readonly [Field in keyof Job]: Job[Field] }
@@ -42,14 +34,17 @@ export interface DueJobs {
   readonly ready: readonly Job[]
 }
 
-/** In the log: nobody is to have the job any more. */
-const NEVER_MS = Number.MAX_SAFE_INTEGER
+/** Bounds the memory and the records of jobs that were finished early. */
+const EARLY_COUNT_MAX = 100_000
 
 export class JobLedger {
   readonly #place: LedgerPlace
   readonly #jobs = new Map<number, Entry>()
   readonly #pages = new Map<number, Set<Entry>>()
   readonly #deadlines = new DeadlineQueue<Entry>()
+  /** By page: the offsets of jobs that were finished early. */
+  readonly #early = new Map<number, Set<number>>()
+  #earlyCount = 0
   #nextOffset: number
   #takenCount = 0
   /** What the log has of {@link takeChanges}: the end, and the pages that are there. */
@@ -66,13 +61,7 @@ export class JobLedger {
     this.#nextOffset = this.#end
     this.#storedEnd = progress?.endOffset ?? -1
     this.#storedPages = new Set(progress?.pages.keys())
-    for (const [page, jobs] of progress?.pages ?? []) {
-      for (const job of jobs) {
-        if (job.offset < this.#end) this.#restore(job)
-        // Their end was not written: they are new, and must not be open when there is a later end.
-        else this.#changedPages.add(page)
-      }
-    }
+    for (const jobs of progress?.pages.values() ?? []) for (const job of jobs) this.#restore(job)
   }
 
   /** The first offset that nobody has had. */
@@ -117,7 +106,7 @@ export class JobLedger {
   /** Hands out a new job. There are no records between `nextOffset` and `offset`. */
   takeNew(offset: number, lockedUntilMs: number): Job {
     invariant(offset >= this.#nextOffset, () => `offset ${offset} was handed out, as ${this.#nextOffset} is next`)
-    const job = this.#add({ offset, attempts: 0, freeCount: 0, isTaken: false, deadlineMs: lockedUntilMs })
+    const job = this.#add(newEntry(offset, lockedUntilMs))
     this.#nextOffset = offset + 1
     this.take(job, lockedUntilMs)
     return job
@@ -127,7 +116,7 @@ export class JobLedger {
   holdNew(offset: number): Job {
     invariant(offset >= this.#nextOffset, () => `offset ${offset} was handed out, as ${this.#nextOffset} is next`)
     this.#nextOffset = offset + 1
-    return this.#add({ offset, attempts: 0, freeCount: 0, isTaken: false, deadlineMs: Number.POSITIVE_INFINITY })
+    return this.#add(newEntry(offset, Number.POSITIVE_INFINITY))
   }
 
   /** Sets when a job that nobody has may be handed out; Infinity = when it is set again. */
@@ -153,11 +142,32 @@ export class JobLedger {
     this.#schedule(entry, lockedUntilMs)
   }
 
-  /** Takes a job back. */
-  release(job: Job, notBeforeMs: number): void {
+  /** The log is to count the delivery in flight. */
+  storeDelivery(job: Job, kind: DeliveryKind): void {
+    this.#entryOf(job).storedDelivery = kind
+    this.#changed(job.offset)
+  }
+
+  /** Marks a restored job as taken by its stored delivery, so that the delivery can be ended. */
+  resumeDelivery(job: Job): void {
+    this.take(job, 0)
+    this.#entryOf(job).attempts--
+  }
+
+  /** The stored delivery of a restored job does not count. */
+  forgetDelivery(job: Job): void {
+    const entry = this.#entryOf(job)
+    entry.storedDelivery = null
+    entry.freeCount++
+  }
+
+  /** Takes a job back. @param crashCount see {@link Job.crashCount}. */
+  release(job: Job, notBeforeMs: number, crashCount = 0): void {
     const entry = this.#entryOf(job)
     invariant(entry.isTaken, () => `the job at ${job.offset} is not taken`)
     entry.isTaken = false
+    entry.crashCount = crashCount
+    entry.storedDelivery = null
     this.#takenCount--
     this.#schedule(entry, notBeforeMs)
     this.#changed(entry.offset)
@@ -165,8 +175,13 @@ export class JobLedger {
 
   /** Takes a job back that its worker has not begun with. */
   giveBack(job: Job): void {
-    this.#entryOf(job).freeCount++
-    this.release(job, 0)
+    this.interrupt(job, false, job.crashCount)
+  }
+
+  /** Takes a job back for immediate redelivery. */
+  interrupt(job: Job, isCounted: boolean, crashCount: number): void {
+    if (!isCounted) this.#entryOf(job).freeCount++
+    this.release(job, 0, crashCount)
   }
 
   /** The log is to have the job as an open one. */
@@ -174,8 +189,10 @@ export class JobLedger {
     this.#changed(this.#entryOf(job).offset)
   }
 
-  /** Nobody is to have a taken job any more, whoever coordinates the group. It stays taken until {@link finish}. */
+  /** No worker is to receive the job any more, under any coordinator. It counts as taken until {@link finish}. */
   condemn(job: Job): void {
+    if (!job.isTaken) this.#takenCount++
+    this.#entryOf(job).isTaken = true
     this.extend(job, Number.POSITIVE_INFINITY)
     this.#changed(job.offset)
   }
@@ -187,15 +204,39 @@ export class JobLedger {
     this.#changed(entry.offset)
   }
 
-  /** Nobody needs what lies below `offset`, or it does not exist any more. @returns the jobs that were open there. */
-  skipTo(offset: number): readonly Job[] {
-    const dropped = [...this.#jobs.values()].filter((job) => job.offset < offset)
-    for (const entry of dropped) this.finish(entry)
-    if (offset > this.#nextOffset) {
-      this.#nextOffset = offset
-      this.#changed(offset - 1)
-    }
-    return dropped
+  /** Finishes all new jobs up to and including `offset`. */
+  pass(offset: number): void {
+    if (offset < this.#nextOffset) return
+    this.#nextOffset = offset + 1
+    this.#changed(offset)
+  }
+
+  /** Whether a job at or beyond `nextOffset` is finished. */
+  isFinishedEarly(offset: number): boolean {
+    return this.#earlyCount > 0 && this.#early.get(pageOf(offset))?.has(offset) === true
+  }
+
+  /** Counts the jobs from `startOffset` to `endOffset`, exclusive, for which {@link isFinishedEarly} holds. */
+  finishedEarlyCount(startOffset: number, endOffset: number): number {
+    let count = 0
+    for (const offsets of this.#early.values())
+      for (const each of offsets) if (each >= startOffset && each < endOffset) count++
+    return count
+  }
+
+  /** Finishes a new job, but not those before it. @returns false if it is not new. */
+  finishEarly(offset: number): boolean {
+    if (offset < this.#nextOffset || this.isFinishedEarly(offset)) return false
+    this.#addEarly(offset)
+    this.#changedPages.add(pageOf(offset))
+    return true
+  }
+
+  /** As {@link finishEarly}, at a user's request. Errors: INVALID_REQUEST if too many jobs are finished early. */
+  remove(offset: number): boolean {
+    const isFull = this.#earlyCount >= EARLY_COUNT_MAX && offset > this.#nextOffset
+    if (isFull) throw tooManyRemoved(this.#place.partition, EARLY_COUNT_MAX)
+    return this.finishEarly(offset)
   }
 
   takeDue(nowMs: number): DueJobs {
@@ -215,21 +256,14 @@ export class JobLedger {
    * reads this.
    */
   takeChanges(): QueueRecord[] {
-    const records: QueueRecord[] = []
-    // Of jobs with the same key the first is done first.
-    for (const page of [...this.#changedPages].sort((a, b) => a - b)) {
-      const jobs = [...(this.#pages.get(page) ?? [])].filter(({ offset }) => offset < this.#end).map(openJob)
-      if (jobs.length > 0) this.#storedPages.add(page)
-      else if (!this.#storedPages.delete(page)) continue
-      jobs.sort((a, b) => a.offset - b.offset)
-      records.push({ type: 'queue-page', ...this.#place, page, value: jobs.length === 0 ? null : { jobs } })
-    }
-    this.#changedPages.clear()
-    if (this.#end !== this.#storedEnd) {
-      records.push({ type: 'queue-end', ...this.#place, value: { endOffset: this.#end } })
-      this.#storedEnd = this.#end
-    }
-    return records
+    const records = this.#takePages()
+    if (this.#end === this.#storedEnd) return records
+    records.push({ type: 'queue-end', ...this.#place, value: { endOffset: this.#end } })
+    this.#storedEnd = this.#end
+    if (this.#earlyCount === 0) return records
+    // Only after the end, or a job that was finished early would be new again.
+    this.#dropPassedEarly()
+    return [...records, ...this.#takePages()]
   }
 
   /** Throws InvariantError when the state is not as it must be. */
@@ -243,10 +277,48 @@ export class JobLedger {
     invariant(this.#end <= this.#nextOffset, 'the stored end is ahead')
   }
 
-  #restore({ offset, attempts, notBeforeMs }: OpenJob): void {
-    const isTaken = notBeforeMs === NEVER_MS
-    if (isTaken) this.#takenCount++
-    this.#add({ offset, attempts, freeCount: 0, isTaken, deadlineMs: isTaken ? Number.POSITIVE_INFINITY : notBeforeMs })
+  #restore(stored: OpenJob): void {
+    const isPassed = stored.offset < this.#end
+    if (isFinishedEarly(stored) && !isPassed) this.#addEarly(stored.offset)
+    else if (!isFinishedEarly(stored) && isPassed) {
+      if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
+    }
+    // A save was cut short. If its end is missing, the job is new, and must not be open when there is a later end.
+    else this.#changedPages.add(pageOf(stored.offset))
+  }
+
+  #takePages(): QueueRecord[] {
+    const records: QueueRecord[] = []
+    // Of jobs with the same key the first is done first.
+    for (const page of [...this.#changedPages].sort((a, b) => a - b)) {
+      const jobs = [...(this.#pages.get(page) ?? [])].filter(({ offset }) => offset < this.#end).map(storedJob)
+      for (const offset of this.#early.get(page) ?? []) jobs.push(finishedEarly(offset))
+      if (jobs.length > 0) this.#storedPages.add(page)
+      else if (!this.#storedPages.delete(page)) continue
+      jobs.sort((a, b) => a.offset - b.offset)
+      records.push({ type: 'queue-page', ...this.#place, page, value: jobs.length === 0 ? null : { jobs } })
+    }
+    this.#changedPages.clear()
+    return records
+  }
+
+  #addEarly(offset: number): void {
+    const page = pageOf(offset)
+    this.#early.set(page, (this.#early.get(page) ?? new Set<number>()).add(offset))
+    this.#earlyCount++
+  }
+
+  #dropPassedEarly(): void {
+    for (const [page, offsets] of this.#early) {
+      if (page > pageOf(this.#end)) continue
+      for (const offset of offsets) {
+        if (offset >= this.#end) continue
+        offsets.delete(offset)
+        this.#earlyCount--
+        this.#changedPages.add(page)
+      }
+      if (offsets.size === 0) this.#early.delete(page)
+    }
   }
 
   #add(entry: Entry): Entry {
@@ -294,11 +366,6 @@ function pageOf(offset: number): number {
   return Math.floor(offset / QUEUE_PAGE_OFFSETS)
 }
 
-/** Without the delivery under way: its coordinator's end is no fault of the job. */
-function openJob({ offset, attempts: total, freeCount, isTaken, deadlineMs }: Entry): OpenJob {
-  const attempts = total - freeCount
-  const isCondemned = isTaken && deadlineMs === Number.POSITIVE_INFINITY
-  if (isCondemned) return { offset, attempts, notBeforeMs: NEVER_MS }
-  if (isTaken) return { offset, attempts: attempts - 1, notBeforeMs: 0 }
-  return { offset, attempts, notBeforeMs: deadlineMs === Number.POSITIVE_INFINITY ? 0 : deadlineMs }
+function newEntry(offset: number, deadlineMs: number): Entry {
+  return { offset, attempts: 0, freeCount: 0, isTaken: false, deadlineMs, crashCount: 0, storedDelivery: null }
 }

@@ -3,8 +3,8 @@ import type { Delivery } from './queue-types.ts'
 import type { Claim, WaitingWorkers } from './waiting-workers.ts'
 
 export interface JobSupply {
-  /** Whether jobs wait for others of their keys: which ones is not known before they are taken. */
-  readonly isByKey: boolean
+  /** False if keys, bindings or a rate limit may hold back some of the available jobs. Then workers take turns job by job. */
+  readonly isCountExact: boolean
   availableCount(partitions: Claim['partitions']): number
   /** Null when there is none for the claim. */
   next(claim: Claim): Delivery | null
@@ -21,7 +21,7 @@ export function serve(line: WaitingWorkers, given: Map<Claim, Delivery[]>, suppl
     const { partitions } = claim
     const available = supply.availableCount(partitions)
     if (available === 0 && partitions === null) break
-    const share = supply.isByKey ? 1 : Math.ceil(available / line.rivalCount(partitions))
+    const share = supply.isCountExact ? Math.ceil(available / line.rivalCount(partitions)) : 1
     const deliveries = nextOnes(claim, Math.min(claim.count, share), supply)
     if (deliveries.length === 0) {
       // There may be jobs of other partitions for those behind it.

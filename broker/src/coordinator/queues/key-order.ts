@@ -1,73 +1,66 @@
 /**
- * Order by key: of the open jobs of a partition that have the same key, only the first may be handed out.
+ * Order by key: of the open jobs with the same key, only the first may be delivered.
  *
- * After a failover the keys of open jobs are not known. Until they are, none of the partition is handed out.
+ * Within a partition the log gives the order. Jobs of one key lie in different partitions after partitions were added, or if their
+ * producer chose the partitions; their timestamps order those. A job that has been delivered is never overtaken.
  */
-import type { Job } from './job-ledger.ts'
+import { partitionForKey } from '@stratalog/proto'
+import type { KnownJob } from './waiting-workers.ts'
 
-interface KeyedJob {
-  readonly job: Job
-  /** Null for one that waits for no other. */
+export interface KeyedJob {
+  readonly known: KnownJob
+  /** The key's bytes as latin1; null for a job that waits for no other. */
   readonly key: string | null
+  readonly timestampMs: number
+  readonly priority: number
+  /** Size of its content. */
+  readonly bytes: number
+  /** Its position among all jobs that this coordinator has admitted. */
+  sequence: number
+  hasBegun: boolean
+  /** See ReadyLanes. */
+  isReady: boolean
+  isInLane: boolean
 }
 
-export class KeyOrder<Member extends KeyedJob> {
-  /** By key, in the order of the log. */
-  readonly #lines = new Map<string, Member[]>()
-  readonly #unread: Set<Member>
-  #read = new Set<Member>()
+export class KeyOrder {
+  readonly #lines = new Map<string, KeyedJob[]>()
 
-  /** @param open whose keys are not known yet. */
-  constructor(open: Iterable<Member>) {
-    this.#unread = new Set(open)
+  /** The job of the same key that goes first; a job without a key is its own. */
+  firstOf(member: KeyedJob): KeyedJob {
+    return (member.key === null ? undefined : this.#lines.get(member.key)?.[0]) ?? member
   }
 
-  /** Whether all keys are known. */
-  get isComplete(): boolean {
-    return this.#unread.size === 0
-  }
-
-  isUnread(member: Member): boolean {
-    return this.#unread.has(member)
-  }
-
-  /** The member has its key now. */
-  read(member: Member): void {
-    this.#unread.delete(member)
-    this.#read.add(member)
-  }
-
-  /** Those that are to be added, once all keys are known. */
-  takeRead(): readonly Member[] {
-    if (!this.isComplete || this.#read.size === 0) return []
-    const members = [...this.#read].sort((a, b) => a.job.offset - b.job.offset)
-    this.#read = new Set()
-    return members
-  }
-
-  /** Whether a new job with this key has to wait. */
-  isHeld(key: string | null): boolean {
-    return key !== null && this.#lines.has(key)
-  }
-
-  /** Behind those with its key. @returns whether there are none. */
-  add(member: Member): boolean {
-    if (member.key === null) return true
+  /** The jobs of a partition must be added in the order of their offsets. */
+  add(member: KeyedJob, partitionCount: number): void {
+    if (member.key === null) return
     const line = this.#lines.get(member.key)
-    if (line === undefined) this.#lines.set(member.key, [member])
-    else line.push(member)
-    return line === undefined
+    if (line === undefined) {
+      this.#lines.set(member.key, [member])
+      return
+    }
+    let position = line.length
+    while (position > 0 && overtakes(member, line[position - 1]!, partitionCount)) position--
+    line.splice(position, 0, member)
   }
 
-  /** The job is done, or will never be. @returns the one that may be handed out instead. */
-  end(member: Member): Member | null {
-    this.#unread.delete(member)
-    this.#read.delete(member)
+  /** The job is finished. @returns the one that is first instead. */
+  end(member: KeyedJob): KeyedJob | null {
     const line = member.key === null ? undefined : this.#lines.get(member.key)
-    const place = line?.indexOf(member) ?? -1
-    if (line === undefined || place < 0) return null
-    line.splice(place, 1)
+    const position = line?.indexOf(member) ?? -1
+    if (line === undefined || position < 0) return null
+    line.splice(position, 1)
     if (line.length === 0) this.#lines.delete(member.key!)
-    return place === 0 ? (line[0] ?? null) : null
+    return position === 0 ? (line[0] ?? null) : null
   }
+}
+
+function overtakes(added: KeyedJob, other: KeyedJob, partitionCount: number): boolean {
+  if (added.known.partition === other.known.partition) return false
+  if (added.hasBegun !== other.hasBegun) return added.hasBegun
+  if (added.timestampMs !== other.timestampMs) return added.timestampMs < other.timestampMs
+  // A producer moves a key to its present partition when it learns of added partitions, and never back.
+  const present = partitionForKey(Buffer.from(added.key!, 'latin1'), partitionCount)
+  if (added.known.partition === present) return false
+  return other.known.partition === present || added.known.partition < other.known.partition
 }

@@ -69,6 +69,7 @@ export interface JobResult {
 
 /** A job that nobody is to have any more; it stays taken until it is with the dead letters. */
 export interface DeadJob {
+  /** `attempt` is the number of counted attempts. */
   readonly delivery: DeliveryId
   /** Null when it was not kept. */
   readonly content: JobContent | null
@@ -85,6 +86,8 @@ export interface DispatchEffects {
   readonly discarded: readonly DeadJob[]
   /** Jobs that are to be repeated, and whose content was not kept. */
   readonly missing: readonly JobPlace[]
+  /** If not null, the owner queries the ends of all partitions, for `isBehind`, and then passes this ticket to `confirmOrder`. */
+  readonly confirmation: number | null
 }
 
 /** Limits the bytes that a worker receives. */

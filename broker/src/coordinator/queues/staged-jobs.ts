@@ -45,6 +45,10 @@ export class StagedJobs {
     this.#afterSave = afterSave
   }
 
+  has(known: KnownJob): boolean {
+    return this.#stageOf.has(known)
+  }
+
   isIn(transaction: TransactionId, known: KnownJob): boolean {
     return isSameTransaction(this.#stageOf.get(known)?.transaction ?? null, transaction)
   }

@@ -1,13 +1,15 @@
 /** Workers of a queue, and the line in which they wait for jobs. */
-import type { Job } from './job-ledger.ts'
+import type { JobOptions } from './job-options.ts'
 import type { Delivery, JobContent, JobPlace, WorkerOptions } from './queue-types.ts'
+import type { Job } from './stored-job.ts'
 
 /** A job that was handed out, or waits for others of its key. */
 export interface KnownJob {
   readonly partition: number
   readonly job: Job
-  /** For queues whose jobs are in the order of their keys. */
-  key: string | null
+  /** Null until a restored job has been read. */
+  timestampMs: number | null
+  options: JobOptions | null
   /** Null when it was not kept. */
   content: JobContent | null
   worker: Worker | null
@@ -19,6 +21,18 @@ export interface KnownJob {
   isSaved: boolean
   /** Whether somebody could have it now if it were saved. */
   isDue: boolean
+  /** Whether its content is being read. */
+  isLoading: boolean
+  /** Whether it is among the Redeliveries. */
+  isQueued: boolean
+  /** Whether it is taken, but its worker receives it only after the next save. */
+  isUnsent: boolean
+  /** These two describe the last delivery: see crash-isolation.ts. */
+  isPrefetched: boolean
+  hadNeighbours: boolean
+  /** See JobStatus. */
+  progress: string | null
+  lastError: string | null
 }
 
 /** A place in the line for jobs. */

@@ -125,7 +125,7 @@ export class WorkStreamHandler {
 
   #settle(results: Parameters<WorkSession['queue']['settle']>[0], queue: WorkSession['queue']): void {
     const settled = queue.settle(results, this.#session!.worker.options.mayDeadLetter)
-    const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail')
+    const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail' || outcome.kind === 'retry')
     // Whoever ends the queue ends the call with the error.
     settled.catch(() => undefined)
     this.#lastAnswer = this.#lastAnswer.then(async () => {
@@ -145,22 +145,25 @@ export class WorkStreamHandler {
     this.#call.fail(error)
   }
 
-  /** Leaves without waiting for the call to close, which a client that does not read can delay. Unsent jobs keep their attempt. */
+  /** Leaves without waiting for the call to close, which a client that does not read can delay. */
   #onRevoked(): void {
     this.#isRevoked = true
-    const unsent = this.#outbox.withdrawJobs()
+    this.#leave()
     this.#outbox.flush()
-    const queue = this.#session?.queue
-    queue?.together(() => {
-      const results = unsent.map((delivery) => ({ delivery, outcome: { kind: 'give-back' } }) as const)
-      // A queue that ends meanwhile redelivers them.
-      queue.settle(results, () => false).catch(() => undefined)
-      this.#leave()
-    })
   }
 
+  /** Unsent jobs keep their attempt. */
   #leave(): void {
-    for (const end of [...this.#takes.values()]) end()
-    if (this.#session !== null) this.#session.queue.leave(this.#session.worker)
+    if (this.#session === null) return
+    const { queue, worker } = this.#session
+    queue.together(() => {
+      for (const end of [...this.#takes.values()]) end()
+      const results = this.#outbox
+        .withdrawJobs()
+        .map((delivery) => ({ delivery, outcome: { kind: 'give-back' } }) as const)
+      // A queue that ends meanwhile redelivers them.
+      if (results.length > 0) queue.settle(results, () => false).catch(() => undefined)
+      queue.leave(worker)
+    })
   }
 }

@@ -1,20 +1,41 @@
-/** Lists and finds the unfinished jobs of a group. Changes nothing. */
-import { JOB_HEADERS } from '@stratalog/proto'
-import type { JobLedger } from '../../coordinator/queues/job-ledger.ts'
-import type { JobPage, JobQuery, JobStatus } from '../../coordinator/queues/queue-types.ts'
-import type { MonotonicTime } from '../../runtime/clock.ts'
-import type { JobReader, ReadJob } from './job-reader.ts'
+/** Lists and finds the unfinished jobs of a group, without those that have expired or are not for it. Changes nothing. */
+import { JOB_HEADERS, StratalogError } from '@stratalog/proto'
+import { sizeOf } from '../../coordinator/queues/job-content.ts'
+import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
+import type {
+  Delivery,
+  JobContent,
+  JobPage,
+  JobPlace,
+  JobQuery,
+  JobState,
+  JobStatus,
+} from '../../coordinator/queues/queue-types.ts'
+import { countedAttempts, isCondemned, type Job } from '../../coordinator/queues/stored-job.ts'
+import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
 
 export interface JobListingOptions {
-  /** By partition. */
-  readonly ledgers: readonly JobLedger[]
+  readonly dispatch: JobDispatch
   readonly reader: JobReader
   /** The coordinator's epoch. */
   readonly epoch: number
-  readonly time: MonotonicTime
+  readonly nowMs: () => number
 }
 
-const READ_COUNT_MAX = 1000
+/** The jobs of one read. */
+interface Chunk {
+  readonly jobs: readonly JobStatus[]
+  readonly endOffset: number
+}
+
+/** Reads for one page, or for one partition of a peek. */
+const READS_MAX = 100
+/** With one more job, a page stays below the 4 MiB that gRPC clients accept by default. */
+const PAGE_BYTES_MAX = 2 * 1024 * 1024
+const INSPECTED_COUNT = 100
+const PEEK_BYTES_MAX = 16 * 1024 * 1024
+/** Below the timeout of a forwarded request. */
+const SEARCH_MS_MAX = 8000
 
 export class JobListing {
   readonly #options: JobListingOptions
@@ -23,56 +44,162 @@ export class JobListing {
     this.#options = options
   }
 
+  /** Errors: those of partitions that cannot be read. */
   async list({ state, count, after }: JobQuery): Promise<JobPage> {
+    const { ledgers } = this.#options.dispatch
     const jobs: JobStatus[] = []
-    for await (const status of this.#scan(after?.partition ?? 0, (after?.offset ?? -1) + 1)) {
-      if (state !== null && status.state !== state) continue
-      const { partition, offset } = status.job
-      if (jobs.push(status) === count) return { jobs, next: { partition, offset } }
+    let [bytes, readCount] = [0, 0]
+    for (let partition = after?.partition ?? 0; partition < ledgers.length; partition++) {
+      const startOffset = partition === after?.partition ? after.offset + 1 : 0
+      for await (const chunk of this.#scan(partition, startOffset, state)) {
+        for (const status of chunk.jobs) {
+          bytes += sizeOf(status.job.content) + (status.progress?.length ?? 0) + (status.lastError?.length ?? 0)
+          const last = jobs.at(-1)?.job
+          const isFull = jobs.length >= count || bytes > PAGE_BYTES_MAX
+          if (isFull && last !== undefined) return { jobs, next: { partition: last.partition, offset: last.offset } }
+          jobs.push(status)
+        }
+        if (++readCount >= READS_MAX) return { jobs, next: { partition, offset: chunk.endOffset - 1 } }
+      }
     }
     return { jobs, next: null }
   }
 
-  /** @param id `PARTITION@OFFSET`, or the id with which the job was put. */
+  /** The first jobs of each partition in turn; fewer than `count` if they are large, or far behind jobs of other groups. */
+  async peek(count: number): Promise<readonly Delivery[]> {
+    const { ledgers } = this.#options.dispatch
+    const found: Delivery[][] = ledgers.map(() => [])
+    const scans = new Map(ledgers.map((_, partition) => [partition, this.#scan(partition, 0, null, count)]))
+    let bytes = 0
+    for (let round = 0; round < READS_MAX; round++) {
+      for (const [partition, scan] of scans) {
+        if (bytes >= PEEK_BYTES_MAX) break
+        const { done, value } = await scan.next()
+        for (const { job } of done ? [] : value.jobs) {
+          bytes += sizeOf(job.content)
+          found[partition]!.push(job)
+        }
+        if (done || found[partition]!.length >= count) scans.delete(partition)
+      }
+    }
+    return inTurn(found).slice(0, count)
+  }
+
+  /**
+   * @param id `PARTITION@OFFSET`, or the id with which the job was put: then the first job with that id.
+   * Errors: REQUEST_TIMED_OUT if the backlog is too long to search; those of partitions that cannot be read.
+   */
   async find(id: string): Promise<JobStatus | null> {
-    for await (const status of this.#scan(0, 0)) {
-      const { partition, offset, content } = status.job
-      const putId = content.headers.findLast(({ key }) => key === JOB_HEADERS.putId)?.value?.toString()
-      if (id === `${partition}@${offset}` || id === putId) return status
+    const [, partition, offset] = /^(\d{1,9})@(\d{1,15})$/.exec(id) ?? []
+    if (offset === undefined) return await this.#search(Buffer.from(id))
+    return await this.#at({ partition: Number(partition), offset: Number(offset) })
+  }
+
+  /** Whether one of the first new jobs of a partition has expired. Errors: those of partitions that cannot be read. */
+  async hasExpired(): Promise<boolean> {
+    const { dispatch, reader, nowMs } = this.#options
+    const { policy } = dispatch
+    for (const [partition, { nextOffset }] of dispatch.ledgers.entries()) {
+      for (const { content } of (await reader.readFrom(partition, nextOffset, INSPECTED_COUNT)).jobs) {
+        if (policy.expiryMs(content.timestampMs, policy.optionsOf(content)) <= nowMs()) return true
+      }
+    }
+    return false
+  }
+
+  async #at(place: JobPlace): Promise<JobStatus | null> {
+    const { dispatch, reader } = this.#options
+    const { partition, offset } = place
+    const ledger = dispatch.ledgers[partition]
+    if (ledger === undefined || (offset < ledger.nextOffset && ledger.find(offset) === null)) return null
+    const content =
+      dispatch.contentOf(place) ??
+      (await reader.readFrom(partition, offset, 1)).jobs.find((job) => job.offset === offset)?.content
+    return content === undefined ? null : this.#statusOf(place, content)
+  }
+
+  async #search(putId: Buffer): Promise<JobStatus | null> {
+    const { dispatch, nowMs } = this.#options
+    const untilMs = nowMs() + SEARCH_MS_MAX
+    const hasId = ({ job }: JobStatus): boolean =>
+      job.content.headers.findLast(({ key }) => key === JOB_HEADERS.putId)?.value?.equals(putId) === true
+    for (const partition of dispatch.ledgers.keys()) {
+      for await (const { jobs } of this.#scan(partition, 0, null)) {
+        const found = jobs.find(hasId)
+        if (found !== undefined) return found
+        if (nowMs() < untilMs) continue
+        const text = `the backlog is too long to search for the id within ${SEARCH_MS_MAX} ms`
+        throw new StratalogError('REQUEST_TIMED_OUT', text, { hint: 'Identify the job as PARTITION@OFFSET.' })
+      }
     }
     return null
   }
 
-  async *#scan(firstPartition: number, firstOffset: number): AsyncGenerator<JobStatus> {
-    const { ledgers, reader } = this.#options
-    const positions = ledgers.map(({ firstOpenOffset }, partition) => {
-      return Math.max(firstOpenOffset, partition === firstPartition ? firstOffset : 0)
-    })
-    for (let partition = firstPartition; partition < ledgers.length; ) {
-      const [read] = await reader.read([partition], positions, { count: READ_COUNT_MAX, waitMs: 0 })
-      for (const job of read!.jobs) {
-        const status = this.#statusOf(partition, job)
-        if (status !== null) yield status
-      }
-      const nextOffset = Math.max(read!.nextOffset, read!.logStartOffset)
-      if (nextOffset > positions[partition]!) positions[partition] = nextOffset
-      else partition++
+  /** Reads only the ranges that have open or new jobs. @param firstCount records of the first read. */
+  async *#scan(
+    partition: number,
+    startOffset: number,
+    state: JobState | null,
+    firstCount: number = READ_COUNT_MAX,
+  ): AsyncGenerator<Chunk, void> {
+    const { dispatch, reader, nowMs } = this.#options
+    const ledger = dispatch.ledgers[partition]!
+    const [startMs, firstNew] = [nowMs(), ledger.nextOffset]
+    const open = [...ledger.openJobs()].filter((job) => state === null || stateOf(job, startMs) === state)
+    const offsets = open.map(({ offset }) => offset).sort((a, b) => a - b)
+    const hasNew = state === null || state === 'ready'
+    let [position, next, count] = [startOffset, 0, firstCount]
+    for (;;) {
+      while (next < offsets.length && offsets[next]! < position) next++
+      if (next === offsets.length && !hasNew) return
+      position = offsets[next] ?? Math.max(position, firstNew)
+      const read = await reader.readFrom(partition, position, count)
+      if (read.nextOffset <= position) return
+      const jobs = read.jobs.flatMap(({ offset, content }) => this.#statusOf({ partition, offset }, content) ?? [])
+      yield { jobs: jobs.filter((job) => state === null || job.state === state), endOffset: read.nextOffset }
+      if (read.nextOffset >= read.visibleEnd) return
+      position = read.nextOffset
+      count = READ_COUNT_MAX
     }
   }
 
-  #statusOf(partition: number, { offset, content }: ReadJob): JobStatus | null {
-    const { ledgers, epoch, time } = this.#options
-    const open = ledgers[partition]!.find(offset)
-    if (open === null && offset < ledgers[partition]!.nextOffset) return null
-    const { attempts = 0, freeCount = 0, isTaken = false, deadlineMs = 0 } = open ?? {}
-    const isDelayed = !isTaken && deadlineMs > time.nowMs() && Number.isFinite(deadlineMs)
-    const delivery = { partition, offset, attempt: attempts, epoch }
+  #statusOf(place: JobPlace, content: JobContent): JobStatus | null {
+    const { dispatch, epoch } = this.#options
+    const { partition, offset } = place
+    const { policy } = dispatch
+    const ledger = dispatch.ledgers[partition]!
+    const known = dispatch.openJob(place)
+    const job = known?.job
+    if (job === undefined ? offset < ledger.nextOffset || ledger.isFinishedEarly(offset) : isCondemned(job)) return null
+    const nowMs = this.#options.nowMs()
+    const state = job === undefined ? 'ready' : stateOf(job, nowMs)
+    const options = policy.optionsOf(content)
+    const isWanted = policy.accepts(content, options) && nowMs < policy.expiryMs(content.timestampMs, options)
+    if (!isWanted && state !== 'taken') return null
     return {
-      job: { ...delivery, content, lockedUntilMs: isTaken ? deadlineMs : 0, countedAttempts: attempts - freeCount },
-      state: isTaken ? 'taken' : isDelayed ? 'delayed' : 'ready',
-      retryAtMs: isDelayed ? deadlineMs : null,
-      progress: null,
-      lastError: null,
+      job: {
+        partition,
+        offset,
+        attempt: job?.attempts ?? 0,
+        epoch,
+        content,
+        lockedUntilMs: state === 'taken' ? job!.deadlineMs : 0,
+        countedAttempts: job === undefined ? 0 : countedAttempts(job),
+      },
+      state,
+      retryAtMs: state === 'delayed' ? job!.deadlineMs : null,
+      progress: known?.progress ?? null,
+      lastError: known?.lastError ?? null,
     }
   }
+}
+
+export function stateOf({ isTaken, deadlineMs }: Job, nowMs: number): JobState {
+  if (isTaken) return 'taken'
+  return deadlineMs > nowMs && deadlineMs < Number.POSITIVE_INFINITY ? 'delayed' : 'ready'
+}
+
+function inTurn<Item>(lists: readonly (readonly Item[])[]): Item[] {
+  const longest = Math.max(0, ...lists.map(({ length }) => length))
+  return Array.from({ length: longest }, (_, i) => lists.flatMap((list) => (i < list.length ? [list[i]!] : []))).flat()
 }

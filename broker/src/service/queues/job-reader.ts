@@ -19,7 +19,7 @@ export type ReadRecords = (request: RecordRequest, signal: AbortSignal) => Promi
 export interface JobReaderOptions {
   readonly topic: QueueTopic
   readonly read: ReadRecords
-  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
+  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
 }
 
 export interface ReadJob {
@@ -31,6 +31,8 @@ export interface ReadJobs extends Pick<PartitionRecords, 'nextOffset' | 'logStar
   readonly jobs: readonly ReadJob[]
 }
 
+/** Records of one read. */
+export const READ_COUNT_MAX = 1000
 const READ_BYTES_MAX = 1024 * 1024
 /** For elections of the partitions' leaders. */
 const LEADERS_MS = 5000
@@ -40,11 +42,14 @@ const READ_OVER = new StratalogError('CANCELLED')
 export class JobReader {
   readonly #options: JobReaderOptions
   readonly #closing: AbortSignal
+  /** Grows with the topic. */
+  partitionCount: number
 
   /** @param closing ends reads that wait. */
   constructor(options: JobReaderOptions, closing: AbortSignal) {
     this.#options = options
     this.#closing = closing
+    this.partitionCount = options.topic.partitionCount
   }
 
   /** Never rejects: errors are those of the partitions. @param positions by partition. */
@@ -74,11 +79,42 @@ export class JobReader {
     }
   }
 
-  /** One past the last record of each partition. Errors: those of the first that does not say. */
+  /** As {@link read}, for one partition and without waiting. */
+  async readAt(partition: number, offset: number, count: number): Promise<ReadJobs> {
+    const positions: number[] = []
+    positions[partition] = offset
+    return (await this.read([partition], positions, { count, waitMs: 0 }))[0]!
+  }
+
+  /**
+   * The first jobs at or after `offset`, skipping deleted records; none beyond the end. Retries while the leader changes.
+   * Errors: those of the partition.
+   */
+  async readFrom(partition: number, offset: number, count: number): Promise<ReadJobs> {
+    const { clock } = this.#options
+    const untilMs = clock.monotonicMs() + LEADERS_MS
+    for (let position = offset; ; ) {
+      const response = await this.readAt(partition, position, count)
+      const { error, logStartOffset } = response
+      if (error === null) return response
+      if (error.code === 'OFFSET_OUT_OF_RANGE') {
+        if (logStartOffset <= position) return { ...response, jobs: [], nextOffset: position, error: null }
+        position = logStartOffset
+      } else if (!error.retriable || clock.monotonicMs() >= untilMs || this.#closing.aborted) throw error
+      else await pauseOn(clock, RETRY_MS)
+    }
+  }
+
+  /** One past the last record of each partition. Errors: as of {@link bounds}. */
   async ends(): Promise<readonly number[]> {
+    return (await this.bounds()).map(({ endOffset }) => endOffset)
+  }
+
+  /** The start and the exclusive end of each partition's log. Errors: those of the first partition that does not respond. */
+  async bounds(): Promise<readonly { readonly startOffset: number; readonly endOffset: number }[]> {
     const queries = this.#partitions().map((partition) => this.#queryOf(partition, { anchor: 'latest' }))
     const answers = await this.#queryAll({ queries, limits: { records: 1, bytes: 1 }, maxWaitMs: 0 })
-    return answers.map(({ visibleEnd }) => visibleEnd)
+    return answers.map(({ logStartOffset, visibleEnd }) => ({ startOffset: logStartOffset, endOffset: visibleEnd }))
   }
 
   /** The first record of each partition in the last so many ms, or its end. Errors: as of {@link ends}. */
@@ -92,12 +128,12 @@ export class JobReader {
   /** Asks again while leaders change. Errors: those of the first partition that does not answer. */
   async #queryAll(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly ReadJobs[]> {
     const { clock } = this.#options
-    const untilMs = clock.nowMs() + LEADERS_MS
+    const untilMs = clock.monotonicMs() + LEADERS_MS
     for (;;) {
       const answers = await this.#query(request)
       const error = answers.find((answer) => answer.error !== null)?.error
       if (!error) return answers
-      if (!error.retriable || clock.nowMs() >= untilMs || this.#closing.aborted) throw error
+      if (!error.retriable || clock.monotonicMs() >= untilMs || this.#closing.aborted) throw error
       await pauseOn(clock, RETRY_MS)
     }
   }
@@ -119,7 +155,7 @@ export class JobReader {
   }
 
   #partitions(): readonly number[] {
-    return Array.from({ length: this.#options.topic.partitionCount }, (_, partition) => partition)
+    return Array.from({ length: this.partitionCount }, (_, partition) => partition)
   }
 
   #queryOf(partition: number, at: Partial<Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'>>): RecordQuery {

@@ -7,7 +7,6 @@
 import { isStratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
-import { expiryMs } from '../../coordinator/queues/job-content.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { GroupLocator } from '../group-locator.ts'
@@ -28,7 +27,6 @@ export interface QueueExpiryOptions {
 const SWEEP_MS = 1000
 /** Queues without a length limit are checked in every tenth sweep, because no producer waits for them. */
 const UNBOUNDED_INTERVAL = 10
-const INSPECTED_COUNT = 100
 
 export class QueueExpiry {
   readonly #options: QueueExpiryOptions
@@ -62,21 +60,19 @@ export class QueueExpiry {
   }
 
   async #start(name: QueueName): Promise<void> {
-    const { brokerId, locator, coordinator, image, topicDefaults, clock } = this.#options
+    const { brokerId, locator, coordinator, image, topicDefaults } = this.#options
     const topic = image().topicsByName.get(name.queue)
     if (topic === undefined) return
     if (coordinator.hasBegunWith(name.groupId, topic.topicId)) {
       await (await this.#open(name)).begin()
       return
     }
-    const { queueDoneJobs, queueTtlMs } = resolveTopicConfig(topic.configs, topicDefaults)
+    const { queueDoneJobs } = resolveTopicConfig(topic.configs, topicDefaults)
     if (name.groupId !== name.queue || queueDoneJobs !== 'delete') return
     // Also creates the offsets topic in a cluster that has had producers only.
     if ((await locator.findCoordinator(name.groupId)).leaderId !== brokerId) return
     const queue = await this.#open(name)
-    const ttlMs = queueTtlMs < 0 ? Number.POSITIVE_INFINITY : queueTtlMs
-    const jobs = await queue.peek(INSPECTED_COUNT)
-    if (jobs.some(({ content }) => expiryMs(content, ttlMs) <= clock.nowMs())) await queue.begin()
+    if (await queue.hasExpiredJobs()) await queue.begin()
   }
 
   #sweep(): void {

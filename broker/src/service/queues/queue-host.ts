@@ -38,7 +38,7 @@ import {
 import { PendingTakes } from './take-cancellation.ts'
 
 export interface QueueHostOptions
-  extends Pick<QueueOptions, 'read' | 'warn'>,
+  extends Pick<QueueOptions, 'read' | 'warn' | 'savesDeliveries'>,
     Pick<QueueExpiryOptions, 'brokerId' | 'locator'> {
   readonly coordinator: GroupCoordinator
   readonly requests: Pick<PeerRequests, 'serve'>
@@ -136,6 +136,8 @@ export class QueueHost {
     const queue = Queue.open({
       ...{ topic, groupId, active, read, warn, clock, random: Math.random },
       rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults)),
+      isQueue: () => this.#options.deadLetterAccess.isQueue(name),
+      savesDeliveries: this.#options.savesDeliveries ?? false,
       bury: async (dead, content) => {
         const { partition, offset } = dead.delivery
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })

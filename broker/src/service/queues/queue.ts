@@ -10,6 +10,7 @@
  * What workers say while one save is under way goes into the next one together. When a save fails, or the coordinator changes, the queue
  * ends: its workers go to the next coordinator, and what they had comes again.
  */
+import { setMaxListeners } from 'node:events'
 import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
@@ -20,9 +21,7 @@ import type {
   DeadJob,
   Delivery,
   GroupControls,
-  JobContent,
   JobPage,
-  JobPlace,
   JobQuery,
   JobResult,
   JobStatus,
@@ -30,13 +29,17 @@ import type {
   WorkerOptions,
 } from '../../coordinator/queues/queue-types.ts'
 import { Worker } from '../../coordinator/queues/waiting-workers.ts'
-import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
+import type { Clock } from '../../runtime/clock.ts'
 import { Burials, type BurialsOptions } from './burials.ts'
 import { ConfirmedLead } from './confirmed-lead.ts'
+import { isDeadLetterQueue } from './dead-letters.ts'
+import { JobFeed } from './job-feed.ts'
 import { JobListing } from './job-listing.ts'
-import { JobReader, type QueueTopic, type ReadJobs, type ReadRecords } from './job-reader.ts'
+import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
+import { type WaitingQueue, waitForJobs } from './job-waits.ts'
 import { QueueSaves } from './queue-saves.ts'
 import type { JobsWanted, PartitionProgress, QueueStats } from './queue-stats.ts'
+import { QueueTimer } from './queue-timer.ts'
 import { QueueView } from './queue-view.ts'
 
 export type { PartitionProgress, QueueStats } from './queue-stats.ts'
@@ -49,6 +52,10 @@ export interface QueueOptions extends Pick<BurialsOptions, 'bury'> {
   /** Default: none. */
   readonly controls?: GroupControls
   readonly read: ReadRecords
+  /** Whether the topic is configured as a queue, so that jobs may expire without a worker's authorization. Default: false. */
+  readonly isQueue?: () => boolean
+  /** See the broker setting `queue.deliveries.durable`. Default: false. */
+  readonly savesDeliveries?: boolean
   /** A failed job was finished without a dead letter. */
   readonly onDiscarded?: (job: DeadJob) => void
   readonly clock: Clock
@@ -57,23 +64,14 @@ export interface QueueOptions extends Pick<BurialsOptions, 'bury'> {
   readonly warn: (error: unknown, text: string) => void
 }
 
-const READ_COUNT_MAX = 1000
-const READ_WAIT_MS = 25_000
-const RETRY_PAUSE_MS = 200
 const BURY_WAIT_MS = 1000
-/** A wait is extended by so much at most, in steps, until the queue has looked for jobs: one of 0 ms gets those that are there. */
-const LOOK_MS_MAX = 2000
-const LOOK_STEP_MS = 5
-/** The wait of a worker that is over its quota is extended likewise, because an empty response would report an empty queue. */
-const THROTTLED_MS_MAX = 30_000
-const THROTTLED_STEP_MS = 250
 
 export class Queue {
   readonly #options: QueueOptions
-  readonly #time: MonotonicTime
-  readonly #ledgers: readonly JobLedger[]
   readonly #dispatch: JobDispatch
+  readonly #timer: QueueTimer
   readonly #reader: JobReader
+  readonly #feed: JobFeed
   readonly #workers = new Set<Worker>()
   readonly #saves = new QueueSaves(
     () => this.#writeChanges(),
@@ -83,66 +81,72 @@ export class Queue {
   readonly #burials: Burials
   readonly #view: QueueView
   readonly #listing: JobListing
-  #controls: GroupControls | undefined
   readonly #lead: ConfirmedLead
-  /** Where reading goes on, by partition. */
-  readonly #positions: number[]
-  #cancelTimer: (() => void) | null = null
-  #timerAtMs = Number.POSITIVE_INFINITY
-  /** Partitions whose new jobs are being read. */
-  readonly #reading = new Set<number>()
+  readonly #waits: WaitingQueue
   #isGathering = false
-  /** Whoever only looks at the queue leaves no trace. */
+  /** Looking at a queue leaves no trace. */
   #hasBegun = false
-  /** The first read of the topic, which does not wait for jobs, is over. */
-  #hasRead = false
-  /** Jobs are handed out when a majority has confirmed this coordinator. */
+  /** Jobs are delivered when a majority has confirmed this coordinator. */
   #awaitsLead = false
   #beginning: Promise<void> | null = null
+  /** Of the topic. No job is delivered until each of these has a ledger. */
+  #partitionCount: number
+  #growing: Promise<void> = Promise.resolve()
+  /** Monotonic. */
   #lastUsedMs: number
 
   private constructor(options: QueueOptions, ledgers: readonly JobLedger[]) {
-    const { active, rules, random, clock } = options
-    this.#options = options
-    this.#time = new MonotonicTime(clock)
-    this.#lastUsedMs = this.#time.nowMs()
-    this.#ledgers = ledgers
-    this.#reader = new JobReader(options, this.#closing.signal)
+    const { active, groupId, topic, rules, random, clock, warn, isQueue = () => false } = options
     const { epoch } = active
-    this.#view = new QueueView({ ledgers, epoch, reader: this.#reader, isClosed: () => this.isClosed })
-    this.#listing = new JobListing({ ledgers, epoch, reader: this.#reader, time: this.#time })
-    this.#controls = options.controls
-    this.#positions = ledgers.map(({ nextOffset }) => nextOffset)
-    const staged = active.stagedJobs.ofTopic(options.groupId, options.topic.topicId)
-    this.#dispatch = new JobDispatch({ ledgers, epoch, rules, random, staged })
-    this.#lead = new ConfirmedLead(
-      (confirmed) => active.confirmLeadership(confirmed),
-      clock,
-      () => this.#run(),
-    )
+    const run = (): void => this.#run()
+    const nowMs = (): number => this.#timer.nowMs()
+    const isClosed = (): boolean => this.isClosed
+    const pause = (ms: number): Promise<void> => this.#pause(ms)
+    // Every read and pause in flight listens.
+    setMaxListeners(0, this.#closing.signal)
+    const reader = new JobReader(options, this.#closing.signal)
+    const dispatch = new JobDispatch({
+      groupId,
+      ledgers,
+      epoch,
+      rules,
+      random,
+      staged: active.stagedJobs.ofTopic(groupId, topic.topicId),
+      isBehind: (partition) => this.#feed.isBehind(partition),
+      mayExpire: isQueue,
+      holdsDeadLetters: isDeadLetterQueue(topic.name),
+      savesDeliveries: options.savesDeliveries ?? false,
+    })
+    if (options.controls !== undefined) dispatch.setControls(options.controls)
+    this.#options = options
+    this.#partitionCount = ledgers.length
+    this.#lastUsedMs = clock.monotonicMs()
+    this.#reader = reader
+    this.#dispatch = dispatch
+    this.#timer = new QueueTimer(clock, dispatch, run)
+    const onTopicDeleted = (error: StratalogError): void => this.close(error)
+    this.#feed = new JobFeed({ dispatch, reader, onRead: run, onTopicDeleted, pause, isClosed, warn })
+    const onLogStart = (partition: number, offset: number): void => this.#onLogStart(partition, offset)
+    this.#view = new QueueView({ dispatch, reader, nowMs, onLogStart })
+    this.#listing = new JobListing({ dispatch, reader, epoch, nowMs })
+    this.#lead = new ConfirmedLead((confirmed) => active.confirmLeadership(confirmed), clock, run)
+    this.#waits = { dispatch, clock, run, hasLooked: () => this.#hasLooked(), isClosed }
     this.#burials = new Burials({
       ...options,
-      read: async ({ partition, offset }) => {
-        const found = await this.#contentsFrom(partition, offset)
-        return found === null ? undefined : (found.contents.get(offset) ?? null)
-      },
+      read: (place) => this.#feed.contentAt(place),
       onBuried: (dead) => {
-        this.#dispatch.buried(dead)
-        this.#run()
+        dispatch.buried(dead)
+        run()
       },
-      pause: (ms) => this.#pause(ms),
-      isOver: () => this.isClosed,
+      pause,
+      isOver: isClosed,
     })
     active.onEnd((error) => this.close(error))
   }
 
   /** Errors: INCONSISTENT_GROUP_PROTOCOL for a group that reads topics; those of the coordinator. */
   static async open(options: QueueOptions): Promise<Queue> {
-    const { active, groupId, topic } = options
-    const { topicId, partitionCount } = topic
-    const progress = await active.run(groupId, (shard) => shard.queues.progress(groupId, topicId, partitionCount))
-    const ledgers = progress.map((each, partition) => new JobLedger({ groupId, topicId, partition }, each, 0))
-    return new Queue(options, ledgers)
+    return new Queue(options, await loadLedgers(options, options.topic.partitionCount))
   }
 
   /**
@@ -159,9 +163,9 @@ export class Queue {
 
   async #begin(start: GroupStart): Promise<void> {
     // Partitions that were added later are read from their beginning.
-    if (start !== 'earliest' && this.#ledgers.every(({ isNew }) => isNew)) {
+    if (start !== 'earliest' && this.#dispatch.ledgers.every(({ isNew }) => isNew)) {
       const offsets = start === 'latest' ? await this.#reader.ends() : await this.#reader.offsetsSince(start.lastMs)
-      for (const [partition, offset] of offsets.entries()) this.#skipTo(partition, offset)
+      for (const [partition, offset] of offsets.entries()) this.#feed.skipTo(partition, offset)
     }
     await this.#saves.run()
     this.#hasBegun = true
@@ -172,11 +176,13 @@ export class Queue {
     return this.#closing.signal.aborted
   }
 
-  /** For how long nobody has wanted or had a job. */
+  /** For how long no worker has been connected, no job taken, and no delivery counted by the rate limit. */
   get idleMs(): number {
-    const isUsed = this.#workers.size > 0 || this.#dispatch.takenCount > 0
-    if (isUsed) this.#lastUsedMs = this.#time.nowMs()
-    return this.#time.nowMs() - this.#lastUsedMs
+    const dispatch = this.#dispatch
+    const nowMs = this.#options.clock.monotonicMs()
+    const isUsed = this.#workers.size > 0 || dispatch.takenCount > 0 || dispatch.isLimiting(this.#timer.nowMs())
+    if (isUsed) this.#lastUsedMs = nowMs
+    return nowMs - this.#lastUsedMs
   }
 
   join(options: WorkerOptions): Worker {
@@ -188,7 +194,7 @@ export class Queue {
 
   leave(worker: Worker): void {
     if (!this.#workers.delete(worker)) return
-    this.#dispatch.remove(worker, this.#time.nowMs())
+    this.#dispatch.remove(worker)
     this.#run()
   }
 
@@ -207,6 +213,7 @@ export class Queue {
   stop({ claim, aheadClaim }: Worker): void {
     this.#dispatch.withdraw(claim)
     this.#dispatch.withdraw(aheadClaim)
+    this.#run()
   }
 
   /** Some jobs at once; none when there is none in time. @param signal ends the wait. @param partitions null = any. */
@@ -228,40 +235,8 @@ export class Queue {
   }
 
   /** As {@link take}. @param answer is called once, during this call if there are jobs. @returns ends the wait. */
-  request(
-    worker: Worker,
-    { count, waitMs, partitions = null }: JobsWanted,
-    answer: (deliveries: readonly Delivery[]) => void,
-  ): () => void {
-    let isAnswered = false
-    let cancelTimer: (() => void) | null = null
-    const answerOnce = (deliveries: readonly Delivery[]): void => {
-      if (isAnswered) return
-      isAnswered = true
-      cancelTimer?.()
-      answer(deliveries)
-    }
-    const claim = this.#dispatch.take(worker, count, answerOnce, partitions)
-    const end = (): void => {
-      if (!isAnswered) this.#dispatch.withdraw(claim)
-      answerOnce([])
-    }
-    const endAfter = (delayMs: number, extendedMs: number): void => {
-      cancelTimer = this.#options.clock.schedule(delayMs, () => {
-        const isThrottled = worker.options.budget?.hasCapacity() === false
-        // Its capacity may have returned since jobs were last handed out.
-        if (worker.options.budget !== undefined) this.#run()
-        const hasLooked = this.#hasRead && !this.#awaitsLead
-        if (isAnswered || this.isClosed) end()
-        else if (isThrottled && extendedMs < THROTTLED_MS_MAX)
-          endAfter(THROTTLED_STEP_MS, extendedMs + THROTTLED_STEP_MS)
-        else if (hasLooked || extendedMs >= LOOK_MS_MAX) end()
-        else endAfter(LOOK_STEP_MS, extendedMs + LOOK_STEP_MS)
-      })
-    }
-    this.#run()
-    if (!isAnswered) endAfter(waitMs, 0)
-    return end
+  request(worker: Worker, wanted: JobsWanted, answer: (deliveries: readonly Delivery[]) => void): () => void {
+    return waitForJobs(this.#waits, worker, wanted, answer)
   }
 
   /** Jobs are handed out once for all that a worker says at the same time. */
@@ -276,7 +251,7 @@ export class Queue {
   }
 
   extendAll(worker: Worker): void {
-    this.#dispatch.extendAll(worker, this.#time.nowMs())
+    this.#dispatch.extendAll(worker, this.#timer.nowMs())
   }
 
   /**
@@ -288,7 +263,7 @@ export class Queue {
     results: readonly JobResult[],
     mayDeadLetter?: WorkerOptions['mayDeadLetter'],
   ): Promise<readonly (StratalogError | null)[]> {
-    const nowMs = this.#time.nowMs()
+    const nowMs = this.#timer.nowMs()
     const errors = results.map(
       (result) => this.#refusalOf(result) ?? this.#dispatch.settle(result, nowMs, mayDeadLetter),
     )
@@ -323,38 +298,50 @@ export class Queue {
 
   /** For backlogs. Does no I/O. */
   snapshot(): { partitions: readonly PartitionPosition[]; workerCount: number; waitingWorkerCount: number } {
-    const nowMs = this.#time.nowMs()
-    const partitions = this.#ledgers.map((ledger) => partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs))
+    const nowMs = this.#timer.nowMs()
+    const partitions = this.#dispatch.ledgers.map((ledger) =>
+      partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs),
+    )
     return { partitions, workerCount: this.#workers.size, waitingWorkerCount: this.#dispatch.waitingCount }
   }
 
   /** By partition: everything below is done. */
   firstOpenOffsets(): readonly number[] {
-    return this.#ledgers.map(({ firstOpenOffset }) => firstOpenOffset)
+    return this.#dispatch.ledgers.map(({ firstOpenOffset }) => firstOpenOffset)
   }
 
   /** By partition. */
-  progress(): Promise<readonly PartitionProgress[]> {
-    return this.#view.progress()
+  async progress(): Promise<readonly PartitionProgress[]> {
+    await this.#growing
+    return await this.#view.progress()
   }
 
-  describe(): Promise<QueueStats> {
-    return this.#view.describe(this.#dispatch, this.#time.nowMs())
+  async describe(): Promise<QueueStats> {
+    await this.#growing
+    return await this.#view.describe()
   }
 
   /** The first jobs that are not done, of each partition in turn. */
-  peek(count: number): Promise<readonly Delivery[]> {
-    return this.#view.peek(count)
+  async peek(count: number): Promise<readonly Delivery[]> {
+    await this.#growing
+    return await this.#listing.peek(count)
+  }
+
+  /** See {@link JobListing.hasExpired}. */
+  hasExpiredJobs(): Promise<boolean> {
+    return this.#listing.hasExpired()
   }
 
   /** Changes nothing. Errors: those of partitions that cannot be read. */
-  listJobs(query: JobQuery): Promise<JobPage> {
-    return this.#listing.list(query)
+  async listJobs(query: JobQuery): Promise<JobPage> {
+    await this.#growing
+    return await this.#listing.list(query)
   }
 
   /** Null for a job that is finished or unknown. Changes nothing. Errors: see {@link JobListing.find}. */
-  findJob(id: string): Promise<JobStatus | null> {
-    return this.#listing.find(id)
+  async findJob(id: string): Promise<JobStatus | null> {
+    await this.#growing
+    return await this.#listing.find(id)
   }
 
   /**
@@ -364,74 +351,107 @@ export class Queue {
   async removeJob(id: string): Promise<boolean> {
     const found = await this.findJob(id)
     const isRemoved = found !== null && this.#dispatch.removeJob(found.job)
+    if (isRemoved) this.#view.invalidate()
     await this.#saved()
     return isRemoved
   }
 
   setControls(controls: GroupControls): void {
-    this.#controls = controls
+    this.#dispatch.setControls(controls)
+    this.#view.invalidate()
     this.#run()
   }
 
   /** Drops all jobs that are there now. */
   async purge(): Promise<void> {
+    await this.#growing
     const ends = await this.#reader.ends()
-    for (const [partition, end] of ends.entries()) this.#skipTo(partition, end)
+    for (const [partition, end] of ends.entries()) this.#feed.skipTo(partition, end)
     await this.#saves.run()
     this.#run()
   }
 
-  /** The topic may have changed. */
+  /** Applies the topic's configuration. Workers keep their jobs, unless the order has changed: that closes the queue. */
   follow(rules: QueueRules, partitionCount: number): void {
-    const isSame = rules.isByKey === this.#options.rules.isByKey && partitionCount === this.#ledgers.length
-    if (isSame) this.#dispatch.rules = rules
-    else this.close(new StratalogError('NOT_COORDINATOR', 'the queue has other partitions or another order: ask again'))
+    const former = this.#dispatch.policy.rules
+    if (rules.isByKey !== former.isByKey || (rules.isByKey && rules.hasPriorities !== former.hasPriorities)) {
+      this.close(new StratalogError('NOT_COORDINATOR', 'the order of the queue has changed: retry the request'))
+      return
+    }
+    this.#dispatch.setRules(rules)
+    if (partitionCount > this.#partitionCount) {
+      this.#partitionCount = partitionCount
+      this.#growing = this.#growing.then(() => this.#grow(partitionCount))
+    }
+    if (rules.ttlMs === former.ttlMs) return
+    this.#view.invalidate()
+    this.#run()
+  }
+
+  /** Never rejects. */
+  async #grow(partitionCount: number): Promise<void> {
+    const added = await loadLedgers(this.#options, partitionCount).then(
+      (ledgers) => ledgers.slice(this.#dispatch.ledgers.length),
+      () => null,
+    )
+    // Open jobs can only be restored by a new queue.
+    if (added === null || added.some(({ openCount }) => openCount > 0)) {
+      this.close(new StratalogError('NOT_COORDINATOR', 'partitions were added to the queue: retry the request'))
+      return
+    }
+    for (const ledger of added) {
+      this.#dispatch.addPartition(ledger)
+      this.#feed.addPartition(ledger.nextOffset)
+    }
+    this.#reader.partitionCount = partitionCount
+    this.#run()
   }
 
   /** Workers get the error. */
   close(error: StratalogError): void {
     if (this.isClosed) return
     this.#closing.abort(error)
-    this.#cancelTimer?.()
+    this.#timer.close()
     for (const { options } of this.#workers) options.end(error)
     this.#workers.clear()
   }
 
   #run(): void {
-    if (this.isClosed || !this.#hasBegun || this.#isGathering || this.#controls?.isPaused) return
+    if (this.isClosed || !this.#hasBegun || this.#isGathering || this.#isGrowing()) return
     this.#awaitsLead = !this.#lead.isCertain()
     if (this.#awaitsLead) return
-    const { dead, discarded, missing } = this.#dispatch.run(this.#time.nowMs())
+    const { dead, discarded, missing, confirmation } = this.#dispatch.run(this.#timer.nowMs())
     for (const job of dead) this.#burials.begin(job)
     for (const job of discarded) this.#options.onDiscarded?.(job)
     const { active, groupId } = this.#options
     for (const each of this.#dispatch.staged.takeAbandoned()) active.stagedJobs.abandon(groupId, each)
-    if (missing.length > 0) void this.#load(missing)
+    if (missing.length > 0) this.#feed.load(missing)
+    if (confirmation !== null) void this.#feed.confirm(confirmation)
     if (this.#dispatch.hasChanges) this.#saves.run().catch(() => undefined)
-    void this.#readAhead()
-    this.#setTimer()
+    if (this.isClosed) return
+    this.#feed.readAhead()
+    this.#timer.arm()
   }
 
-  #setTimer(): void {
-    const atMs = this.#dispatch.nextDeadlineMs ?? Number.POSITIVE_INFINITY
-    if (atMs >= this.#timerAtMs || this.isClosed) return
-    this.#cancelTimer?.()
-    this.#timerAtMs = atMs
-    this.#cancelTimer = this.#options.clock.schedule(
-      Math.min(MAX_TIMER_MS, Math.max(1, atMs - this.#time.nowMs())),
-      () => {
-        this.#timerAtMs = Number.POSITIVE_INFINITY
-        this.#cancelTimer = null
-        this.#run()
-      },
-    )
+  #isGrowing(): boolean {
+    return this.#dispatch.ledgers.length < this.#partitionCount
+  }
+
+  #hasLooked(): boolean {
+    return !(this.#awaitsLead || this.#isGrowing() || this.#feed.isCatchingUp || this.#dispatch.awaitsRead)
+  }
+
+  #onLogStart(partition: number, offset: number): void {
+    if (!this.#hasBegun) return
+    this.#feed.noteLogStart(partition, offset)
+    if (this.#dispatch.hasChanges) this.#run()
   }
 
   async #writeChanges(): Promise<void> {
     const { active, groupId, topic } = this.#options
     if (this.isClosed) throw this.#closing.signal.reason
     const records = this.#dispatch.takeChanges()
-    const staged = this.#dispatch.staged.takeUnsaved(topic.topicId, this.#time.nowMs())
+    const staged = this.#dispatch.staged.takeUnsaved(topic.topicId, this.#timer.nowMs())
     const hasNews = records.length + staged.length > 0
     try {
       if (hasNews) await active.run(groupId, (shard, nowMs) => shard.queues.save(groupId, records, nowMs, staged))
@@ -448,99 +468,22 @@ export class Queue {
     if (this.#dispatch.saved()) this.#run()
   }
 
-  /** Reads new jobs of partitions that have few in memory, unless that is under way. */
-  async #readAhead(): Promise<void> {
-    const isNeeded = (partition: number): boolean =>
-      !this.#reading.has(partition) && this.#dispatch.needsMore(partition)
-    const partitions = [...this.#ledgers.keys()].filter(isNeeded)
-    if (partitions.length === 0) return
-    for (const partition of partitions) this.#reading.add(partition)
-    const limits = { count: READ_COUNT_MAX, waitMs: this.#hasRead ? READ_WAIT_MS : 0 }
-    const answers = await this.#reader.read(partitions, this.#positions, limits)
-    this.#hasRead = true
-    const failed = partitions.filter((partition, place) => !this.#take(partition, answers[place]!))
-    for (const partition of partitions) if (!failed.includes(partition)) this.#reading.delete(partition)
-    this.#run()
-    if (failed.length === 0) return
-    await this.#pause(RETRY_PAUSE_MS)
-    for (const partition of failed) this.#reading.delete(partition)
-    this.#run()
-  }
-
-  /** @returns whether reading may go on at once. */
-  #take(partition: number, { jobs, nextOffset, logStartOffset, error }: ReadJobs): boolean {
-    if (error === null) {
-      this.#dispatch.addFresh(partition, jobs)
-      this.#positions[partition] = Math.max(this.#positions[partition]!, nextOffset)
-      return true
-    }
-    if (error.code === 'OFFSET_OUT_OF_RANGE' && logStartOffset > this.#positions[partition]!) {
-      this.#skipTo(partition, logStartOffset)
-      return true
-    }
-    if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION' || error.code === 'UNKNOWN_TOPIC_ID') this.close(error)
-    else if (!error.retriable) this.#options.warn(error, 'the jobs of a queue cannot be read')
-    return false
-  }
-
-  /** Contents of jobs that are to be repeated. */
-  async #load(missing: readonly JobPlace[]): Promise<void> {
-    const byPartition = new Map<number, number[]>()
-    for (const { partition, offset } of missing) {
-      byPartition.set(partition, [...(byPartition.get(partition) ?? []), offset])
-    }
-    for (const [partition, offsets] of byPartition) {
-      offsets.sort((a, b) => a - b)
-      while (offsets.length > 0 && !this.isClosed) {
-        const found = await this.#contentsFrom(partition, offsets[0]!)
-        if (found === null) {
-          await this.#pause(RETRY_PAUSE_MS)
-          continue
-        }
-        while (offsets.length > 0 && offsets[0]! < found.endOffset) {
-          const offset = offsets.shift()!
-          this.#dispatch.addMissing({ partition, offset }, found.contents.get(offset) ?? null)
-        }
-        this.#run()
-      }
-    }
-  }
-
-  /** Null when they cannot be read now. */
-  async #contentsFrom(
-    partition: number,
-    offset: number,
-  ): Promise<{ readonly contents: ReadonlyMap<number, JobContent>; readonly endOffset: number } | null> {
-    const positions = this.#ledgers.map(() => offset)
-    const [answer] = await this.#reader.read([partition], positions, { count: READ_COUNT_MAX, waitMs: 0 })
-    if (answer === undefined) return null
-    const { error, jobs, logStartOffset, nextOffset } = answer
-    if (error?.code === 'OFFSET_OUT_OF_RANGE' && logStartOffset > offset) {
-      return { contents: new Map(), endOffset: logStartOffset }
-    }
-    if (error !== null || nextOffset <= offset) return null
-    return { contents: new Map(jobs.map((job) => [job.offset, job.content])), endOffset: nextOffset }
-  }
-
-  #skipTo(partition: number, offset: number): void {
-    this.#dispatch.skipTo(partition, offset)
-    this.#positions[partition] = Math.max(this.#positions[partition]!, offset)
-  }
-
+  /** Ends early when the queue closes. */
   async #pause(pauseMs: number): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const cancel = this.#options.clock.schedule(pauseMs, resolve)
-      this.#closing.signal.addEventListener(
-        'abort',
-        () => {
-          cancel()
-          resolve()
-        },
-        { once: true },
-      )
-    })
+    const { signal } = this.#closing
+    if (signal.aborted) return
+    const { promise, resolve } = withResolvers<void>()
+    const cancel = this.#options.clock.schedule(pauseMs, resolve)
+    const end = (): void => resolve()
+    signal.addEventListener('abort', end, { once: true })
+    await promise
+    cancel()
+    signal.removeEventListener('abort', end)
   }
 }
 
-/** Timers are not longer than 24 days. */
-const MAX_TIMER_MS = 24 * 3_600_000
+async function loadLedgers({ active, groupId, topic }: QueueOptions, partitionCount: number): Promise<JobLedger[]> {
+  const { topicId } = topic
+  const progress = await active.run(groupId, (shard) => shard.queues.progress(groupId, topicId, partitionCount))
+  return progress.map((each, partition) => new JobLedger({ groupId, topicId, partition }, each, 0))
+}

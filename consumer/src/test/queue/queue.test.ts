@@ -157,7 +157,7 @@ test('a job that is no longer worth doing goes to the dead letters', async () =>
   await jobs.join()
   const [dead] = await jobs.dead.peek()
   const reason = dead?.headers.find(({ key }) => key === 'stratalog.dead-letter.message')
-  assert.equal(reason?.value?.toString(), 'nobody did it in time')
+  assert.equal(reason?.value?.toString(), 'the job expired before a worker finished it')
 })
 
 test('takes that were given up get no jobs', async () => {

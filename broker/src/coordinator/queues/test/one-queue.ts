@@ -1,6 +1,6 @@
 /** A queue of one partition whose log is always at hand, for tests of what is handed out. */
 import { GroupQueues } from '../../consumer-groups/group-queues.ts'
-import { JobDispatch } from '../job-dispatch.ts'
+import { JobDispatch, type JobDispatchOptions } from '../job-dispatch.ts'
 import { JobLedger } from '../job-ledger.ts'
 import type { DeadJob, Delivery, DeliveryId, JobContent, Outcome, QueueRules, WorkerOptions } from '../queue-types.ts'
 import { Worker } from '../waiting-workers.ts'
@@ -23,6 +23,7 @@ export interface TestWorker {
 
 export class OneQueue {
   readonly #rules: QueueRules
+  readonly #options: Partial<JobDispatchOptions>
   readonly #log = new GroupQueues(PLACE.groupId)
   readonly #contents: JobContent[] = []
   #epoch = 0
@@ -33,7 +34,8 @@ export class OneQueue {
   /** Jobs that are to go to the dead letters. */
   readonly dead: DeadJob[] = []
 
-  constructor(rules: Partial<QueueRules> = {}) {
+  constructor(rules: Partial<QueueRules> = {}, options: Partial<JobDispatchOptions> = {}) {
+    this.#options = options
     this.#rules = { ...RULES, ...rules }
     this.failOver()
   }
@@ -41,15 +43,24 @@ export class OneQueue {
   /** The next coordinator has what was saved. Workers have to join it. */
   failOver(): void {
     this.ledger = new JobLedger(PLACE, this.#log.get(PLACE.topicId, 0), 0)
-    const options = { ledgers: [this.ledger], epoch: ++this.#epoch, rules: this.#rules, random: () => 0.5 }
-    this.dispatch = new JobDispatch(options)
+    this.dispatch = new JobDispatch({
+      groupId: PLACE.groupId,
+      ledgers: [this.ledger],
+      epoch: ++this.#epoch,
+      rules: this.#rules,
+      random: () => 0.5,
+      isBehind: () => false,
+      mayExpire: () => true,
+      ...this.#options,
+    })
     this.#loadedCount = this.ledger.nextOffset
     this.dead.length = 0
     this.run()
   }
 
-  put(count: number, key: string | null = null): void {
-    const content = { timestampMs: this.nowMs, key: key === null ? null : Buffer.from(key), value: null, headers: [] }
+  put(count: number, key: string | null = null, texts: Readonly<Record<string, string>> = {}): void {
+    const headers = Object.entries(texts).map(([name, text]) => ({ key: name, value: Buffer.from(text) }))
+    const content = { timestampMs: this.nowMs, key: key === null ? null : Buffer.from(key), value: null, headers }
     for (let i = 0; i < count; i++) this.#contents.push(content)
     this.run()
   }
@@ -70,7 +81,7 @@ export class OneQueue {
   }
 
   leave({ worker }: TestWorker): void {
-    this.dispatch.remove(worker, this.nowMs)
+    this.dispatch.remove(worker)
     this.run()
   }
 

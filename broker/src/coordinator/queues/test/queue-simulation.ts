@@ -1,16 +1,16 @@
 /**
  * A queue under faults, from one seed: workers take jobs, finish them late or never, alone or with transactions, vanish and come back; the
  * coordinator fails over and has only a beginning of what was written; contents are forgotten and read again; jobs are purged, deleted by
- * retention, or no longer worth doing.
+ * retention, removed, or expire; the group's controls change. Keys are spread over all partitions, whose reads lag in a by-key queue.
  *
- * What must always hold for jobs is in sim-jobs.ts and sim-transactions.ts. For workers:
+ * What must always hold for jobs is in the sim-*.ts files. For workers:
  * - Nobody waits for a job while there is one that could be handed out.
  * - Who waits gets one before another one gets a second at the same time, and of those that want to be the only one, one has jobs.
  * - No priority waits for more than a dozen jobs of others.
  * At the end faults stop: every job that was put is done, dropped or among the dead letters.
  */
 import assert from 'node:assert/strict'
-import type { StratalogError } from '@stratalog/proto'
+import { JOB_HEADERS, type StratalogError } from '@stratalog/proto'
 import { Random } from 'raft-ts/testing'
 import { type GroupRecord, QUEUE_PAGE_OFFSETS } from '../../consumer-groups/group-records.ts'
 import { GroupShard } from '../../consumer-groups/group-shard.ts'
@@ -18,11 +18,12 @@ import type { Result } from '../../consumer-groups/group-types.ts'
 import { CONFIG } from '../../consumer-groups/test/shard-fixture.ts'
 import { NO_TOPICS } from '../../consumer-groups/topic-catalog.ts'
 import type { Marker } from '../../transactions/transaction-types.ts'
-import { expiryMs } from '../job-content.ts'
 import { JobDispatch } from '../job-dispatch.ts'
 import { JobLedger } from '../job-ledger.ts'
 import type { Delivery, DispatchEffects, JobContent, JobPlace, Outcome } from '../queue-types.ts'
 import { type Claim, Worker } from '../waiting-workers.ts'
+import { GROUP_ID, SimControls } from './sim-controls.ts'
+import { SimCrashes } from './sim-crashes.ts'
 import { type Coordinator, nameOf, type SimJob, SimJobs } from './sim-jobs.ts'
 import { SimTransactions, type TransactionsQueue } from './sim-transactions.ts'
 
@@ -58,8 +59,17 @@ export class QueueSimulation implements TransactionsQueue {
   readonly #random: Random
   readonly #rules: typeof RULES & { readonly isByKey: boolean; readonly hasPriorities: boolean }
   readonly #jobs: SimJobs
+  readonly #controls = new SimControls()
+  readonly #crashes = new SimCrashes()
+  readonly #changesControls: boolean
+  readonly #savesDeliveries: boolean
+  /** By partition: the jobs that the coordinator knows to be in the log. */
+  #knownCounts: number[] = Array.from({ length: PARTITIONS }, () => 0)
+  /** A confirmation in flight, with the counts that it has found. */
+  #confirmation: { readonly ticket: number; readonly counts: number[] } | null = null
   #nowMs = 1000
   #isHealing = false
+  #isRunning = false
   #epoch = 1
   /** What is committed. */
   readonly #log = new GroupShard(CONFIG)
@@ -95,7 +105,14 @@ export class QueueSimulation implements TransactionsQueue {
   constructor(seed: number) {
     this.#random = new Random(seed)
     this.#rules = { ...RULES, isByKey: seed % 2 === 0, hasPriorities: seed % 3 === 0 }
-    this.#jobs = new SimJobs(PARTITIONS, { ...this.#rules, lockMs: LOCK_MS })
+    this.#savesDeliveries = seed % 7 < 2
+    this.#changesControls = seed % 7 > 4
+    this.#jobs = new SimJobs(PARTITIONS, {
+      isByKey: this.#rules.isByKey,
+      lockMs: LOCK_MS,
+      savesDeliveries: this.#savesDeliveries,
+      accepts: (content) => this.#controls.accepts(content),
+    })
     this.#transactions = new SimTransactions(this.#random, this)
     this.#coordinator = this.#newCoordinator()
     for (let i = 0; i < 4; i++) this.#join(i > 0, seed % 5 === 0 && i > 1)
@@ -104,6 +121,8 @@ export class QueueSimulation implements TransactionsQueue {
   run(): void {
     for (let step = 0; step < STEPS; step++) this.#step()
     this.#isHealing = true
+    this.#controls.current = { ...this.#controls.current, isPaused: false }
+    this.#coordinator.dispatch.setControls(this.#controls.current)
     for (let step = 0; step < HEALING_STEPS && !this.#isDone(); step++) this.#heal()
     for (const job of this.#jobs.all()) assert.ok(job.hasEnded, `job ${nameOf(job)} is neither done nor dead`)
     assert.equal(this.#coordinator.dispatch.takenCount, 0, 'nobody has a job, and some are taken')
@@ -111,7 +130,7 @@ export class QueueSimulation implements TransactionsQueue {
 
   #step(): void {
     this.#nowMs += this.#random.below(40)
-    const what = this.#random.below(200)
+    const what = this.#random.below(206)
     if (what < 40) for (let count = this.#rules.hasPriorities ? 4 : 1; count > 0; count--) this.#put()
     else if (what < 76) this.#want()
     else if (what < 90) this.#takeOf(this.#random.below(PARTITIONS))
@@ -121,7 +140,9 @@ export class QueueSimulation implements TransactionsQueue {
     else if (what < 191) this.#bury()
     else if (what < 193) this.#nowMs += LOCK_MS
     else if (what < 196) this.#drop(this.#random.below(PARTITIONS))
-    else this.#failOver()
+    else if (what < 200) this.#failOver()
+    else if (what < 203) this.#remove()
+    else if (this.#changesControls) this.#changeControls()
     this.#transact()
     this.#react()
   }
@@ -149,13 +170,17 @@ export class QueueSimulation implements TransactionsQueue {
     const forget = (epoch: number, end: Marker['outcome']): void => {
       this.#note(this.#shard.offsets.endStaged('g', producerId, epoch, end, this.#nowMs))
     }
-    if (this.#shard.queues.staged.topicIds('g', producerId, producerEpoch).length > 0) {
-      const abortedEpoch = outcome === 'commit' ? producerEpoch - 1 : producerEpoch
-      forget(abortedEpoch, 'abort')
-      dispatch.endStaged(producerId, abortedEpoch, 'abort')
-      if (outcome === 'commit') dispatch.endStaged(producerId, producerEpoch, 'commit')
-      for (const job of done) if (!job.hasEnded) this.#end(job)
+    const isStaged = this.#shard.queues.staged.topicIds('g', producerId, producerEpoch).length > 0
+    if (!isStaged || outcome === 'abort') {
+      forget(producerEpoch, outcome)
+      if (isStaged) dispatch.endStaged(producerId, producerEpoch, 'abort')
+      this.#answers.push(confirmed)
+      return
     }
+    forget(producerEpoch - 1, 'abort')
+    dispatch.endStaged(producerId, producerEpoch - 1, 'abort')
+    dispatch.endStaged(producerId, producerEpoch, 'commit')
+    for (const job of done) if (!job.hasEnded) this.#end(job)
     this.#answers.push(() => {
       forget(producerEpoch, outcome)
       this.#answers.push(confirmed)
@@ -177,11 +202,32 @@ export class QueueSimulation implements TransactionsQueue {
     // Some offsets have no job, and those of a page are written together.
     const gap = this.#random.below(5) === 0 ? this.#random.below(QUEUE_PAGE_OFFSETS) : 0
     const offset = (this.#jobs.of(partition).at(-1)?.offset ?? -1) + 1 + gap
-    const key = this.#random.below(5) === 0 ? null : Buffer.from([this.#random.below(3)])
-    const ttl = { key: 'stratalog.ttl-ms', value: Buffer.from(String(this.#random.below(2000))) }
-    const headers = this.#random.below(10) === 0 ? [ttl] : []
-    const content: JobContent = { timestampMs: this.#nowMs, key, value: Buffer.alloc(10), headers }
-    this.#jobs.put({ partition, offset }, content, expiryMs(content, Number.POSITIVE_INFINITY))
+    const key = this.#random.below(5) === 0 ? null : Buffer.from(this.#pick(['a', 'b', 'c', 'd', 'e', 'f'])!)
+    const headers: JobContent['headers'][number][] = []
+    const option = <Value>(name: string, oneIn: number, value: Value): Value | null => {
+      if (this.#random.below(oneIn) > 0) return null
+      headers.push({ key: name, value: Buffer.from(String(value)) })
+      return value
+    }
+    const ttlMs = option(JOB_HEADERS.ttlMs, 10, this.#random.below(2000))
+    const isRedriven = option(JOB_HEADERS.redriven, 10, 1) !== null
+    const attemptsMax = option(JOB_HEADERS.attempts, 4, this.#pick([1, 2, 6])!) ?? RULES.attemptsMax
+    if (this.#changesControls) option(JOB_HEADERS.onlyGroup, 10, this.#pick([GROUP_ID, 'other']))
+    const content: JobContent = { timestampMs: ++this.#nowMs, key, value: Buffer.alloc(10), headers }
+    const expiryMs = ttlMs === null || isRedriven ? Number.POSITIVE_INFINITY : content.timestampMs + ttlMs
+    this.#jobs.put({ partition, offset }, content, expiryMs, attemptsMax)
+  }
+
+  #changeControls(): void {
+    this.#controls.change(this.#random)
+    this.#coordinator.dispatch.setControls(this.#controls.current)
+  }
+
+  #remove(): void {
+    const job = this.#pick(this.#jobs.all().filter(({ hasEnded }) => !hasEnded))
+    if (job === undefined || !this.#coordinator.dispatch.removeJob(job)) return
+    job.isPurged = true
+    this.#end(job)
   }
 
   #want(): void {
@@ -196,7 +242,7 @@ export class QueueSimulation implements TransactionsQueue {
       this.#limited.delete(claim)
       for (const delivery of deliveries) {
         assert.equal(delivery.partition, partition, 'a job is of another partition than was asked for')
-        this.#given(taker, delivery)
+        this.#given(taker, delivery, 'single')
       }
     }
     const count = 1 + this.#random.below(3)
@@ -213,6 +259,7 @@ export class QueueSimulation implements TransactionsQueue {
       { kind: 'done' },
       { kind: 'done' },
       { kind: 'extend' },
+      { kind: 'progress', progress: '1' },
       { kind: 'retry', delayMs },
       { kind: 'retry', delayMs: null },
       { kind: 'fail', reason: 'no' },
@@ -234,7 +281,7 @@ export class QueueSimulation implements TransactionsQueue {
     const { delivery } = held
     const job = this.#jobs.at(delivery)
     const error = this.#coordinator.dispatch.settle({ delivery, outcome }, this.#nowMs)
-    const isOver = outcome.kind !== 'extend' && outcome.kind !== 'stage'
+    const isOver = outcome.kind !== 'extend' && outcome.kind !== 'progress' && outcome.kind !== 'stage'
     if (isOver) this.#held = this.#held.filter((each) => each !== held)
     const { holder } = job
     const isOther = holder !== null && (holder.epoch !== delivery.epoch || holder.attempt !== delivery.attempt)
@@ -244,7 +291,8 @@ export class QueueSimulation implements TransactionsQueue {
     if (outcome.kind === 'done') this.#end(job)
     else if (outcome.kind === 'give-back') job.deliveryCount--
     else if (outcome.kind === 'retry') {
-      const delayMs = outcome.delayMs ?? 0.8 * BACKOFF_MS * 2 ** (job.deliveryCount - 1)
+      this.#crashes.reported(job)
+      const delayMs = outcome.delayMs ?? 0.8 * Math.min(RULES.backoffMaxMs, BACKOFF_MS * 2 ** (job.deliveryCount - 1))
       job.notBeforeMs = this.#nowMs + Math.floor(delayMs)
     }
     return null
@@ -277,16 +325,22 @@ export class QueueSimulation implements TransactionsQueue {
   #leave(): void {
     const place = this.#random.below(this.#workers.length)
     const gone = this.#workers.splice(place, 1)[0]!
-    this.#coordinator.dispatch.remove(gone.worker, this.#nowMs)
+    const held = this.#held.filter(
+      ({ worker, delivery }) => worker === gone && this.#jobs.at(delivery).holder === delivery,
+    )
+    this.#coordinator.dispatch.remove(gone.worker)
     if (gone === this.#onlyWorker) this.#onlyWorker = null
     for (const claim of this.#limited.keys()) if (claim.worker === gone.worker) this.#limited.delete(claim)
-    if (gone.isBound) for (const held of this.#held) if (held.worker === gone) this.#takenBack(held.delivery)
+    for (const { delivery } of gone.isBound ? held : []) {
+      this.#takenBack(delivery)
+      if (held.length > 1) this.#crashes.lostTogether(this.#jobs.at(delivery))
+    }
     this.#join(gone.isBound, gone.isExclusive)
   }
 
   #takenBack(delivery: JobPlace & { readonly attempt: number; readonly epoch: number }): void {
     const job = this.#jobs.at(delivery)
-    if (job.holder?.attempt === delivery.attempt && job.holder.epoch === delivery.epoch) job.holder = null
+    if (job.holder?.attempt === delivery.attempt && job.holder.epoch === delivery.epoch) this.#jobs.lose(job)
   }
 
   #failOver(): void {
@@ -301,13 +355,17 @@ export class QueueSimulation implements TransactionsQueue {
     this.#limited.clear()
     this.#onlyWorker = null
     for (const passed of this.#passed) passed.count = 0
+    this.#confirmation = null
+    this.#controls.failOver()
+    this.#crashes.failOver()
     this.#epoch++
     const former = this.#coordinator
     this.#coordinator = this.#newCoordinator()
-    this.#jobs.takeOver(former, this.#coordinator)
+    this.#jobs.takeOver(former, this.#coordinator, this.#nowMs)
     for (const [partition, { nextOffset }] of this.#coordinator.ledgers.entries()) {
       this.#loaded[partition] = this.#jobs.of(partition).filter(({ offset }) => offset < nextOffset).length
     }
+    this.#knownCounts = [...this.#loaded]
     for (const each of this.#workers) each.worker = this.#newWorker(each)
   }
 
@@ -322,7 +380,19 @@ export class QueueSimulation implements TransactionsQueue {
     })
     const random = (): number => this.#random.below(1000) / 1000
     const staged = this.#shard.queues.staged.ofTopic('g', TOPIC_ID)
-    return { ledgers, dispatch: new JobDispatch({ ledgers, epoch: this.#epoch, rules: this.#rules, random, staged }) }
+    const dispatch = new JobDispatch({
+      groupId: GROUP_ID,
+      ledgers,
+      epoch: this.#epoch,
+      rules: this.#rules,
+      random,
+      staged,
+      isBehind: (partition) => this.#loaded[partition]! < this.#knownCounts[partition]!,
+      mayExpire: () => true,
+      savesDeliveries: this.#savesDeliveries,
+    })
+    dispatch.setControls(this.#controls.current)
+    return { ledgers, dispatch }
   }
 
   #join(isBound: boolean, isExclusive: boolean): void {
@@ -332,27 +402,37 @@ export class QueueSimulation implements TransactionsQueue {
   }
 
   #newWorker(each: SimWorker): Worker {
+    const deliver = (deliveries: readonly Delivery[], kind: 'streamed' | 'prefetched'): void => {
+      this.#shares.set(each, (this.#shares.get(each) ?? 0) + deliveries.length)
+      for (const delivery of deliveries) this.#given(each, delivery, kind)
+      const fresh = deliveries.filter(({ partition, offset }) => offset >= this.#passed[partition]!.nextOffset)
+      this.#freshCount += fresh.length
+    }
     return new Worker({
-      ...{ lockMs: LOCK_MS, isBound: each.isBound, isExclusive: each.isExclusive, end: () => undefined },
-      deliver: (deliveries) => {
-        this.#shares.set(each, (this.#shares.get(each) ?? 0) + deliveries.length)
-        for (const delivery of deliveries) this.#given(each, delivery)
-        this.#freshCount += deliveries.filter(
-          ({ partition, offset }) => offset >= this.#passed[partition]!.nextOffset,
-        ).length
-      },
+      lockMs: LOCK_MS,
+      isBound: each.isBound,
+      isExclusive: each.isExclusive,
+      end: () => undefined,
+      deliver: (deliveries) => deliver(deliveries, 'streamed'),
+      deliverAhead: (deliveries) => deliver(deliveries, 'prefetched'),
       lost: (lost) => {
         for (const delivery of lost) this.#takenBack(delivery)
-        if (each === this.#onlyWorker) this.#onlyWorker = null
+        // The worker of a removed job was not silent, and keeps its role.
+        if (each === this.#onlyWorker && this.#isRunning) this.#onlyWorker = null
       },
     })
   }
 
-  #given(worker: SimWorker, delivery: Delivery): void {
+  #given(worker: SimWorker, delivery: Delivery, kind: 'single' | 'streamed' | 'prefetched'): void {
+    const job = this.#jobs.at(delivery)
     this.#jobs.given(delivery, this.#nowMs)
-    this.#transactions.checkGiven(this.#jobs.at(delivery))
+    job.isPrefetched = kind === 'prefetched'
+    this.#transactions.checkGiven(job)
+    this.#controls.checkGiven(delivery, this.#nowMs)
+    this.#crashes.given(job, kind === 'single' ? null : worker.worker, this.#coordinator)
     this.#held.push({ worker, delivery })
-    if (!worker.isExclusive) return
+    // A saved delivery may arrive after the role has passed on.
+    if (!worker.isExclusive || this.#savesDeliveries) return
     this.#onlyWorker ??= worker
     assert.equal(worker, this.#onlyWorker, 'two workers have jobs that want to be the only one')
   }
@@ -373,7 +453,8 @@ export class QueueSimulation implements TransactionsQueue {
     for (const [partition, { nextOffset }] of this.#coordinator.ledgers.entries()) {
       const passed = this.#passed[partition]!
       const isWaiting = (this.#jobs.of(partition).at(-1)?.offset ?? -1) >= nextOffset
-      const isPassed = isWaiting && !held.has(partition) && nextOffset === passed.nextOffset
+      const isPassed =
+        isWaiting && !this.#coordinator.dispatch.awaitsRead && !held.has(partition) && nextOffset === passed.nextOffset
       passed.count = isPassed ? passed.count + count : 0
       passed.nextOffset = nextOffset
       assert.ok(passed.count <= PASSED_COUNT_MAX, `jobs of priority ${partition} wait for all others`)
@@ -390,20 +471,20 @@ export class QueueSimulation implements TransactionsQueue {
         dispatch.addMissing(place, isDeleted ? null : content)
       }
     }
-    for (;;) {
-      this.#jobs.lapse(this.#coordinator, this.#nowMs)
-      this.#shares.clear()
-      const hasExpired = this.#jobs.hasExpired(this.#nowMs)
-      const { dead, missing } = dispatch.run(this.#nowMs)
-      // Jobs that are not worth doing any more are counted until somebody would get them.
-      if (!hasExpired) this.#checkShares()
-      this.#dying.push(...dead)
-      this.#asked.push(...missing)
-      if (missing.length === 0) break
+    if (this.#confirmation !== null && this.#random.below(2) === 0) {
+      this.#knownCounts = this.#confirmation.counts
+      dispatch.confirmOrder(this.#confirmation.ticket)
+      this.#confirmation = null
     }
+    const isUnhindered = this.#run()
+    const isRead = (job: SimJob): boolean => {
+      const isLoaded = this.#jobs.of(job.partition).indexOf(job) < this.#loaded[job.partition]!
+      return isLoaded && dispatch.openJob(job)?.timestampMs !== null && !this.#transactions.mayHave(job)
+    }
+    this.#jobs.checkExpiry(this.#coordinator, this.#nowMs, isRead)
     this.#jobs.check(this.#coordinator, this.#nowMs, (job) => this.#transactions.mayHave(job))
     // By key, jobs may wait for others of their partition.
-    if (this.#rules.hasPriorities && !this.#rules.isByKey) this.#checkPriorities()
+    if (this.#rules.hasPriorities && !this.#rules.isByKey && !this.#savesDeliveries) this.#checkPriorities()
     if (this.#save === null && (dispatch.hasChanges || this.#answers.length > 0)) {
       const changes = dispatch.takeChanges()
       const staged = dispatch.staged.takeUnsaved(TOPIC_ID, this.#nowMs)
@@ -411,15 +492,44 @@ export class QueueSimulation implements TransactionsQueue {
       this.#save = { records: this.#unsaved.splice(0), answers: this.#answers.splice(0) }
       this.#jobs.beginSave()
     }
-    if (this.#asked.length === 0) this.#jobs.checkNothingReady(this.#coordinator, this.#awaited(), this.#nowMs)
+    const isAllRead = this.#loaded.every((count, partition) => count === this.#jobs.of(partition).length)
+    if (isUnhindered && isAllRead && this.#asked.length === 0 && !dispatch.awaitsRead) {
+      this.#jobs.checkNothingReady(this.#coordinator, this.#awaited(), this.#nowMs)
+    }
+  }
+
+  /** @returns whether nothing but a lack of jobs may keep a worker waiting. */
+  #run(): boolean {
+    const coordinator = this.#coordinator
+    this.#jobs.lapse(coordinator, this.#nowMs)
+    this.#shares.clear()
+    const hasUnwanted = this.#jobs.hasUnwanted(coordinator, this.#nowMs)
+    const hadSuspects = this.#crashes.check(coordinator)
+    this.#isRunning = true
+    const { dead, missing, confirmation } = coordinator.dispatch.run(this.#nowMs)
+    this.#isRunning = false
+    const hasSuspects = this.#crashes.check(coordinator) || hadSuspects
+    if (!hasUnwanted && !hasSuspects && !this.#savesDeliveries) this.#checkShares()
+    for (const each of dead) {
+      this.#jobs.at(each.delivery).isDying = true
+      this.#crashes.checkDead(this.#jobs.at(each.delivery), each)
+    }
+    this.#dying.push(...dead)
+    this.#asked.push(...missing)
+    if (confirmation !== null) {
+      const counts = coordinator.ledgers.map((_, partition) => this.#jobs.of(partition).length)
+      this.#confirmation = { ticket: confirmation, counts }
+    }
+    return !hasSuspects && !this.#controls.holdsBack(this.#nowMs)
   }
 
   #readNew(): void {
     const { dispatch, ledgers } = this.#coordinator
     for (const partition of ledgers.keys()) {
+      if (this.#rules.isByKey && this.#random.below(3) > 0) continue
       const jobs = this.#jobs.of(partition)
       const fresh = jobs.slice(this.#loaded[partition])
-      if (fresh.some(({ isDeleted }) => isDeleted)) dispatch.skipTo(partition, this.#logStarts[partition]!)
+      if (fresh.some(({ isDeleted }) => isDeleted)) dispatch.dropDeleted(partition, this.#logStarts[partition]!)
       dispatch.addFresh(partition, fresh)
       this.#loaded[partition] = jobs.length
     }
@@ -427,10 +537,11 @@ export class QueueSimulation implements TransactionsQueue {
 
   /** Partitions for whose jobs somebody waits. */
   #awaited(): ReadonlySet<number> {
-    const exclusive = this.#workers.filter(({ isExclusive }) => isExclusive)
+    // With saved deliveries the simulation does not know which of them has the role.
+    const exclusive = this.#workers.filter(({ isExclusive }) => isExclusive && !this.#savesDeliveries)
     const others = this.#workers.filter(({ isExclusive }) => !isExclusive)
     const waits = ({ worker }: SimWorker): boolean => worker.claim.count > 0
-    const limited = [...this.#limited].filter(([{ worker }]) => !worker.options.isExclusive)
+    const limited = [...this.#limited].filter(([{ worker, count }]) => count > 0 && !worker.options.isExclusive)
     // Whoever waits for a partition may be the only one, too.
     const isFree = this.#onlyWorker === null && limited.length === this.#limited.size
     const isOnlyOne = this.#onlyWorker === null ? isFree && exclusive.some(waits) : waits(this.#onlyWorker)

@@ -4,16 +4,25 @@
  * Throws InvariantError at the event that breaks a rule.
  */
 import { invariant } from '@stratalog/proto'
+import { EXPIRY_SCAN_MS } from '../backlog.ts'
 import type { JobDispatch } from '../job-dispatch.ts'
-import type { Job, JobLedger } from '../job-ledger.ts'
-import type { Delivery, DeliveryId, JobContent, JobPlace } from '../queue-types.ts'
+import type { JobLedger } from '../job-ledger.ts'
+import type { Delivery, JobContent, JobPlace } from '../queue-types.ts'
+import type { Job } from '../stored-job.ts'
 
 export interface SimJob extends JobPlace {
   readonly content: JobContent
   /** Nobody is to have it from then on; Infinity = never. */
   readonly expiryMs: number
   /** Who has it, as far as the present coordinator knows. */
-  holder: DeliveryId | null
+  holder: Delivery | null
+  readonly attemptsMax: number
+  /** Whether its last delivery was prefetched. */
+  isPrefetched: boolean
+  /** The present coordinator has requested its dead letter. */
+  isDying: boolean
+  /** Since when it has been seen waiting although it has expired. */
+  overdueSinceMs: number | null
   /** The present coordinator was told that it is done, purged or with the dead letters. */
   hasEnded: boolean
   /** Whoever said so was answered. */
@@ -24,7 +33,7 @@ export interface SimJob extends JobPlace {
   isPurged: boolean
   hasLetter: boolean
   notBeforeMs: number
-  /** Of attempts that count. */
+  /** Upper bound of the attempts that count. */
   deliveryCount: number
   wasTaken: boolean
   /** Number of the save with its end. */
@@ -34,9 +43,11 @@ export interface SimJob extends JobPlace {
 }
 
 export interface JobRulesOfQueue {
-  readonly attemptsMax: number
   readonly lockMs: number
   readonly isByKey: boolean
+  readonly savesDeliveries: boolean
+  /** Whether the job is for the group now. */
+  readonly accepts: (content: JobContent) => boolean
 }
 
 /** In the log and in memory of the present coordinator. */
@@ -75,18 +86,26 @@ export class SimJobs {
     return job
   }
 
-  put(place: JobPlace, content: JobContent, expiryMs: number): void {
+  put(place: JobPlace, content: JobContent, expiryMs: number, attemptsMax: number): void {
     const job: SimJob = {
-      ...{ ...place, content, expiryMs, holder: null, hasEnded: false, isEndStored: false, isDeleted: false },
-      ...{
-        isPurged: false,
-        hasLetter: false,
-        notBeforeMs: 0,
-        deliveryCount: 0,
-        wasTaken: false,
-        savedWith: 0,
-        endSavedWith: 0,
-      },
+      ...place,
+      content,
+      expiryMs,
+      attemptsMax,
+      holder: null,
+      hasEnded: false,
+      isEndStored: false,
+      isDeleted: false,
+      isPrefetched: false,
+      isDying: false,
+      overdueSinceMs: null,
+      isPurged: false,
+      hasLetter: false,
+      notBeforeMs: 0,
+      deliveryCount: 0,
+      wasTaken: false,
+      savedWith: 0,
+      endSavedWith: 0,
     }
     this.#partitions[place.partition]!.push(job)
     this.#all.push(job)
@@ -103,8 +122,10 @@ export class SimJobs {
     this.#open = this.#open.filter(({ isEndStored }) => !isEndStored)
   }
 
-  hasExpired(nowMs: number): boolean {
-    return this.#open.some(({ hasEnded, expiryMs }) => !hasEnded && expiryMs <= nowMs)
+  /** Whether there are jobs that count as available until a worker would receive them. */
+  hasUnwanted({ ledgers }: Coordinator, nowMs: number): boolean {
+    const hasEarly = ledgers.some((ledger) => ledger.finishedEarlyCount(0, Number.POSITIVE_INFINITY) > 0)
+    return hasEarly || this.#open.some((job) => !job.hasEnded && this.#isUnwanted(job, nowMs))
   }
 
   given(delivery: Delivery, nowMs: number): void {
@@ -114,15 +135,26 @@ export class SimJobs {
     invariant(!job.hasLetter, () => `job ${name} is with the dead letters, and comes again`)
     invariant(job.holder === null, () => `job ${name} is given to two workers`)
     invariant(job.notBeforeMs <= nowMs, () => `job ${name} comes before its time`)
-    invariant(nowMs < job.expiryMs, () => `job ${name} comes when it is not worth doing any more`)
+    invariant(
+      nowMs < job.expiryMs || this.#rules.savesDeliveries,
+      () => `job ${name} comes when it is not worth doing any more`,
+    )
     invariant(job.savedWith <= this.#savedCount, () => `job ${name} comes before its last delivery is saved`)
-    invariant(++job.deliveryCount <= this.#rules.attemptsMax, () => `job ${name} comes too often`)
+    invariant(delivery.countedAttempts <= job.attemptsMax, () => `job ${name} comes too often`)
+    invariant(
+      delivery.countedAttempts <= job.deliveryCount + 1,
+      () => `job ${name} has used an attempt that no worker began`,
+    )
+    job.deliveryCount = delivery.countedAttempts
     invariant(delivery.content === job.content, () => `job ${name} has the content of another one`)
     if (this.#rules.isByKey) {
       for (const earlier of this.#sameKey(job)) {
-        const isOver = earlier.hasEnded || earlier.isDeleted
+        const isOver = earlier.hasEnded || earlier.isDeleted || earlier.isPurged || this.#isUnwanted(earlier, nowMs)
         invariant(isOver, () => `job ${name} comes before ${nameOf(earlier)} of the same key has ended`)
       }
+      const { key } = job.content
+      const isShared = key !== null && this.#open.some(({ holder, content }) => holder && content.key?.equals(key))
+      invariant(!isShared, () => `job ${name} is in flight together with another one of its key`)
     }
     job.holder = delivery
   }
@@ -131,7 +163,24 @@ export class SimJobs {
   lapse({ ledgers }: Coordinator, nowMs: number): void {
     for (const job of this.#open) {
       const found = ledgers[job.partition]!.find(job.offset)
-      if (found === null || !found.isTaken || found.deadlineMs <= nowMs) job.holder = null
+      if (found === null || !found.isTaken || found.deadlineMs <= nowMs) this.lose(job)
+    }
+  }
+
+  /** Its worker holds the job no more, and has reported nothing. */
+  lose(job: SimJob): void {
+    if (job.holder !== null && job.isPrefetched) job.deliveryCount--
+    job.holder = null
+  }
+
+  /** Expired jobs leave without a worker. @param isRead whether the coordinator has the job's record. */
+  checkExpiry({ ledgers }: Coordinator, nowMs: number, isRead: (job: SimJob) => boolean): void {
+    for (const job of this.#open) {
+      const isWaiting = !job.hasEnded && !job.isDying && !ledgers[job.partition]!.find(job.offset)?.isTaken
+      const isOverdue = isWaiting && job.expiryMs <= nowMs && this.#rules.accepts(job.content) && isRead(job)
+      job.overdueSinceMs = isOverdue ? (job.overdueSinceMs ?? nowMs) : null
+      const overdueMs = nowMs - (job.overdueSinceMs ?? nowMs)
+      invariant(overdueMs <= EXPIRY_SCAN_MS, () => `job ${nameOf(job)} has expired, and is still there`)
     }
   }
 
@@ -142,7 +191,11 @@ export class SimJobs {
     for (const job of this.#open) {
       const ledger = ledgers[job.partition]!
       const open = ledger.find(job.offset)
-      const isGone = open === null && job.offset < ledger.nextOffset
+      const isGone = isFinished(ledger, job)
+      if (isGone && !job.hasEnded && !this.#rules.accepts(job.content)) {
+        job.isPurged = true
+        job.hasEnded = true
+      }
       if (isGone && job.isDeleted) job.hasEnded = true
       if (isGone && job.endSavedWith === 0) job.endSavedWith = this.#saveCount + 1
       invariant(
@@ -150,8 +203,10 @@ export class SimJobs {
         () => `job ${nameOf(job)} is ${isGone ? 'lost' : 'there, though it has ended'}`,
       )
       if (open === null) continue
-      if (job.wasTaken && !open.isTaken) job.savedWith = this.#saveCount + 1
-      job.wasTaken = open.isTaken
+      const isInFlight = open.isTaken || open.storedDelivery !== null
+      const isReleased = job.wasTaken && !isInFlight && open.deadlineMs !== Number.POSITIVE_INFINITY
+      if (isReleased) job.savedWith = this.#saveCount + 1
+      job.wasTaken = isInFlight
       if (open.deadlineMs === Number.POSITIVE_INFINITY || (open.isTaken && isStaged(job))) continue
       const isSoon = !open.isTaken || (open.deadlineMs > nowMs && open.deadlineMs <= nowMs + this.#rules.lockMs)
       invariant(isSoon, () => `job ${nameOf(job)} stays with a silent worker for longer than its lock`)
@@ -169,7 +224,9 @@ export class SimJobs {
       const isDue = open === null || open.isTaken || open.deadlineMs <= nowMs
       return (isDue && savedWith > this.#savedCount) || (this.#rules.isByKey && endSavedWith > this.#savedCount)
     })
-    return new Set(unsaved.map(({ partition }) => partition))
+    return new Set(
+      this.#rules.isByKey && unsaved.length > 0 ? ledgers.keys() : unsaved.map(({ partition }) => partition),
+    )
   }
 
   /** While somebody waits for jobs of these partitions. */
@@ -186,11 +243,13 @@ export class SimJobs {
   }
 
   /** A new coordinator knows what the log has. */
-  takeOver(former: Coordinator, next: Coordinator): void {
+  takeOver(former: Coordinator, next: Coordinator, nowMs: number): void {
     for (const job of this.#all) {
       const ledger = next.ledgers[job.partition]!
       const open = ledger.find(job.offset)
-      const isGone = open === null && job.offset < ledger.nextOffset
+      const isGone = isFinished(ledger, job)
+      const isCounted = !this.#rules.savesDeliveries || isGone || countOf(open) >= (job.holder?.countedAttempts ?? 0)
+      invariant(isCounted, () => `a worker held job ${nameOf(job)}, and the log does not count that attempt`)
       invariant(isGone || !job.isEndStored, () => `job ${nameOf(job)} had ended, and the log does not know it`)
       invariant(!isGone || job.hasEnded, () => `job ${nameOf(job)} had not ended, and is lost`)
       const before = former.ledgers[job.partition]!.find(job.offset)
@@ -200,29 +259,48 @@ export class SimJobs {
         isKept,
         () => `job ${nameOf(job)} had ${countOf(before)} deliveries, and the log knows of ${deliveryCount}`,
       )
-      const isLater = isGone && !job.isDeleted && this.#rules.isByKey
+      const isLater = isGone && !job.isDeleted && !job.isPurged && job.deliveryCount > 0 && this.#rules.isByKey
       for (const earlier of isLater ? this.#sameKey(job) : []) {
         invariant(
-          earlier.hasEnded || earlier.isPurged,
+          earlier.hasEnded ||
+            earlier.isPurged ||
+            earlier.isDeleted ||
+            earlier.expiryMs <= nowMs ||
+            job.expiryMs <= nowMs,
           () => `job ${nameOf(job)} has ended, and ${nameOf(earlier)} of its key comes again`,
         )
       }
       // The log may not have the last delay, and does not count a delivery under way.
       const notBeforeMs = !job.wasTaken && job.savedWith <= this.#savedCount ? job.notBeforeMs : 0
-      Object.assign(job, { hasEnded: isGone, holder: null, savedWith: 0, endSavedWith: 0, wasTaken: false })
-      Object.assign(job, { notBeforeMs, deliveryCount })
+      Object.assign(job, {
+        hasEnded: isGone,
+        holder: null,
+        savedWith: 0,
+        endSavedWith: 0,
+        wasTaken: Boolean(open?.storedDelivery),
+      })
+      Object.assign(job, { notBeforeMs, deliveryCount, isDying: false, overdueSinceMs: null })
     }
     this.endSave()
   }
 
   /** Those before it, which it has to wait for. */
-  *#sameKey({ partition, offset, content: { key } }: SimJob): Generator<SimJob> {
+  *#sameKey(job: SimJob): Generator<SimJob> {
+    const { key } = job.content
     if (key === null) return
-    for (const earlier of this.#partitions[partition]!) {
-      if (earlier.offset >= offset) return
+    for (const earlier of this.#all) {
+      if (earlier === job) return
       if (earlier.content.key?.equals(key)) yield earlier
     }
   }
+
+  #isUnwanted({ expiryMs, content }: SimJob, nowMs: number): boolean {
+    return expiryMs <= nowMs || !this.#rules.accepts(content)
+  }
+}
+
+function isFinished(ledger: JobLedger, { offset }: JobPlace): boolean {
+  return ledger.find(offset) === null && (offset < ledger.nextOffset || ledger.isFinishedEarly(offset))
 }
 
 function countOf(job: Job | null): number {

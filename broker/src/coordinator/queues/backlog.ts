@@ -1,0 +1,165 @@
+/**
+ * The new jobs in memory, and the removal of jobs that no worker is to receive: those of other groups, removed ones and expired ones.
+ *
+ * That needs no worker. The first job of each partition is checked on every run, and all jobs in memory when the earliest one expires.
+ */
+import type { JobPolicy } from './job-policy.ts'
+import type { JobTransitions } from './job-transitions.ts'
+import { type NewJob, NewJobs } from './new-jobs.ts'
+import type { OpenJobs } from './open-jobs.ts'
+import type { JobPlace, LoadedJob, WorkerOptions } from './queue-types.ts'
+import type { StagedJobs } from './staged-jobs.ts'
+import type { KnownJob } from './waiting-workers.ts'
+
+export interface BacklogOptions {
+  readonly open: OpenJobs
+  readonly policy: JobPolicy
+  readonly transitions: JobTransitions
+  readonly staged: StagedJobs
+  /** Whether dead letters may be written without a worker's authorization. If not, jobs expire when a worker would receive them. */
+  readonly mayExpire: () => boolean
+}
+
+/** The least time between two scans for expired jobs. */
+export const EXPIRY_SCAN_MS = 250
+/** Dead letters in flight beyond which no further job expires without a worker. */
+const EXPIRING_COUNT_MAX = 500
+const EXPIRED = 'the job expired before a worker finished it'
+
+export class Backlog {
+  readonly fresh: NewJobs = new NewJobs()
+  readonly #options: BacklogOptions
+  /** Expired jobs whose dead letters are being written while earlier jobs are still new. */
+  readonly #expiring = new Set<NewJob>()
+  /** No job in memory expires earlier. */
+  #nextExpiryMs = Number.POSITIVE_INFINITY
+  #lastScanMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: BacklogOptions) {
+    this.#options = options
+  }
+
+  /** Infinity = none is needed. */
+  get nextScanMs(): number {
+    return Math.max(this.#nextExpiryMs, this.#lastScanMs + EXPIRY_SCAN_MS)
+  }
+
+  add(partition: number, jobs: readonly Omit<LoadedJob, 'partition'>[]): void {
+    const { open, policy } = this.#options
+    const { nextOffset } = open.ledgers[partition]!
+    for (const { offset, content } of jobs) {
+      if (offset < nextOffset) continue
+      const options = policy.optionsOf(content)
+      this.fresh.add({ partition, offset, content, options })
+      this.scanBy(policy.expiryMs(content.timestampMs, options))
+    }
+  }
+
+  /** Requests a scan for expired jobs at that time. */
+  scanBy(atMs: number): void {
+    if (atMs < this.#nextExpiryMs) this.#nextExpiryMs = atMs
+  }
+
+  /** Passes a job that was just taken from {@link fresh}, if it is not for a worker of this group. @returns whether it did. */
+  skip(job: NewJob): boolean {
+    const { open } = this.#options
+    const ledger = open.ledgerOf(job)
+    const isExpiring = this.#expiring.size > 0 && this.#expiring.delete(job)
+    if (!this.#isWanted(job)) ledger.pass(job.offset)
+    else if (isExpiring) ledger.condemn(open.add(job, ledger.holdNew(job.offset)).job)
+    else return false
+    return true
+  }
+
+  /** As {@link skip}, and also for a job that has expired. */
+  reject(job: NewJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
+    if (this.skip(job)) return true
+    if (nowMs < this.#expiryMs(job)) return false
+    const { open } = this.#options
+    this.#expire(open.add(job, open.ledgerOf(job).holdNew(job.offset)), mayDeadLetter)
+    return true
+  }
+
+  /** As {@link reject}, for a waiting job whose content is in memory. */
+  rejectOpen(known: KnownJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
+    const { policy, transitions } = this.#options
+    const content = known.content!
+    if (!policy.accepts(content, known.options)) transitions.finish(known)
+    else if (nowMs >= policy.expiryMs(content.timestampMs, known.options)) this.#expire(known, mayDeadLetter)
+    else return false
+    return true
+  }
+
+  /** The dead letter of a job that is not open was written. */
+  buried({ partition, offset }: JobPlace): void {
+    for (const job of this.#expiring) {
+      if (job.partition !== partition || job.offset !== offset) continue
+      this.#expiring.delete(job)
+      this.#options.open.ledgerOf(job).finishEarly(offset)
+    }
+  }
+
+  /** @returns whether open jobs were scanned, and may have stopped waiting. */
+  sweep(nowMs: number): boolean {
+    for (let partition = 0; partition < this.fresh.partitionCount; partition++) this.#sweepFront(partition, nowMs)
+    if (nowMs < this.nextScanMs) return false
+    this.#lastScanMs = nowMs
+    this.#nextExpiryMs = Number.POSITIVE_INFINITY
+    if (!this.#options.mayExpire()) return false
+    this.#scanOpen(nowMs)
+    for (let partition = 0; partition < this.fresh.partitionCount; partition++) this.#scanNew(partition, nowMs)
+    return true
+  }
+
+  #sweepFront(partition: number, nowMs: number): void {
+    const { open, mayExpire } = this.#options
+    const jobs = this.fresh.of(partition)
+    for (let job = jobs[0]; job !== undefined; job = jobs[0]) {
+      if (this.#isWanted(job)) {
+        const isExpired = nowMs >= this.#expiryMs(job)
+        if (!isExpired || !this.#hasCapacity() || !open.hasCapacity(partition) || !mayExpire()) return
+      }
+      this.reject(this.fresh.shift(partition), nowMs, undefined)
+    }
+  }
+
+  #scanOpen(nowMs: number): void {
+    const { open, policy, staged } = this.#options
+    for (const known of open.all()) {
+      if (known.timestampMs === null) continue
+      const expiryMs = policy.expiryMs(known.timestampMs, known.options)
+      const isExpired = nowMs >= expiryMs && !known.job.isTaken && !staged.has(known)
+      if (isExpired && this.#hasCapacity()) this.#expire(known, undefined)
+      else this.scanBy(expiryMs)
+    }
+  }
+
+  #scanNew(partition: number, nowMs: number): void {
+    for (const job of this.fresh.of(partition)) {
+      const expiryMs = this.#expiryMs(job)
+      if (nowMs < expiryMs || !this.#hasCapacity()) this.scanBy(expiryMs)
+      else if (this.#isWanted(job) && !this.#expiring.has(job)) {
+        this.#expiring.add(job)
+        this.#options.transitions.condemnNew(job, job.content, EXPIRED)
+      }
+    }
+  }
+
+  #expire(known: KnownJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
+    known.mayDeadLetter = mayDeadLetter
+    this.#options.transitions.condemn(known, EXPIRED)
+  }
+
+  #isWanted(job: NewJob): boolean {
+    const { open, policy } = this.#options
+    return !open.ledgerOf(job).isFinishedEarly(job.offset) && policy.accepts(job.content, job.options)
+  }
+
+  #hasCapacity(): boolean {
+    return this.#options.transitions.condemnedCount + this.#expiring.size < EXPIRING_COUNT_MAX
+  }
+
+  #expiryMs({ content, options }: NewJob): number {
+    return this.#options.policy.expiryMs(content.timestampMs, options)
+  }
+}

@@ -1,0 +1,60 @@
+/** Combines the queue's rules, the group's bindings and a job's own options into the decisions about that job. */
+import { compileBindings } from './bindings.ts'
+import { type JobOptions, optionsOf } from './job-options.ts'
+import type { GroupControls, JobContent, QueueRules } from './queue-types.ts'
+
+/** Fraction by which the queue's backoff varies, so that jobs that failed together are not retried together. */
+const JITTER = 0.2
+
+export class JobPolicy {
+  rules: QueueRules
+  readonly #groupId: string
+  readonly #holdsDeadLetters: boolean
+  #matches: ((content: JobContent) => boolean) | null = null
+
+  /** @param holdsDeadLetters dead letters keep the headers of their jobs, which do not apply to them. */
+  constructor(rules: QueueRules, groupId: string, holdsDeadLetters: boolean) {
+    this.rules = rules
+    this.#groupId = groupId
+    this.#holdsDeadLetters = holdsDeadLetters
+  }
+
+  get hasBindings(): boolean {
+    return this.#matches !== null
+  }
+
+  bind(bindings: GroupControls['bindings']): void {
+    this.#matches = bindings.length === 0 ? null : compileBindings(bindings)
+  }
+
+  optionsOf(content: JobContent): JobOptions | null {
+    return content.headers.length === 0 || this.#holdsDeadLetters ? null : optionsOf(content)
+  }
+
+  /** Whether the job is for this group. A job that is addressed to the group need not match its bindings. */
+  accepts(content: JobContent, options: JobOptions | null): boolean {
+    if (options !== null && options.onlyGroup !== null) return options.onlyGroup === this.#groupId
+    return this.#matches === null || this.#matches(content)
+  }
+
+  /** ms since 1970; Infinity = never. */
+  expiryMs(timestampMs: number, options: JobOptions | null): number {
+    if (options === null) return timestampMs + this.rules.ttlMs
+    if (options.isRedriven) return Number.POSITIVE_INFINITY
+    return timestampMs + Math.min(this.rules.ttlMs, options.ttlMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  attemptsMax(options: JobOptions | null): number {
+    return options?.attemptsMax ?? this.rules.attemptsMax
+  }
+
+  /** The delay after a failed attempt. A job's own backoff has no jitter. @param random from 0 to 1, exclusive. */
+  backoffMs(options: JobOptions | null, attempts: number, random: number): number {
+    const ownMs = options?.backoffMs ?? null
+    const ownMaxMs = options?.backoffMaxMs ?? null
+    const maxMs = ownMaxMs ?? Math.max(this.rules.backoffMaxMs, ownMs ?? 0)
+    const delayMs = Math.min(maxMs, (ownMs ?? this.rules.backoffMs) * 2 ** (attempts - 1))
+    if (ownMs !== null || ownMaxMs !== null) return delayMs
+    return Math.round(delayMs * (1 - JITTER + 2 * JITTER * random))
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * The changes of state of an open job: finished, released for redelivery, or condemned to the dead letters.
+ *
+ * Invariant: a job is redelivered or dead-lettered only after the outcome of its last delivery is saved. So a lost coordinator forgets at most
+ * one delivery of a job, and no worker receives a job that is among the dead letters. The next job of a key waits for the same save.
+ */
+import type { AfterSave } from './after-save.ts'
+import { type CrashIsolation, crashVerdict } from './crash-isolation.ts'
+import type { JobPolicy } from './job-policy.ts'
+import type { KeyedJobs } from './keyed-jobs.ts'
+import type { OpenJobs } from './open-jobs.ts'
+import type { DeadJob, JobError, JobPlace } from './queue-types.ts'
+import type { Redeliveries } from './redeliveries.ts'
+import type { StagedJobs } from './staged-jobs.ts'
+import { countedAttempts, SUSPECT_CRASH_COUNT } from './stored-job.ts'
+import type { KnownJob } from './waiting-workers.ts'
+
+export interface JobTransitionsOptions {
+  readonly open: OpenJobs
+  readonly policy: JobPolicy
+  readonly staged: StagedJobs
+  readonly afterSave: AfterSave
+  readonly redeliveries: Redeliveries
+  readonly isolation: CrashIsolation
+  /** Null unless the queue is ordered by key. */
+  readonly keyed: KeyedJobs | null
+}
+
+/** Each waiting job may keep one. */
+const LAST_ERROR_LENGTH_MAX = 1024
+
+export class JobTransitions {
+  readonly #options: JobTransitionsOptions
+  /** By partition: jobs that are to be redelivered, before new ones, once they are saved. */
+  readonly #heldCounts: number[] = []
+  readonly #condemned = new Set<KnownJob>()
+  #dead: DeadJob[] = []
+  #discarded: DeadJob[] = []
+
+  constructor(options: JobTransitionsOptions) {
+    this.#options = options
+  }
+
+  /** Open jobs whose dead letters are not written yet. */
+  get condemnedCount(): number {
+    return this.#condemned.size
+  }
+
+  /** Whether the new jobs of a partition wait for a redelivery. */
+  holdsBack(partition: number): boolean {
+    return (this.#heldCounts[partition] ?? 0) > 0
+  }
+
+  /** The jobs that have failed since the last call. */
+  takeFailed(): { readonly dead: readonly DeadJob[]; readonly discarded: readonly DeadJob[] } {
+    const failed = { dead: this.#dead, discarded: this.#discarded }
+    this.#dead = []
+    this.#discarded = []
+    return failed
+  }
+
+  finish(known: KnownJob): void {
+    const { open, staged, keyed, afterSave } = this.#options
+    this.#detach(known)
+    staged.remove(known)
+    if (this.#condemned.size > 0) this.#condemned.delete(known)
+    open.delete(known)
+    open.ledgerOf(known).finish(known.job)
+    keyed?.finish(known, afterSave)
+  }
+
+  /** The worker has not begun the job, so the delivery does not count. */
+  giveBack(taken: KnownJob): void {
+    if (this.#postpone(taken, () => this.giveBack(taken))) return
+    this.#detach(taken)
+    this.#options.open.ledgerOf(taken).giveBack(taken.job)
+    this.#holdUntilSaved(taken, true)
+  }
+
+  /** The worker has reported a failed attempt. */
+  retry(taken: KnownJob, notBeforeMs: number, error: JobError | undefined): void {
+    if (this.#postpone(taken, () => this.retry(taken, notBeforeMs, error))) return
+    const { open, policy } = this.#options
+    if (countedAttempts(taken.job) >= policy.attemptsMax(taken.options)) {
+      this.condemn(taken, error?.message || 'the job has used all its attempts', error)
+      return
+    }
+    taken.lastError = error?.message.slice(0, LAST_ERROR_LENGTH_MAX) || null
+    this.#detach(taken)
+    open.ledgerOf(taken).release(taken.job, notBeforeMs)
+    this.#holdUntilSaved(taken, false)
+  }
+
+  /** The job was lost with its worker or its lock. */
+  interrupt(taken: KnownJob, reason: string): void {
+    if (this.#postpone(taken, () => this.interrupt(taken, reason))) return
+    const { open, policy } = this.#options
+    const verdict = crashVerdict(taken, policy.attemptsMax(taken.options))
+    if (verdict.isDead) {
+      this.condemn(taken, reason)
+      return
+    }
+    if (verdict.isCounted) taken.lastError = reason
+    this.#detach(taken)
+    open.ledgerOf(taken).interrupt(taken.job, verdict.isCounted, verdict.crashCount)
+    this.#holdUntilSaved(taken, true)
+  }
+
+  /** Sends a job to the dead letters. It counts as taken until {@link finish}. */
+  condemn(known: KnownJob, reason: string, error?: JobError): void {
+    if (this.#postpone(known, () => this.condemn(known, reason, error))) return
+    const { open, keyed, afterSave } = this.#options
+    const dead = this.#deadJob(known, reason, error)
+    // Decided before the save, because a later coordinator writes a dead letter for every condemned job that it finds.
+    if (known.mayDeadLetter?.() === false) {
+      this.finish(known)
+      afterSave.add(() => this.#discarded.push(dead))
+      return
+    }
+    this.#detach(known)
+    keyed?.withdraw(known)
+    this.#condemned.add(known)
+    open.ledgerOf(known).condemn(known.job)
+    afterSave.add(() => {
+      if (open.isOpen(known)) this.#dead.push(dead)
+    })
+  }
+
+  /** For a job that the previous coordinator had condemned. */
+  resumeCondemned(known: KnownJob): void {
+    this.#condemned.add(known)
+    this.#dead.push(this.#deadJob(known, 'the job failed; the reason was lost when its coordinator changed'))
+  }
+
+  /** Writes a dead letter for a job that is not open. */
+  condemnNew({ partition, offset }: JobPlace, content: DeadJob['content'], reason: string): void {
+    this.#dead.push({ delivery: { partition, offset, attempt: 0, epoch: this.#options.open.epoch }, content, reason })
+  }
+
+  /** Offers a waiting job that is due to the workers, as soon as it is saved and loaded. */
+  repeat(known: KnownJob): void {
+    const { open, keyed, isolation, redeliveries } = this.#options
+    // Reading a restored job, and the turn of its key, make it due again.
+    if (known.timestampMs === null || keyed?.mayRepeat(known) === false) return
+    if (!known.isSaved) known.isDue = true
+    else if (known.content === null) open.load(known)
+    else if (known.job.crashCount >= SUSPECT_CRASH_COUNT) isolation.suspects.add(known)
+    else redeliveries.add(known)
+  }
+
+  /** Whether the job is staged: then the step waits until its transaction is aborted. */
+  #postpone(taken: KnownJob, step: () => void): boolean {
+    const isStaged = this.#options.staged.postpone(taken, step)
+    if (isStaged) this.#detach(taken)
+    return isStaged
+  }
+
+  /** @param comesFirst whether new jobs wait for it: not for one that keeps failing. */
+  #holdUntilSaved(known: KnownJob, comesFirst: boolean): void {
+    const { partition } = known
+    known.isSaved = false
+    if (comesFirst) this.#heldCounts[partition] = (this.#heldCounts[partition] ?? 0) + 1
+    this.#options.afterSave.add(() => {
+      known.isSaved = true
+      if (comesFirst) this.#heldCounts[partition]!--
+      if (known.isDue && this.#options.open.isWaiting(known)) this.repeat(known)
+      known.isDue = false
+    })
+  }
+
+  #detach(known: KnownJob): void {
+    known.worker?.taken.delete(known)
+    known.worker = null
+    known.isUnsent = false
+    known.progress = null
+  }
+
+  #deadJob(known: KnownJob, reason: string, error?: JobError): DeadJob {
+    const delivery = { ...this.#options.open.idOf(known), attempt: countedAttempts(known.job) }
+    return { delivery, content: known.content, reason, ...(error && { error }) }
+  }
+}

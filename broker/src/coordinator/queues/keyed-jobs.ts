@@ -1,0 +1,142 @@
+/**
+ * The open jobs of a by-key queue, and whose turn it is.
+ *
+ * ```
+ *  admitted ─► waits for its key ─► ready (lanes) ─► begun ─► finished and saved: the turn passes on
+ * ```
+ * After a failover the keys of the open jobs are unknown, and no job is first of its key until {@link KeyedJobs.endRestore}.
+ */
+import type { AfterSave } from './after-save.ts'
+import { keyOf, sizeOf } from './job-content.ts'
+import { type KeyedJob, KeyOrder } from './key-order.ts'
+import type { OpenJobs } from './open-jobs.ts'
+import { PRIORITIES, PRIORITY_COUNT } from './priorities.ts'
+import type { JobContent } from './queue-types.ts'
+import { ReadyLanes } from './ready-lanes.ts'
+import type { StagedJobs } from './staged-jobs.ts'
+import type { KnownJob } from './waiting-workers.ts'
+
+export class KeyedJobs {
+  readonly lanes: ReadyLanes = new ReadyLanes()
+  readonly #open: OpenJobs
+  readonly #staged: StagedJobs
+  readonly #hasPriorities: boolean
+  readonly #order = new KeyOrder()
+  readonly #members = new Map<KnownJob, KeyedJob>()
+  /** Null once they are in order. */
+  #restored: KeyedJob[] | null = []
+  #sequence = 0
+  #unsavedEndCount = 0
+
+  constructor(open: OpenJobs, staged: StagedJobs, hasPriorities: boolean) {
+    this.#open = open
+    this.#staged = staged
+    this.#hasPriorities = hasPriorities
+  }
+
+  /** Of the job that was admitted last. */
+  get sequence(): number {
+    return this.#sequence
+  }
+
+  get isRestored(): boolean {
+    return this.#restored === null
+  }
+
+  /** Adds a new job, which its ledger holds. */
+  admit(known: KnownJob, content: JobContent): void {
+    const member = this.#memberOf(known, content, false)
+    const former = this.#order.firstOf(member)
+    this.#add(member)
+    if (this.#order.firstOf(member) !== member) return
+    this.lanes.remove(former)
+    this.lanes.add(member)
+  }
+
+  /** Adds a job that the previous coordinator left open. */
+  restore(known: KnownJob, content: JobContent): void {
+    const { attempts, crashCount } = known.job
+    const hasBegun = attempts > 0 || crashCount > 0 || this.#staged.has(known)
+    this.#restored?.push(this.#memberOf(known, content, hasBegun))
+  }
+
+  /** All restored jobs have been added, or are finished. @returns false while the end of one is not saved. */
+  endRestore(): boolean {
+    if (this.#unsavedEndCount > 0) return false
+    const members = inPutOrder((this.#restored ?? []).filter(({ known }) => this.#open.isOpen(known)))
+    this.#restored = null
+    for (const member of members) this.#add(member)
+    for (const member of members) {
+      const { known } = member
+      if (!this.#open.isWaiting(known)) continue
+      const isFirst = this.#order.firstOf(member) === member
+      const mayRepeat = isFirst && member.hasBegun
+      this.#open.ledgerOf(known).wait(known.job, mayRepeat ? known.job.deadlineMs : Number.POSITIVE_INFINITY)
+      if (isFirst && !member.hasBegun) this.lanes.add(member)
+    }
+    return true
+  }
+
+  /** Whether the job has been delivered before and is first of its key. */
+  mayRepeat(known: KnownJob): boolean {
+    const member = this.#members.get(known)
+    return member?.hasBegun === true && this.#order.firstOf(member) === member
+  }
+
+  /** The job will not be delivered. It holds up its key until it is finished. */
+  withdraw(known: KnownJob): void {
+    const member = this.#members.get(known)
+    if (member !== undefined) this.lanes.remove(member)
+  }
+
+  /** The turn passes on once the end is saved, so that the job cannot be redelivered after the next one of its key. */
+  finish(known: KnownJob, afterSave: AfterSave): void {
+    this.withdraw(known)
+    this.#unsavedEndCount++
+    afterSave.add(() => this.#endTurn(known))
+  }
+
+  #endTurn(known: KnownJob): void {
+    this.#unsavedEndCount--
+    const member = this.#members.get(known)
+    this.#members.delete(known)
+    const next = member === undefined ? null : this.#order.end(member)
+    // The next one may be finished, condemned or staged as well.
+    if (next === null || !this.#open.isWaiting(next.known) || this.#staged.has(next.known)) return
+    if (next.hasBegun) this.#open.ledgerOf(next.known).wait(next.known.job, 0)
+    else this.lanes.add(next)
+  }
+
+  #add(member: KeyedJob): void {
+    member.sequence = ++this.#sequence
+    this.#members.set(member.known, member)
+    this.#order.add(member, this.#open.ledgers.length)
+  }
+
+  #memberOf(known: KnownJob, content: JobContent, hasBegun: boolean): KeyedJob {
+    const ofPartition = known.partition < PRIORITY_COUNT ? known.partition : PRIORITIES.low
+    return {
+      known,
+      key: keyOf(content),
+      timestampMs: content.timestampMs,
+      priority: this.#hasPriorities ? (known.options?.priority ?? ofPartition) : PRIORITIES.normal,
+      bytes: sizeOf(content),
+      sequence: 0,
+      hasBegun,
+      isReady: false,
+      isInLane: false,
+    }
+  }
+}
+
+/** Merges the partitions by timestamp, each in the order of its offsets. */
+function inPutOrder(members: KeyedJob[]): readonly KeyedJob[] {
+  members.sort((a, b) => a.known.job.offset - b.known.job.offset)
+  const latestMs = new Map<number, number>()
+  const timed = members.map((member) => {
+    const atMs = Math.max(member.timestampMs, latestMs.get(member.known.partition) ?? member.timestampMs)
+    latestMs.set(member.known.partition, atMs)
+    return { member, atMs }
+  })
+  return timed.sort((a, b) => a.atMs - b.atMs).map(({ member }) => member)
+}

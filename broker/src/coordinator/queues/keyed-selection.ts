@@ -1,0 +1,126 @@
+/**
+ * Selects the next undelivered job of a by-key queue, and admits as many new jobs as that choice needs.
+ *
+ * An earlier job of the same key may lie in another partition. So with several partitions a job is selected only when
+ * - the ends of all partitions were queried after it was admitted (a confirmation), and
+ * - each partition is admitted up to that end, or beyond the job's timestamp and a lookahead.
+ */
+import type { Backlog } from './backlog.ts'
+import type { KeyedJob } from './key-order.ts'
+import type { KeyedJobs } from './keyed-jobs.ts'
+import type { NewJob } from './new-jobs.ts'
+import type { OpenJobs } from './open-jobs.ts'
+import { type Claim, isIn, type KnownJob } from './waiting-workers.ts'
+
+export interface KeyedSelectionOptions {
+  readonly open: OpenJobs
+  readonly keyed: KeyedJobs
+  readonly backlog: Backlog
+  /** Then any job of the backlog may be the most urgent one, so all are admitted. */
+  readonly hasPriorities: boolean
+  /** Whether the partition is known to have records that were not added yet. */
+  readonly isBehind: (partition: number) => boolean
+}
+
+/** Jobs admitted after the selected one. Covers timestamps that are not sorted within a partition. */
+const LOOKAHEAD_COUNT = 1000
+/** Contents that are loaded together. */
+const LOAD_COUNT_MAX = 1000
+const LOAD_BYTES_MAX = 4 * 1024 * 1024
+
+export class KeyedSelection {
+  readonly #options: KeyedSelectionOptions
+  #confirmedSequence = 0
+  #requestedSequence = 0
+  #request: number | null = null
+  /** Set when a selection had to wait for a read; reset by the owner. */
+  isWaiting = false
+
+  constructor(options: KeyedSelectionOptions) {
+    this.#options = options
+  }
+
+  /** The ticket of a confirmation that has become necessary since the last call. */
+  takeRequest(): number | null {
+    const request = this.#request
+    this.#request = null
+    return request
+  }
+
+  confirm(ticket: number): void {
+    this.#confirmedSequence = ticket
+  }
+
+  /** A waiting job whose content is in memory, or null. */
+  take(partitions: Claim['partitions']): KnownJob | null {
+    const { keyed } = this.#options
+    const first = keyed.isRestored ? this.#first(partitions) : null
+    if (first === null) return null
+    if (!this.#isConfirmed(first) || !this.#isLoaded(first)) {
+      this.isWaiting = true
+      return null
+    }
+    keyed.lanes.take(first, partitions)
+    first.hasBegun = true
+    return first.known
+  }
+
+  #first(partitions: Claim['partitions']): KeyedJob | null {
+    const { keyed, backlog, open, hasPriorities, isBehind } = this.#options
+    const { fresh } = backlog
+    const isMerged = open.ledgers.length > 1
+    const lookahead = hasPriorities ? Number.POSITIVE_INFINITY : LOOKAHEAD_COUNT
+    for (;;) {
+      const first = keyed.lanes.first(partitions)
+      if (first !== null && !isMerged) return first
+      if (first === null && fresh.countOf((partition) => isIn(partitions, partition)) === 0) return null
+      if (isMerged && open.ledgers.some((_, partition) => fresh.of(partition).length === 0 && isBehind(partition))) {
+        this.isWaiting = true
+        return null
+      }
+      const next = this.#nextToAdmit()
+      if (next === null) return first
+      const isFar = first !== null && keyed.sequence - first.sequence >= lookahead
+      if (isFar && next.content.timestampMs > first.timestampMs) return first
+      fresh.shift(next.partition)
+      if (!backlog.skip(next)) keyed.admit(open.add(next, open.ledgerOf(next).holdNew(next.offset)), next.content)
+    }
+  }
+
+  /** The earliest of the partitions' first jobs. If its partition is full, only a job without a key may pass it. */
+  #nextToAdmit(): NewJob | null {
+    const { open, backlog } = this.#options
+    let earliest: NewJob | null = null
+    let keyless: NewJob | null = null
+    for (let partition = 0; partition < open.ledgers.length; partition++) {
+      const job = backlog.fresh.of(partition)[0]
+      if (job === undefined) continue
+      if (earliest === null || job.content.timestampMs < earliest.content.timestampMs) earliest = job
+      if (job.content.key === null && open.hasCapacity(partition)) keyless ??= job
+    }
+    return earliest !== null && open.hasCapacity(earliest.partition) ? earliest : keyless
+  }
+
+  #isConfirmed({ key, sequence }: KeyedJob): boolean {
+    const { open, keyed } = this.#options
+    if (key === null || open.ledgers.length === 1 || sequence <= this.#confirmedSequence) return true
+    if (this.#requestedSequence === this.#confirmedSequence) {
+      this.#requestedSequence = keyed.sequence
+      this.#request = keyed.sequence
+    }
+    return false
+  }
+
+  #isLoaded(first: KeyedJob): boolean {
+    const { open, keyed } = this.#options
+    if (first.known.content !== null) return true
+    if (first.known.isLoading) return false
+    let bytes = 0
+    for (const member of keyed.lanes.leading(first, LOAD_COUNT_MAX)) {
+      if (member.known.content === null) open.load(member.known)
+      bytes += member.bytes
+      if (bytes >= LOAD_BYTES_MAX) break
+    }
+    return false
+  }
+}

@@ -1,0 +1,89 @@
+/** The undelivered jobs of a by-key queue that are first of their key: by priority and partition, each lane in the order of admission. */
+import { Heap } from '../consumer-groups/heap.ts'
+import type { KeyedJob } from './key-order.ts'
+import { HIGHEST_FIRST, PRIORITY_COUNT, PriorityTurns } from './priorities.ts'
+import { type Claim, isIn } from './waiting-workers.ts'
+
+/** Jobs that are no longer ready stay in their lanes until they reach the front, or until there are this many. */
+const STALE_COUNT_MAX = 10_000
+
+export class ReadyLanes {
+  /** By priority and partition. */
+  readonly #lanes: Map<number, Heap<KeyedJob>>[] = Array.from({ length: PRIORITY_COUNT }, () => new Map())
+  readonly #priorities = new PriorityTurns()
+  #count = 0
+  #staleCount = 0
+
+  get count(): number {
+    return this.#count
+  }
+
+  add(member: KeyedJob): void {
+    if (member.isReady) return
+    member.isReady = true
+    this.#count++
+    if (member.isInLane) this.#staleCount--
+    else this.#laneOf(member).push(member)
+    member.isInLane = true
+  }
+
+  remove(member: KeyedJob): void {
+    if (!member.isReady) return
+    member.isReady = false
+    this.#count--
+    if (++this.#staleCount <= STALE_COUNT_MAX + this.#count) return
+    for (const lanes of this.#lanes) for (const lane of lanes.values()) this.#leading(lane, Number.POSITIVE_INFINITY)
+  }
+
+  /** The job that is to be delivered next. */
+  first(partitions: Claim['partitions']): KeyedJob | null {
+    const priority = this.#priorities.next(this.#readyPriorities(partitions))
+    return priority === undefined ? null : this.#firstOf(priority, partitions)
+  }
+
+  /** Removes the result of {@link first}. */
+  take(member: KeyedJob, partitions: Claim['partitions']): void {
+    this.#priorities.advance(this.#readyPriorities(partitions), member.priority)
+    this.remove(member)
+  }
+
+  /** The first `count` jobs of the member's lane. */
+  leading(member: KeyedJob, count: number): readonly KeyedJob[] {
+    return this.#leading(this.#laneOf(member), count)
+  }
+
+  #leading(lane: Heap<KeyedJob>, count: number): readonly KeyedJob[] {
+    const members: KeyedJob[] = []
+    while (members.length < count && this.#front(lane) !== undefined) members.push(lane.pop()!)
+    for (const member of members) lane.push(member)
+    return members
+  }
+
+  #readyPriorities(partitions: Claim['partitions']): readonly number[] {
+    return HIGHEST_FIRST.filter((priority) => this.#firstOf(priority, partitions) !== null)
+  }
+
+  #firstOf(priority: number, partitions: Claim['partitions']): KeyedJob | null {
+    let first: KeyedJob | null = null
+    for (const [partition, lane] of this.#lanes[priority]!) {
+      const front = isIn(partitions, partition) ? this.#front(lane) : undefined
+      if (front !== undefined && (first === null || front.sequence < first.sequence)) first = front
+    }
+    return first
+  }
+
+  #front(lane: Heap<KeyedJob>): KeyedJob | undefined {
+    while (lane.top?.isReady === false) {
+      lane.pop()!.isInLane = false
+      this.#staleCount--
+    }
+    return lane.top
+  }
+
+  #laneOf({ priority, known }: KeyedJob): Heap<KeyedJob> {
+    const lanes = this.#lanes[priority]!
+    const lane = lanes.get(known.partition) ?? new Heap<KeyedJob>((left, right) => left.sequence < right.sequence)
+    lanes.set(known.partition, lane)
+    return lane
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * Reads the jobs that the previous coordinator left open, because their keys and options are not stored with the group.
+ *
+ * Jobs that go before new ones are read first: all of a by-key queue, else those that are due.
+ */
+import type { Backlog } from './backlog.ts'
+import type { JobPolicy } from './job-policy.ts'
+import type { JobTransitions } from './job-transitions.ts'
+import type { KeyedJobs } from './keyed-jobs.ts'
+import type { OpenJobs } from './open-jobs.ts'
+import type { JobContent } from './queue-types.ts'
+import type { StagedJobs } from './staged-jobs.ts'
+import type { KnownJob } from './waiting-workers.ts'
+
+export interface RestoredJobsOptions {
+  readonly open: OpenJobs
+  readonly policy: JobPolicy
+  readonly transitions: JobTransitions
+  readonly backlog: Backlog
+  readonly staged: StagedJobs
+  readonly keyed: KeyedJobs | null
+}
+
+export class RestoredJobs {
+  readonly #options: RestoredJobsOptions
+  /** By partition: unread jobs that go before new ones. */
+  readonly #urgent: readonly Set<KnownJob>[]
+  /** By partition: jobs that are requested after those. */
+  readonly #later: readonly KnownJob[][]
+  #isOver = false
+
+  constructor(options: RestoredJobsOptions) {
+    const { open, transitions, keyed } = options
+    this.#options = options
+    this.#urgent = open.ledgers.map(() => new Set())
+    this.#later = open.ledgers.map(() => [])
+    const jobs = [...open.all()]
+    const inFlightCount = jobs.filter(({ job }) => job.storedDelivery !== null).length
+    for (const known of jobs) {
+      const { isTaken, deadlineMs, storedDelivery } = known.job
+      if (isTaken) transitions.resumeCondemned(known)
+      known.isPrefetched = storedDelivery === 'prefetched'
+      known.hadNeighbours = inFlightCount > 1
+      if (keyed === null && deadlineMs > 0) this.#later[known.partition]!.push(known)
+      else {
+        this.#urgent[known.partition]!.add(known)
+        open.load(known)
+      }
+    }
+  }
+
+  /** Whether new jobs of any partition wait for a read. */
+  get isReading(): boolean {
+    return !this.#isOver
+  }
+
+  /** Whether new jobs of the partition wait for a read. */
+  holdsBack(partition: number): boolean {
+    return !this.#isOver && (this.#urgent[partition]?.size ?? 0) > 0
+  }
+
+  /** Adds the content of a restored job that is still open. */
+  read(known: KnownJob, content: JobContent): void {
+    const { open, policy, transitions, backlog, keyed, staged } = this.#options
+    const { job } = known
+    known.timestampMs = content.timestampMs
+    known.options = policy.optionsOf(content)
+    open.keep(known, content, keyed === null && job.deadlineMs === 0)
+    backlog.scanBy(policy.expiryMs(content.timestampMs, known.options))
+    keyed?.restore(known, content)
+    if (job.isTaken) return
+    const ledger = open.ledgerOf(known)
+    if (job.storedDelivery === null) ledger.wait(job, job.deadlineMs)
+    else if (staged.has(known)) ledger.forgetDelivery(job)
+    else {
+      ledger.resumeDelivery(job)
+      transitions.interrupt(known, 'the broker stopped while a worker held the job')
+    }
+  }
+
+  /** Continues once the urgent jobs are read or finished. */
+  advance(): void {
+    if (this.#isOver) return
+    const { open, keyed } = this.#options
+    for (const [partition, urgent] of this.#urgent.entries()) {
+      for (const known of urgent) {
+        if (known.timestampMs === null && open.isOpen(known)) break
+        urgent.delete(known)
+      }
+      if (urgent.size === 0) for (const known of this.#later[partition]!.splice(0)) open.load(known)
+    }
+    this.#isOver = this.#urgent.every(({ size }) => size === 0) && (keyed?.endRestore() ?? true)
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * How a ledger's entry is stored as an {@link OpenJob}.
+ *
+ * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a date. Release 0.2.0 reads those as jobs that are due, and ignores
+ * entries beyond the end offset, so they need no feature level.
+ */
+import type { OpenJob } from '../consumer-groups/group-records.ts'
+
+/** A prefetched job may or may not have been started by its worker. */
+export type DeliveryKind = 'requested' | 'prefetched'
+
+/** Changed only by its ledger. */
+export interface Job {
+  readonly offset: number
+  /** Deliveries, including the one in flight. */
+  readonly attempts: number
+  /** Those of `attempts` that do not count against the limit. */
+  readonly freeCount: number
+  readonly isTaken: boolean
+  /** ms since 1970: the end of the lock if it is taken, else the earliest redelivery. */
+  readonly deadlineMs: number
+  /** How often it was lost together with other jobs of a worker since its last result, up to {@link SUSPECT_CRASH_COUNT}. */
+  readonly crashCount: number
+  /** Set while its delivery is stored. If the job is not taken, that delivery was in flight when the previous coordinator stopped. */
+  readonly storedDelivery: DeliveryKind | null
+}
+
+/** With this `crashCount` a job is delivered alone. */
+export const SUSPECT_CRASH_COUNT = 2
+
+/** The job is on its way to the dead letters. */
+const NEVER_MS = Number.MAX_SAFE_INTEGER
+const CRASH_COUNT_MASK = 3
+const IN_FLIGHT = 4
+const PREFETCHED = 8
+const FINISHED_EARLY = 16
+const FLAGS_END = 32
+
+/** Unless it is stored, the delivery in flight is left out: the end of its coordinator is no fault of the job. */
+export function storedJob(job: Job): OpenJob {
+  const { offset, isTaken, deadlineMs, crashCount, storedDelivery } = job
+  const attempts = countedAttempts(job)
+  if (isCondemned(job)) return { offset, attempts, notBeforeMs: NEVER_MS }
+  if (storedDelivery !== null) {
+    return {
+      offset,
+      attempts,
+      notBeforeMs: crashCount | IN_FLIGHT | (storedDelivery === 'prefetched' ? PREFETCHED : 0),
+    }
+  }
+  if (isTaken) return { offset, attempts: attempts - 1, notBeforeMs: crashCount }
+  const isDate = deadlineMs >= FLAGS_END && deadlineMs !== Number.POSITIVE_INFINITY
+  return { offset, attempts, notBeforeMs: isDate ? deadlineMs : crashCount }
+}
+
+export function restoredJob({ offset, attempts, notBeforeMs }: OpenJob): Job {
+  const isTaken = notBeforeMs === NEVER_MS
+  const flags = notBeforeMs < FLAGS_END ? notBeforeMs : 0
+  const kind = flags & PREFETCHED ? 'prefetched' : 'requested'
+  return {
+    offset,
+    attempts,
+    freeCount: 0,
+    isTaken,
+    deadlineMs: isTaken ? Number.POSITIVE_INFINITY : notBeforeMs - flags,
+    crashCount: flags & CRASH_COUNT_MASK,
+    storedDelivery: flags & IN_FLIGHT ? kind : null,
+  }
+}
+
+/** Marks a job that was finished while earlier ones were still new. */
+export function finishedEarly(offset: number): OpenJob {
+  return { offset, attempts: 0, notBeforeMs: FINISHED_EARLY }
+}
+
+/** Such an entry is no open job, and may lie beyond the end offset. */
+export function isFinishedEarly({ notBeforeMs }: Pick<OpenJob, 'notBeforeMs'>): boolean {
+  return notBeforeMs === FINISHED_EARLY
+}
+
+/** Whether the job only waits for its dead letter to be written. */
+export function isCondemned({ isTaken, deadlineMs }: Job): boolean {
+  return isTaken && deadlineMs === Number.POSITIVE_INFINITY
+}
+
+export function countedAttempts({ attempts, freeCount }: Job): number {
+  return attempts - freeCount
+}

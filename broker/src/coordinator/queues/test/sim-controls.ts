@@ -1,0 +1,56 @@
+/**
+ * The controls of a simulated group, which change at random, and what must hold for deliveries under them:
+ * none while it is paused, none beyond its rate limit, and none of a job that is for another group or matches no binding.
+ */
+import { invariant, JOB_HEADERS } from '@stratalog/proto'
+import type { Random } from 'raft-ts/testing'
+import { type Delivery, type GroupControls, type JobContent, NO_CONTROLS } from '../queue-types.ts'
+
+export const GROUP_ID = 'g'
+
+const RATE_LIMIT = { max: 4, periodMs: 300 }
+
+export class SimControls {
+  current: GroupControls = NO_CONTROLS
+  /** Of the deliveries under the current limit and coordinator. */
+  #timesMs: number[] = []
+
+  change(random: Random): void {
+    const keyPattern = ['a', 'b', 'c'][random.below(6)]
+    this.current = {
+      isPaused: random.below(4) === 0,
+      rateLimit: random.below(2) === 0 ? RATE_LIMIT : null,
+      bindings: keyPattern === undefined ? [] : [{ keyPattern, headers: [] }],
+    }
+    if (this.current.rateLimit === null) this.#timesMs = []
+  }
+
+  /** The next coordinator counts deliveries anew. */
+  failOver(): void {
+    this.#timesMs = []
+  }
+
+  accepts({ key, headers }: JobContent): boolean {
+    const onlyGroup = headers.find((header) => header.key === JOB_HEADERS.onlyGroup)
+    if (onlyGroup !== undefined) return String(onlyGroup.value) === GROUP_ID
+    return this.current.bindings.every(({ keyPattern }) => keyPattern === String(key))
+  }
+
+  /** Whether a worker may have to wait although there are jobs. */
+  holdsBack(nowMs: number): boolean {
+    return this.current.isPaused || this.#recentCount(nowMs) >= RATE_LIMIT.max
+  }
+
+  checkGiven({ content }: Delivery, nowMs: number): void {
+    invariant(!this.current.isPaused, 'a job is delivered while the group is paused')
+    invariant(this.accepts(content), 'a job is delivered that is not for the group')
+    if (this.current.rateLimit === null) return
+    this.#timesMs.push(nowMs)
+    invariant(this.#recentCount(nowMs) <= RATE_LIMIT.max, 'the rate limit is exceeded')
+  }
+
+  #recentCount(nowMs: number): number {
+    this.#timesMs = this.#timesMs.filter((atMs) => atMs > nowMs - RATE_LIMIT.periodMs)
+    return this.#timesMs.length
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * What must hold when simulated workers lose jobs:
+ * - A job that was lost together with others does not become a dead letter for that, unless it was a suspect.
+ * - A job that was lost together with others twice in a row is a suspect.
+ * - The group has one suspect in flight at most, and a worker that streams holds no other job with it.
+ */
+import { invariant } from '@stratalog/proto'
+import type { DeadJob } from '../queue-types.ts'
+import { isCondemned, SUSPECT_CRASH_COUNT } from '../stored-job.ts'
+import type { Worker } from '../waiting-workers.ts'
+import { type Coordinator, nameOf, type SimJob } from './sim-jobs.ts'
+
+export class SimCrashes {
+  /** Losses together with others since the job's last result, under the present coordinator. */
+  readonly #lossCounts = new Map<SimJob, number>()
+  /** Those whose last delivery was no trial, and was lost together with others. */
+  readonly #innocent = new Set<SimJob>()
+  #trial: { readonly job: SimJob; readonly worker: Worker | null } | null = null
+
+  /** @param worker null for a single request. */
+  given(job: SimJob, worker: Worker | null, { ledgers }: Coordinator): void {
+    const isSuspect = ledgers[job.partition]!.find(job.offset)!.crashCount >= SUSPECT_CRASH_COUNT
+    invariant(isSuspect || (this.#lossCounts.get(job) ?? 0) < 2, () => `job ${nameOf(job)} is not isolated`)
+    this.#innocent.delete(job)
+    if (isSuspect) this.#trial = { job, worker }
+    else if (this.#trial?.job === job) this.#trial = null
+  }
+
+  lostTogether(job: SimJob): void {
+    if (this.#trial?.job === job) return
+    this.#innocent.add(job)
+    this.#lossCounts.set(job, (this.#lossCounts.get(job) ?? 0) + 1)
+  }
+
+  reported(job: SimJob): void {
+    this.#lossCounts.delete(job)
+  }
+
+  failOver(): void {
+    this.#lossCounts.clear()
+    this.#innocent.clear()
+    this.#trial = null
+  }
+
+  checkDead(job: SimJob, { reason }: DeadJob): void {
+    const isForLoss = /disconnected|lock expired/.test(reason)
+    invariant(!isForLoss || !this.#innocent.has(job), () => `job ${nameOf(job)} is dead-lettered with its neighbours`)
+  }
+
+  /** After every event. @returns whether there are suspects, for which workers may be held back. */
+  check({ ledgers }: Coordinator): boolean {
+    const suspects = ledgers
+      .flatMap((ledger) => [...ledger.openJobs()])
+      .filter((job) => job.crashCount >= SUSPECT_CRASH_COUNT)
+    invariant(suspects.filter((job) => job.isTaken && !isCondemned(job)).length <= 1, 'two suspects are in flight')
+    const { job, worker } = this.#trial ?? {}
+    invariant(!job?.holder || !worker || worker.taken.size <= 1, 'a worker holds other jobs with a suspect')
+    return suspects.length > 0
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * Counts the new jobs that a group is to receive, with a bounded number of reads.
+ *
+ * The first records of each partition are always read. The rest are read only if the group has bindings or jobs can expire or be addressed to
+ * another group; those counts are cached, so repeated calls converge. Every offset that was not read counts as a job.
+ */
+import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
+import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
+
+export interface BacklogCount {
+  readonly count: number
+  /** The first job, if it was read; else the first offset that was not read, or the end. */
+  readonly firstOffset: number
+  /** Timestamp of the first job; null if none was read. */
+  readonly firstAtMs: number | null
+}
+
+export interface OffsetRange {
+  readonly startOffset: number
+  /** Exclusive. */
+  readonly endOffset: number
+}
+
+interface Chunk extends OffsetRange, BacklogCount {
+  /** One of its jobs expires then. */
+  readonly validUntilMs: number
+  /** Whether one of its records is not counted, or can expire. */
+  readonly isSelective: boolean
+}
+
+/** Of one call, in addition to the first read of each partition. */
+const READS_MAX = 100
+
+export class BacklogCounter {
+  readonly #dispatch: JobDispatch
+  readonly #reader: JobReader
+  /** By partition, ascending. */
+  #chunks = new Map<number, readonly Chunk[]>()
+
+  constructor(dispatch: JobDispatch, reader: JobReader) {
+    this.#dispatch = dispatch
+    this.#reader = reader
+  }
+
+  /** To be called when bindings or rules have changed, or a job was removed. */
+  invalidate(): void {
+    this.#chunks = new Map()
+  }
+
+  /** @param ranges by partition. Errors: those of partitions that cannot be read. */
+  async count(ranges: readonly OffsetRange[], nowMs: number): Promise<readonly BacklogCount[]> {
+    const budget = { readCount: READS_MAX }
+    const counts: BacklogCount[] = []
+    for (const [partition, range] of ranges.entries()) counts.push(await this.#countOf(partition, range, nowMs, budget))
+    return counts
+  }
+
+  async #countOf(
+    partition: number,
+    { startOffset, endOffset }: OffsetRange,
+    nowMs: number,
+    budget: { readCount: number },
+  ): Promise<BacklogCount> {
+    const cache = this.#chunks
+    const cached = (cache.get(partition) ?? []).filter((chunk) => {
+      return chunk.startOffset >= startOffset && chunk.endOffset <= endOffset && nowMs < chunk.validUntilMs
+    })
+    const chunks: Chunk[] = []
+    let isSelective = this.#dispatch.policy.hasBindings
+    let count = 0
+    let first: Omit<BacklogCount, 'count'> | null = null
+    for (let position = startOffset, next = 0; position < endOffset; ) {
+      const limit = cached[next]?.startOffset ?? endOffset
+      let chunk: Chunk | null = limit === position ? cached[next++]! : null
+      if (chunk === null && (position === startOffset || (isSelective && budget.readCount-- > 0))) {
+        chunk = await this.#read(partition, { startOffset: position, endOffset: limit }, nowMs)
+      }
+      if (chunk === null) {
+        count += limit - position - this.#dispatch.ledgers[partition]!.finishedEarlyCount(position, limit)
+        first ??= { firstOffset: position, firstAtMs: null }
+      } else {
+        count += chunk.count
+        isSelective ||= chunk.isSelective
+        if (chunk.count > 0) first ??= chunk
+        // The last one may be short, and polling would accumulate those.
+        if (chunk.endOffset < endOffset) chunks.push(chunk)
+      }
+      position = chunk?.endOffset ?? limit
+    }
+    cache.set(partition, isSelective ? chunks : [])
+    return { count, firstOffset: first?.firstOffset ?? endOffset, firstAtMs: first?.firstAtMs ?? null }
+  }
+
+  /** Null if the partition's leader has nothing there yet. */
+  async #read(partition: number, { startOffset, endOffset }: OffsetRange, nowMs: number): Promise<Chunk | null> {
+    const { policy, ledgers } = this.#dispatch
+    const read = await this.#reader.readFrom(partition, startOffset, Math.min(READ_COUNT_MAX, endOffset - startOffset))
+    if (read.nextOffset <= startOffset) return null
+    const jobs = read.jobs.filter(({ offset }) => offset < endOffset)
+    let validUntilMs = Number.POSITIVE_INFINITY
+    const counted = jobs.filter(({ offset, content }) => {
+      const options = policy.optionsOf(content)
+      const expiryMs = policy.expiryMs(content.timestampMs, options)
+      if (nowMs >= expiryMs || ledgers[partition]!.isFinishedEarly(offset) || !policy.accepts(content, options))
+        return false
+      validUntilMs = Math.min(validUntilMs, expiryMs)
+      return true
+    })
+    return {
+      startOffset,
+      endOffset: Math.min(endOffset, read.nextOffset),
+      count: counted.length,
+      firstOffset: counted[0]?.offset ?? endOffset,
+      firstAtMs: counted[0]?.content.timestampMs ?? null,
+      validUntilMs,
+      isSelective: counted.length < jobs.length || validUntilMs < Number.POSITIVE_INFINITY,
+    }
+  }
+}

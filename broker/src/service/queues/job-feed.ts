@@ -1,0 +1,207 @@
+/** Reads for a JobDispatch: new jobs ahead of the workers, the contents that it is missing, and the ends of the partitions. */
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
+import type { JobContent, JobPlace } from '../../coordinator/queues/queue-types.ts'
+import { type JobReader, READ_COUNT_MAX, type ReadJobs } from './job-reader.ts'
+
+export interface JobFeedOptions {
+  readonly dispatch: JobDispatch
+  readonly reader: JobReader
+  /** Called after the dispatch has received something. */
+  readonly onRead: () => void
+  readonly onTopicDeleted: (error: StratalogError) => void
+  /** Ends early when the queue closes. */
+  readonly pause: (ms: number) => Promise<void>
+  readonly isClosed: () => boolean
+  readonly warn: (error: unknown, text: string) => void
+}
+
+interface PartitionFeed {
+  /** The next offset to read. */
+  position: number
+  logStartOffset: number
+  /** The highest end that a response has reported; null before the first one. */
+  endOffset: number | null
+  /** A read that returns immediately is in flight. */
+  isReading: boolean
+  /** A read that waits for records is in flight. It does not return for offsets without a record, so the other kind may overlap it. */
+  isPolling: boolean
+}
+
+interface Contents {
+  readonly contents: ReadonlyMap<number, JobContent>
+  /** Offsets below it that have no content have no record. */
+  readonly endOffset: number
+}
+
+const POLL_MS = 25_000
+const RETRY_PAUSE_MS = 200
+
+export class JobFeed {
+  readonly #options: JobFeedOptions
+  readonly #partitions: PartitionFeed[] = []
+
+  constructor(options: JobFeedOptions) {
+    this.#options = options
+    for (const { nextOffset } of options.dispatch.ledgers) this.addPartition(nextOffset)
+  }
+
+  /** Whether jobs that are already in the log are being read. */
+  get isCatchingUp(): boolean {
+    return this.#partitions.some(({ isReading }) => isReading)
+  }
+
+  addPartition(position: number): void {
+    this.#partitions.push({ position, logStartOffset: 0, endOffset: null, isReading: false, isPolling: false })
+  }
+
+  /** Whether the partition may have records that were not read yet. */
+  isBehind(partition: number): boolean {
+    const { position, endOffset } = this.#partitions[partition]!
+    return endOffset === null || position < endOffset
+  }
+
+  /** Drops the jobs below `offset`. */
+  skipTo(partition: number, offset: number): void {
+    const feed = this.#partitions[partition]!
+    this.#options.dispatch.skipTo(partition, offset)
+    feed.position = Math.max(feed.position, offset)
+  }
+
+  /** A response has reported where the log of a partition starts. */
+  noteLogStart(partition: number, offset: number): void {
+    const feed = this.#partitions[partition]!
+    if (offset <= feed.logStartOffset) return
+    feed.logStartOffset = offset
+    feed.position = Math.max(feed.position, offset)
+    this.#options.dispatch.dropDeleted(partition, offset)
+  }
+
+  /** Reads new jobs of the partitions that have few in memory, unless that is in progress. */
+  readAhead(): void {
+    const behind: number[] = []
+    const current: number[] = []
+    for (const [partition, { isReading, isPolling }] of this.#partitions.entries()) {
+      if (isReading || !this.#options.dispatch.needsMore(partition)) continue
+      if (this.isBehind(partition)) behind.push(partition)
+      else if (!isPolling) current.push(partition)
+    }
+    if (behind.length > 0) void this.#read(behind, 'isReading')
+    if (current.length > 0) void this.#read(current, 'isPolling')
+  }
+
+  /** See DispatchEffects.confirmation. */
+  async confirm(ticket: number): Promise<void> {
+    const { dispatch, reader, onRead, pause, isClosed } = this.#options
+    while (!isClosed()) {
+      try {
+        for (const [partition, end] of (await reader.ends()).entries()) this.#noteEnd(partition, end)
+        dispatch.confirmOrder(ticket)
+        onRead()
+        return
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        this.#report(error)
+        await pause(RETRY_PAUSE_MS)
+      }
+    }
+  }
+
+  /** Reads the contents of open jobs. */
+  load(missing: readonly JobPlace[]): void {
+    const byPartition = new Map<number, number[]>()
+    for (const { partition, offset } of missing) {
+      if (!byPartition.has(partition)) byPartition.set(partition, [])
+      byPartition.get(partition)!.push(offset)
+    }
+    for (const [partition, offsets] of byPartition) void this.#load(partition, offsets)
+  }
+
+  /** Null when the log does not have the job any more; undefined when it cannot be read now. */
+  async contentAt({ partition, offset }: JobPlace): Promise<JobContent | null | undefined> {
+    const found = await this.#contentsFrom(partition, offset, 1)
+    return found === null ? undefined : (found.contents.get(offset) ?? null)
+  }
+
+  async #read(partitions: readonly number[], state: 'isReading' | 'isPolling'): Promise<void> {
+    const { reader, onRead, pause } = this.#options
+    for (const partition of partitions) this.#partitions[partition]![state] = true
+    const positions = this.#partitions.map(({ position }) => position)
+    const limits = { count: READ_COUNT_MAX, waitMs: state === 'isPolling' ? POLL_MS : 0 }
+    const responses = await reader.read(partitions, positions, limits)
+    const hasMoved = partitions.some((partition, i) => responses[i]!.nextOffset > positions[partition]!)
+    const failed = partitions.filter((partition, i) => {
+      const isAccepted = this.#accept(partition, positions[partition]!, responses[i]!)
+      // A new leader may not have reached the end that its predecessor reported.
+      const isStuck = responses[i]!.error === null && state === 'isReading' && !hasMoved && this.isBehind(partition)
+      return !isAccepted || isStuck
+    })
+    for (const partition of partitions) this.#partitions[partition]![state] = failed.includes(partition)
+    onRead()
+    if (failed.length === 0) return
+    await pause(RETRY_PAUSE_MS)
+    for (const partition of failed) this.#partitions[partition]![state] = false
+    onRead()
+  }
+
+  /** @param offset at which the read began; the position may have moved since. @returns whether reading may continue immediately. */
+  #accept(
+    partition: number,
+    offset: number,
+    { jobs, nextOffset, logStartOffset, visibleEnd, error }: ReadJobs,
+  ): boolean {
+    const feed = this.#partitions[partition]!
+    const isDeleted = error?.code === 'OFFSET_OUT_OF_RANGE' && logStartOffset > offset
+    if (error !== null && !isDeleted) {
+      this.#report(error)
+      return false
+    }
+    this.noteLogStart(partition, logStartOffset)
+    if (isDeleted) return true
+    const { position } = feed
+    this.#options.dispatch.addFresh(partition, position > offset ? jobs.filter((job) => job.offset >= position) : jobs)
+    feed.position = Math.max(position, nextOffset)
+    this.#noteEnd(partition, visibleEnd)
+    return true
+  }
+
+  #noteEnd(partition: number, endOffset: number): void {
+    const feed = this.#partitions[partition]!
+    feed.endOffset = Math.max(feed.endOffset ?? 0, endOffset)
+  }
+
+  #report(error: StratalogError): void {
+    const { onTopicDeleted, isClosed, warn } = this.#options
+    if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION' || error.code === 'UNKNOWN_TOPIC_ID') onTopicDeleted(error)
+    else if (!error.retriable && !isClosed()) warn(error, 'the jobs of a queue cannot be read')
+  }
+
+  async #load(partition: number, offsets: number[]): Promise<void> {
+    const { dispatch, onRead, pause, isClosed } = this.#options
+    offsets.sort((a, b) => a - b)
+    for (let next = 0; next < offsets.length && !isClosed(); ) {
+      const first = offsets[next]!
+      const last = offsets.slice(next, next + READ_COUNT_MAX).findLast((each) => each < first + READ_COUNT_MAX)!
+      const found = await this.#contentsFrom(partition, first, last - first + 1)
+      if (found === null) {
+        await pause(RETRY_PAUSE_MS)
+        continue
+      }
+      for (; next < offsets.length && offsets[next]! < found.endOffset; next++) {
+        const offset = offsets[next]!
+        dispatch.addMissing({ partition, offset }, found.contents.get(offset) ?? null)
+      }
+      onRead()
+    }
+  }
+
+  /** Null when they cannot be read now. */
+  async #contentsFrom(partition: number, offset: number, count: number): Promise<Contents | null> {
+    const { error, jobs, logStartOffset, nextOffset } = await this.#options.reader.readAt(partition, offset, count)
+    if (error?.code === 'OFFSET_OUT_OF_RANGE' && logStartOffset > offset) {
+      return { contents: new Map(), endOffset: logStartOffset }
+    }
+    if (error !== null || nextOffset <= offset) return null
+    return { contents: new Map(jobs.map((job) => [job.offset, job.content])), endOffset: nextOffset }
+  }
+}

@@ -1,0 +1,63 @@
+/** Requests for jobs that wait up to a given time. An empty response means that the queue had no job for the worker. */
+import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
+import type { Delivery } from '../../coordinator/queues/queue-types.ts'
+import type { Worker } from '../../coordinator/queues/waiting-workers.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { JobsWanted } from './queue-stats.ts'
+
+export interface WaitingQueue {
+  readonly dispatch: JobDispatch
+  readonly clock: Pick<Clock, 'schedule'>
+  /** Delivers what can be delivered. */
+  readonly run: () => void
+  /** Whether the queue has considered all jobs that are in the log. */
+  readonly hasLooked: () => boolean
+  readonly isClosed: () => boolean
+}
+
+/** A wait is extended by at most this much, in steps, until the queue has looked for jobs: one of 0 ms gets those that are there. */
+const LOOK_MS_MAX = 2000
+const LOOK_STEP_MS = 5
+/** The wait of a worker that is over its quota is extended likewise, because an empty response would report an empty queue. */
+const THROTTLED_MS_MAX = 30_000
+const THROTTLED_STEP_MS = 250
+
+/** @param respond is called once, during this call if there are jobs. @returns ends the wait. */
+export function waitForJobs(
+  { dispatch, clock, run, hasLooked, isClosed }: WaitingQueue,
+  worker: Worker,
+  { count, waitMs, partitions = null }: JobsWanted,
+  respond: (deliveries: readonly Delivery[]) => void,
+): () => void {
+  let hasResponded = false
+  let cancelTimer: (() => void) | null = null
+  const respondOnce = (deliveries: readonly Delivery[]): void => {
+    if (hasResponded) return
+    hasResponded = true
+    cancelTimer?.()
+    respond(deliveries)
+  }
+  const claim = dispatch.take(worker, count, respondOnce, partitions)
+  const end = (): void => {
+    if (hasResponded) return
+    const givesBack = dispatch.hasUnsent(claim)
+    dispatch.withdraw(claim)
+    respondOnce([])
+    if (givesBack) run()
+  }
+  const endAfter = (delayMs: number, extendedMs: number): void => {
+    cancelTimer = clock.schedule(delayMs, () => {
+      const isThrottled = worker.options.budget?.hasCapacity() === false
+      // Its capacity may have returned since jobs were last delivered.
+      if (worker.options.budget !== undefined) run()
+      if (hasResponded || isClosed()) end()
+      else if (dispatch.hasUnsent(claim)) endAfter(LOOK_STEP_MS, extendedMs)
+      else if (isThrottled && extendedMs < THROTTLED_MS_MAX) endAfter(THROTTLED_STEP_MS, extendedMs + THROTTLED_STEP_MS)
+      else if (hasLooked() || extendedMs >= LOOK_MS_MAX) end()
+      else endAfter(LOOK_STEP_MS, extendedMs + LOOK_STEP_MS)
+    })
+  }
+  run()
+  if (!hasResponded) endAfter(waitMs, 0)
+  return end
+}

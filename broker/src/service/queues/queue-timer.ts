@@ -1,0 +1,72 @@
+/**
+ * The time of a queue, and the timer for its next deadline.
+ *
+ * Locks do not run out while the broker's own event loop is blocked, because it cannot read their renewals then. Nor does `passTime` end them.
+ */
+import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
+import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
+
+const TICK_MS = 100
+/** A tick that is this late shows that the process was paused or blocked. */
+const STALL_MS = 200
+/** After a stall, workers have at most this long to renew the locks that would have expired. */
+const GRACE_MS = 1000
+const TIMER_MS_MAX = 24 * 3_600_000
+
+export class QueueTimer {
+  readonly #clock: Clock
+  readonly #time: MonotonicTime
+  readonly #dispatch: Pick<JobDispatch, 'postponeLocks' | 'nextDeadlineMs'>
+  readonly #onDue: () => void
+  readonly #stops: readonly ((() => void) | undefined)[]
+  #cancelTimer: (() => void) | null = null
+  #timerAtMs = Number.POSITIVE_INFINITY
+  #awakeMs: number
+
+  constructor(clock: Clock, dispatch: Pick<JobDispatch, 'postponeLocks' | 'nextDeadlineMs'>, onDue: () => void) {
+    this.#clock = clock
+    this.#time = new MonotonicTime(clock)
+    this.#dispatch = dispatch
+    this.#onDue = onDue
+    this.#awakeMs = this.#time.nowMs()
+    this.#stops = [clock.every(TICK_MS, () => this.nowMs()), clock.onTimePassed?.((ms) => this.#onTimePassed(ms))]
+  }
+
+  /** ms since 1970; never decreases. Postpones the locks first if the broker has stalled. */
+  nowMs(): number {
+    const nowMs = this.#time.nowMs()
+    const lateMs = nowMs - this.#awakeMs - TICK_MS
+    this.#awakeMs = nowMs
+    if (lateMs >= STALL_MS) this.#dispatch.postponeLocks(lateMs + TICK_MS, nowMs + GRACE_MS)
+    return nowMs
+  }
+
+  /** Makes sure that `onDue` is called by the next deadline of the dispatch. */
+  arm(): void {
+    const atMs = this.#dispatch.nextDeadlineMs ?? Number.POSITIVE_INFINITY
+    if (atMs >= this.#timerAtMs) return
+    this.#cancelTimer?.()
+    this.#timerAtMs = atMs
+    const delayMs = Math.min(TIMER_MS_MAX, Math.max(1, atMs - this.#time.nowMs()))
+    this.#cancelTimer = this.#clock.schedule(delayMs, () => this.#fire())
+  }
+
+  close(): void {
+    this.#cancelTimer?.()
+    for (const stop of this.#stops) stop?.()
+  }
+
+  #fire(): void {
+    this.#timerAtMs = Number.POSITIVE_INFINITY
+    this.#cancelTimer = null
+    this.#onDue()
+  }
+
+  #onTimePassed(ms: number): void {
+    this.#time.advance(ms)
+    this.#awakeMs += ms
+    this.#dispatch.postponeLocks(ms, Number.POSITIVE_INFINITY)
+    this.#cancelTimer?.()
+    this.#fire()
+  }
+}
