@@ -83,8 +83,8 @@ test('an open transaction is aborted and does not block readers', async () => {
   assert.equal(String(record?.value), 'committed')
 })
 
-test('a locked job is redelivered', async () => {
+test('a locked job is redelivered, and the attempt is counted', async () => {
   await using queue = createQueue<string>(broker, 'mails')
   const job = await completes(queue.take(), 'the redelivery')
-  assert.equal(job.value, 'crashes')
+  assert.deepEqual([job.value, job.attempt], ['crashes', 2])
 })

@@ -69,7 +69,7 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
   const flags = {
     'log.level': 'silent',
     'reflection.enabled': false,
-    ...(folder === undefined ? memorySettings(memoryBytesMax) : { 'data.dir': folder }),
+    ...(folder === undefined ? memorySettings(memoryBytesMax) : folderSettings(folder)),
     ...(port === undefined ? {} : { listen: `127.0.0.1:${checkedInteger('port', port, PORT)}` }),
     ...settings,
   }
@@ -81,6 +81,11 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
     },
     topics: checkInitialTopics(options.topics ?? []),
   }
+}
+
+/** A job that crashes its worker also crashes the broker, which must still count the attempt. */
+function folderSettings(folder: string): Readonly<Record<string, string | boolean>> {
+  return { 'data.dir': folder, 'queue.deliveries.durable': true }
 }
 
 function memorySettings(bytesMax: number): Readonly<Record<string, string | number>> {
