@@ -179,10 +179,7 @@ export class ClientServices {
   constructor(options: ClientServicesOptions) {
     const { settings, registry, cluster, clock, logger, onInvariantBroken } = options
     const nameError = errorNamer(logger, onInvariantBroken)
-    const isServing = (topic: string, partition: number): boolean => {
-      const found = registry.get(topic, partition)
-      return !isStratalogError(found) && found.isServing
-    }
+    const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
     const audit = new AuditLog(clock, logger)
     this.login = new LoginApi({ ...options, rules: settings.login, audit })
     this.consoleSessions = new ConsoleSessions({ ...options, login: this.login })
@@ -190,9 +187,6 @@ export class ClientServices {
     this.quotas = new Quotas(options)
     this.errors = new LeaderErrors(options)
     this.#errorDelay = new LeaderErrorDelay(this.errors, isServing, cluster, clock)
-    const assertStarted = (): void => {
-      if (!this.#hasStarted) throw new StratalogError('LEADER_NOT_AVAILABLE', 'this broker is still starting')
-    }
     const { errors, access, quotas } = this
     const shared = {
       ...options,
@@ -200,7 +194,7 @@ export class ClientServices {
       access,
       quotas,
       isServing,
-      assertStarted,
+      assertStarted: () => this.#assertStarted(),
       errors,
       errorDelay: this.#errorDelay,
     }
@@ -248,6 +242,10 @@ export class ClientServices {
     this.topicSettings = new TopicSettings(observed)
     this.partitionList = new PartitionList({ ...observed, cluster: this.cluster })
     this.history = new HistoryServices({ ...metadata, groups: this.groups.progress, statistics: this.statistics.own })
+  }
+
+  #assertStarted(): void {
+    if (!this.#hasStarted) throw new StratalogError('LEADER_NOT_AVAILABLE', 'this broker is still starting')
   }
 
   #openQueues(
@@ -319,4 +317,9 @@ export class ClientServices {
     this.transactions.close()
     this.history.close()
   }
+}
+
+function servesPartition(registry: ReplicaRegistry, topic: string, partition: number): boolean {
+  const found = registry.get(topic, partition)
+  return !isStratalogError(found) && found.isServing
 }

@@ -12,7 +12,7 @@ import type {
 } from '../../coordinator/queues/queue-types.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
-import type { QueueStats } from './queue.ts'
+import type { QueueStats } from './queue-stats.ts'
 
 export type { Delivery, JobResult } from '../../coordinator/queues/queue-types.ts'
 
