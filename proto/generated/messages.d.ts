@@ -24199,4 +24199,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: a26f413107d4cc8ebcfe1b063decc8821cc7ed35b5407939fce5558b5cfb8f5a
+// Seal: 91dcc7c5757164ff6f3cf00a6c0c9bb3ec972ab1e9d056ca2a853fc90de46bb1

@@ -32795,4 +32795,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: e2b5394382f3ad35a38c50422521baa52bea918b5bc920e3902515bc0b765c9a
+// Seal: 5276c81fd47cf01972cc5e7f2764a19df44aea37003680da5263deb7e61e0622

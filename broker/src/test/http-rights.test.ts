@@ -75,6 +75,7 @@ before(async () => {
   broker = await startTestBroker({ settings })
   await asAdmin('PUT', '/v1/users/alice', { password: 'a' })
   await asAdmin('POST', '/v1/topics', { name: TOPIC })
+  await asAdmin('POST', '/v1/queues/jobs', 'for the list of queues')
   using client = new WireClient(broker.bootstrap)
   const commit = { groupId: GROUP, memberEpoch: -1, offsets: [{ topic: TOPIC, partition: 0, offset: 0 }] }
   await client.call(GroupsService.findCoordinator, { groupId: GROUP }, ADMIN)

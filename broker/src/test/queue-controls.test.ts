@@ -89,6 +89,9 @@ test('the list, the metrics and the lag of the group count jobs in every state',
     'jobs{queue="states",group="states",state="taken"}': 1,
     'jobs{queue="states",group="states",state="delayed"}': 1,
     'dead_letters{queue="states"}': 1,
+    'outcomes_total{queue="states",group="states",outcome="completed"}': 1,
+    'outcomes_total{queue="states",group="states",outcome="retried"}': 1,
+    'outcomes_total{queue="states",group="states",outcome="dead_lettered"}': 1,
   })
   const { scheduledCount, deadCount, groups } = (await listed(queue))!
   assert.deepEqual([scheduledCount, deadCount, groups[0]!.oldestAtMs], [1, 1, oldest!.putAtMs])
@@ -98,6 +101,16 @@ test('the list, the metrics and the lag of the group count jobs in every state',
     const group = (await api().ask('listGroups')).groups.find((each) => each.group === queue)
     return group?.lagRecords === 4 && group.queues[0] === queue
   }, 'the lag in the list of groups')
+})
+
+test('a job that is removed before its turn leaves the backlog', TIMEOUT, async () => {
+  const queue = 'removed'
+  await put(queue, 'a', 'b')
+  const { id } = await api().ask('putJob', { queue })
+  assert.deepEqual(await counts(queue), { removed: [3, 0, 0] })
+  using client = new WireClient(running[0]!.bootstrap)
+  await client.call(QueueAdminService.removeJob, { queue, id })
+  assert.deepEqual(await counts(queue), { removed: [2, 0, 0] })
 })
 
 test('a waiting worker is a member of its group, and receives jobs as soon as it is resumed', TIMEOUT, async () => {
@@ -114,6 +127,31 @@ test('a waiting worker is a member of its group, and receives jobs as soon as it
   await client.call(QueueAdminService.alterQueue, { queue, paused: false })
   assert.equal((await taking).jobs.length, 1)
 })
+
+test(
+  'bound groups get their jobs from the start, and jobs are deleted without a worker of the own group',
+  TIMEOUT,
+  async () => {
+    const queue = 'orders'
+    await api().ask('alterQueue', { queue, group: 'eu' }, { bindings: [{ key: 'eu.#' }] })
+    await api().ask('alterQueue', { queue }, { bindings: [{ key: 'unused' }] })
+    // A bounded queue deletes finished jobs promptly.
+    await api().ask('changeTopicSettings', { topic: queue }, { set: { 'queue.max.records': '32' } })
+    await put(queue, 'us.1', 'eu.1', 'us.2', 'eu.2', 'us.3')
+    assert.deepEqual(await counts(queue), { eu: [2, 0, 0], orders: [0, 0, 0] })
+    const jobs = await take(queue, 'eu', 2)
+    assert.deepEqual(
+      jobs.map(({ key }) => key),
+      ['eu.1', 'eu.2'],
+    )
+    await api().ask('endJob', { queue, group: 'eu', job: jobs[0]!.job })
+    await waitFor(async () => {
+      const { partitions } = await api().ask('describeGroup', { group: queue })
+      return partitions[0]!.logStartOffset! > Number(jobs[0]!.id.split('@')[1])
+    }, 'the deletion of the finished jobs')
+    assert.deepEqual(await counts(queue), { eu: [0, 1, 0], orders: [0, 0, 0] })
+  },
+)
 
 test('deleting a group removes its controls and its progress, also from its open queue', TIMEOUT, async () => {
   const name = { queue: 'mail', group: 'audit' }

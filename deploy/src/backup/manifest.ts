@@ -225,7 +225,7 @@ export function effectiveConfig({ configs, inheritedConfigs }: BackupTopic, key:
 
 /** All jobs below it are done. */
 export function firstOpenOffset({ endOffset, openJobs }: BackupQueueProgress): number {
-  return openJobs[0]?.[0] ?? endOffset
+  return Math.min(openJobs[0]?.[0] ?? endOffset, endOffset)
 }
 
 /** The files that hold the partition as the cluster had it at the last run. */

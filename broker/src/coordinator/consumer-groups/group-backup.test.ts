@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { finishedEarly } from '../queues/stored-job.ts'
 import type { GroupStateEntry, QueueState } from './group-backup.ts'
 import { GroupShard } from './group-shard.ts'
 import { at, ok, refused, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
@@ -32,6 +33,13 @@ test('pages contain every entry once, although groups are added between them', (
   let addedCount = 0
   const paged = exportAll(shard, 1, () => void ok(shard.offsets.commit(`A${addedCount++}`, null, [at(1, 0, 1)], 0)))
   assert.deepEqual(paged, whole)
+})
+
+test('jobs that were removed before their turn stay removed', () => {
+  const { shard } = new ShardFixture([JOBS])
+  const state = { ...progress(10), openJobs: [...progress(10, [3]).openJobs, finishedEarly(2000)] }
+  ok(shard.backup.import('workers', state, 0))
+  assert.deepEqual(exportAll(shard), [{ groupId: 'workers', state }])
 })
 
 test('imported queue progress is exported unchanged, across pages of open jobs', () => {

@@ -4,6 +4,7 @@ import { featureRefusal } from '../../config/feature-levels.ts'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
+import { isFinishedEarly } from '../queues/stored-job.ts'
 import { changeControls } from './control-requests.ts'
 import type { Group } from './group.ts'
 import { bindingBytes, hasControls } from './group-controls.ts'
@@ -41,7 +42,7 @@ export interface QueueState {
   readonly topicId: string
   readonly partition: number
   readonly endOffset: number
-  /** Ascending, below `endOffset`. */
+  /** Ascending. Those from `endOffset` on mark jobs that were finished early: see stored-job.ts. */
   readonly openJobs: readonly OpenJob[]
 }
 
@@ -135,7 +136,9 @@ function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | 
       const { topicId, partition } = record
       const { endOffset } = record.value
       const paged = [...group.queues.get(topicId, partition)!.pages.values()].flat()
-      const openJobs = paged.filter(({ offset }) => offset < endOffset).sort((a, b) => a.offset - b.offset)
+      const openJobs = paged
+        .filter((job) => (isFinishedEarly(job) ? job.offset >= endOffset : job.offset < endOffset))
+        .sort((a, b) => a.offset - b.offset)
       return { kind: 'queue', topicId, partition, endOffset, openJobs }
     }
     case 'queue-controls':

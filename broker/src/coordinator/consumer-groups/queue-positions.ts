@@ -1,5 +1,6 @@
 /** The position of a group in the partitions of a queue, from which its backlog is computed. */
 import type { GroupControls } from '../queues/queue-types.ts'
+import { isFinishedEarly, restoredJob } from '../queues/stored-job.ts'
 import type { Group } from './group.ts'
 import type { QueueProgress } from './group-queues.ts'
 import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'
@@ -22,6 +23,8 @@ export interface QueuePosition {
   readonly controls: GroupControls
   /** By partition. */
   readonly partitions: readonly PartitionPosition[]
+  /** By partition: offsets of jobs that were removed or have expired before the group reached them. */
+  readonly finishedEarly: readonly ReadonlySet<number>[]
 }
 
 interface OpenJobState {
@@ -58,17 +61,20 @@ export function storedPositions({ groupId, queues }: Group, topics: TopicCatalog
   return [...new Set(queues.topicIds())].flatMap((topicId) => {
     const topic = topics.byId.get(topicId)
     if (topic === undefined) return []
-    const partitions = Array.from({ length: topic.partitionCount }, (_, partition) => {
-      return storedPosition(queues.get(topicId, partition), nowMs)
+    const progress = Array.from({ length: topic.partitionCount }, (_, partition) => queues.get(topicId, partition))
+    const partitions = progress.map((each) => storedPosition(each, nowMs))
+    const finishedEarly = progress.map((each) => {
+      return new Set(
+        [...(each?.pages.values() ?? [])].flatMap((jobs) => jobs.filter(isFinishedEarly).map(({ offset }) => offset)),
+      )
     })
-    return [{ groupId, topic, controls: queues.controls(topicId), partitions }]
+    return [{ groupId, topic, controls: queues.controls(topicId), partitions, finishedEarly }]
   })
 }
 
 function storedPosition(progress: QueueProgress | null, nowMs: number): PartitionPosition {
   if (progress === null || progress.endOffset === null) return START_POSITION
   const { endOffset, pages } = progress
-  const open = [...pages.values()].flat().filter(({ offset }) => offset < endOffset)
-  const states = open.map(({ offset, notBeforeMs }) => ({ offset, isTaken: false, deadlineMs: notBeforeMs }))
-  return partitionPosition(endOffset, states, nowMs)
+  const open = [...pages.values()].flat().filter((job) => job.offset < endOffset && !isFinishedEarly(job))
+  return partitionPosition(endOffset, open.map(restoredJob), nowMs)
 }

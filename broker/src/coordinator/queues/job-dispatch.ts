@@ -36,6 +36,7 @@ import type {
   JobResult,
   LoadedJob,
   Outcome,
+  OutcomeCounts,
   QueueRules,
   WorkerOptions,
 } from './queue-types.ts'
@@ -82,6 +83,8 @@ export class JobDispatch {
   readonly #selection: KeyedSelection | null
   readonly #unsent: UnsentDeliveries | null
   readonly #handout: JobHandout
+  #completedCount = 0
+  #deadLetteredCount = 0
 
   constructor(options: JobDispatchOptions) {
     const { rules, isBehind, mayExpire } = options
@@ -123,6 +126,14 @@ export class JobDispatch {
   /** Workers that wait for jobs. */
   get waitingCount(): number {
     return this.#handout.line.count
+  }
+
+  get outcomes(): OutcomeCounts {
+    return {
+      completed: this.#completedCount,
+      retried: this.#transitions.retriedCount,
+      deadLettered: this.#deadLetteredCount,
+    }
   }
 
   get takenCount(): number {
@@ -288,6 +299,7 @@ export class JobDispatch {
   }
 
   #apply(taken: KnownJob, outcome: Exclude<Outcome, { kind: 'stage' }>, nowMs: number): void {
+    if (outcome.kind === 'done') this.#completedCount++
     if (outcome.kind === 'done') this.#transitions.finish(taken)
     else if (outcome.kind === 'fail') this.#transitions.condemn(taken, outcome.reason, outcome.error)
     else if (outcome.kind === 'give-back') this.#transitions.giveBack(taken)
@@ -304,6 +316,7 @@ export class JobDispatch {
   /** The transaction before `raisedEpoch` has ended, and those before that one are aborted. */
   endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
     for (const { known, isDone, postponed } of this.staged.end(producerId, raisedEpoch, outcome)) {
+      if (isDone) this.#completedCount++
       if (isDone) this.#transitions.finish(known)
       else if (postponed !== null) postponed()
       else if (!known.job.isTaken) this.#open.ledgerOf(known).wait(known.job, 0)
@@ -312,6 +325,7 @@ export class JobDispatch {
 
   /** The dead letter of the job was written. */
   buried({ delivery }: DeadJob): void {
+    this.#deadLetteredCount++
     const known = this.#open.get(delivery)
     if (known === undefined) this.#backlog.buried(delivery)
     else this.#transitions.finish(known)

@@ -30,6 +30,8 @@ export interface JobTransitionsOptions {
 const LAST_ERROR_LENGTH_MAX = 1024
 
 export class JobTransitions {
+  /** See OutcomeCounts. */
+  retriedCount = 0
   readonly #options: JobTransitionsOptions
   /** By partition: jobs that are to be redelivered, before new ones, once they are saved. */
   readonly #heldCounts: number[] = []
@@ -85,6 +87,7 @@ export class JobTransitions {
       this.condemn(taken, error?.message || 'the job has used all its attempts', error)
       return
     }
+    this.retriedCount++
     taken.lastError = error?.message.slice(0, LAST_ERROR_LENGTH_MAX) || null
     this.#detach(taken)
     open.ledgerOf(taken).release(taken.job, notBeforeMs)
@@ -100,6 +103,7 @@ export class JobTransitions {
       this.condemn(taken, reason)
       return
     }
+    if (verdict.isCounted) this.retriedCount++
     if (verdict.isCounted) taken.lastError = reason
     this.#detach(taken)
     open.ledgerOf(taken).interrupt(taken.job, verdict.isCounted, verdict.crashCount)

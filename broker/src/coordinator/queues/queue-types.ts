@@ -125,6 +125,13 @@ export interface GroupControls {
   readonly bindings: readonly { readonly keyPattern: string; readonly headers: readonly RecordHeader[] }[]
 }
 
+export interface OutcomeCounts {
+  readonly completed: number
+  /** Failed or interrupted attempts that were not the last. */
+  readonly retried: number
+  readonly deadLettered: number
+}
+
 export const NO_CONTROLS: GroupControls = { isPaused: false, rateLimit: null, bindings: [] }
 
 /** `ready` includes jobs that wait for an earlier job of their key; `delayed` ones wait for their retry backoff. */

@@ -9,6 +9,7 @@ import type { StoredSettings } from '../../config/stored-settings.ts'
 import { type GroupStateEntry, type ImportedState, keyOf } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ID_CHARS_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
+import { isFinishedEarly } from '../../coordinator/queues/stored-job.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
@@ -198,7 +199,8 @@ function checkState(state: ImportedState): void {
       checkRange('end_offset', state.endOffset)
       let nextOffset = 0
       for (const { offset, notBeforeMs } of state.openJobs) {
-        checkRange('open_offsets', offset, state.endOffset - 1, nextOffset)
+        const offsetMax = isFinishedEarly({ notBeforeMs }) ? Number.MAX_SAFE_INTEGER : state.endOffset - 1
+        checkRange('open_offsets', offset, offsetMax, nextOffset)
         checkRange('not_before_ms', notBeforeMs)
         nextOffset = offset + 1
       }

@@ -119,6 +119,12 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_queue_oldest_job_seconds: gauge('Age of its oldest unfinished job; 0 without any.', 'queue', 'group'),
     stratalog_queue_workers: gauge('Its open worker streams and waiting requests for jobs.', 'queue', 'group'),
     stratalog_queue_paused: gauge('1 while it is paused, else 0.', 'queue', 'group'),
+    stratalog_queue_outcomes_total: counter(
+      'Jobs that it has completed or dead-lettered, and attempts that are retried. Restarts at 0 when the queue has been idle for a minute.',
+      'queue',
+      'group',
+      'outcome',
+    ),
     stratalog_queue_dead_letters: gauge('Dead letters that were neither redriven nor removed.', 'queue'),
   },
 }

@@ -28,6 +28,11 @@ a broker by another name than clients do, add it to \`http.origins\` (\`http://N
 
 **Bounded.** The number of series does not depend on the number of topics and groups. The \`metrics.topics.max\` topics with the most traffic, and
 the \`metrics.groups.max\` groups that are furthest behind, have values of their own. The label \`(other)\` stands for the rest.
+The same limit applies to the queue groups with the oldest jobs, and to the queues with the most dead letters.
+
+**Queues.** The coordinator of a group reports its queues, with or without workers. The group with the queue's name is reported before its first worker
+connects. Counts are exact for the next 1,000 jobs of each partition; beyond them every offset counts as a job, including transaction markers. Expired jobs
+count until they are dead-lettered. Counts are omitted while a partition has no leader. Queue groups have no \`stratalog_group_lag_records\`.
 
 **Cost.** Values are gathered when somebody asks, at most once a second; those of partitions and topics less often with thousands of partitions,
 where it would take more than half a percent of the broker's time. A broker that nobody asks keeps only a few counters.
@@ -37,6 +42,7 @@ where it would take more than half a percent of the broker's time. A broker that
 | records written per second, by topic | \`sum by (topic) (rate(stratalog_topic_records_in_total[5m]))\` |
 | how long producers wait, 99 of 100 | \`histogram_quantile(0.99, sum by (le) (rate(stratalog_produce_duration_seconds_bucket[5m])))\` |
 | groups that are more than a minute behind | \`max by (group, topic) (stratalog_group_lag_seconds) > 60\` |
+| the backlog of each queue | \`max by (queue, group) (stratalog_queue_jobs{state="ready"})\` |
 | errors that clients get | \`sum by (operation, code) (rate(stratalog_request_errors_total[5m])) > 0\` |
 
 This page is generated: \`UPDATE=1\` with the tests of \`broker/src/service/metrics\` rewrites it.

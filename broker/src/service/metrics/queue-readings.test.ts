@@ -9,8 +9,15 @@ function backlog(queue: string, ready: number, oldestAtMs: number | null): Backl
 }
 
 function seriesOf(backlogs: readonly Backlog[], pairsMax: number): string[] {
-  return [...queueReadings(backlogs, pairsMax, 10_000)]
-    .filter(({ labels }) => (labels['state'] ?? 'ready') === 'ready')
+  const outcomes = { completed: 0, retried: 0, deadLettered: 0 }
+  return [
+    ...queueReadings(
+      backlogs.map((each) => ({ ...each, outcomes })),
+      pairsMax,
+      10_000,
+    ),
+  ]
+    .filter(({ labels }) => (labels['state'] ?? labels['outcome'] ?? 'ready') === 'ready')
     .map(({ name, labels, value }) => `${name.replace('stratalog_queue_', '')} ${labels['queue']} ${value}`)
 }
 

@@ -1,18 +1,30 @@
 /** The queue groups that this broker reports. Those with the oldest jobs have series of their own, the others are summed up. */
 import { DEAD_SUFFIX } from '@stratalog/proto'
-import { type Backlog, type JobCounts, oldestAgeMs, totalCounts, unfinishedCount } from '../queues/backlog.ts'
+import {
+  type Backlog,
+  type DetailedBacklog,
+  type JobCounts,
+  oldestAgeMs,
+  totalCounts,
+  unfinishedCount,
+} from '../queues/backlog.ts'
 import { isDeadLetterQueue } from '../queues/dead-letters.ts'
 import { type Reading, reading } from './reading.ts'
 import { REST } from './topic-counters.ts'
 
+type Measured = Backlog & Pick<DetailedBacklog, 'outcomes'>
+
 const STATES = ['ready', 'taken', 'delayed'] as const
 
 /** @param pairsMax pairs of queue and group with series of their own, and likewise queues with a series for their dead letters. */
-export function* queueReadings(backlogs: readonly Backlog[], pairsMax: number, nowMs: number): Generator<Reading> {
+export function* queueReadings(backlogs: readonly Measured[], pairsMax: number, nowMs: number): Generator<Reading> {
   const isDeadLetters = ({ queue, groupId }: Backlog): boolean => isDeadLetterQueue(queue) && groupId === queue
   const oldestOf = ({ counts }: Backlog): number => counts?.oldestAtMs ?? Number.MAX_SAFE_INTEGER
   const groups = backlogs.filter((each) => !isDeadLetters(each)).sort((a, b) => oldestOf(a) - oldestOf(b))
-  for (const each of groups.slice(0, pairsMax)) yield* groupReadings(each.queue, each.groupId, [each], nowMs)
+  for (const each of groups.slice(0, pairsMax)) {
+    yield* groupReadings(each.queue, each.groupId, [each], nowMs)
+    yield* outcomeReadings(each)
+  }
   if (groups.length > pairsMax) yield* groupReadings(REST, REST, groups.slice(pairsMax), nowMs)
   yield* deadLetterReadings(backlogs.filter(isDeadLetters), pairsMax)
 }
@@ -28,6 +40,13 @@ function* groupReadings(queue: string, group: string, backlogs: readonly Backlog
   for (const state of STATES) yield reading('stratalog_queue_jobs', total[state], { queue, group, state })
   const ageMs = oldestAgeMs(total, nowMs)
   if (ageMs !== null) yield reading('stratalog_queue_oldest_job_seconds', ageMs / 1000, labels)
+}
+
+/** Not summed up for other groups, because a sum over a changing set is no counter. */
+function* outcomeReadings({ queue, groupId: group, outcomes }: Measured): Generator<Reading> {
+  const counts = { completed: outcomes.completed, retried: outcomes.retried, dead_lettered: outcomes.deadLettered }
+  for (const [outcome, count] of Object.entries(counts))
+    yield reading('stratalog_queue_outcomes_total', count, { queue, group, outcome })
 }
 
 function* deadLetterReadings(backlogs: readonly Backlog[], queuesMax: number): Generator<Reading> {

@@ -4,10 +4,10 @@
  */
 import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
 import type { PartitionPosition, QueuePosition } from '../../coordinator/consumer-groups/queue-positions.ts'
-import { type Backlog, type DetailedBacklog, type PartitionBacklog, totalCounts } from './backlog.ts'
+import { type DetailedBacklog, type PartitionBacklog, totalCounts } from './backlog.ts'
 import type { FreshCount, FreshJobs, FreshRange } from './fresh-jobs.ts'
 
-export type GroupOnQueue = QueuePosition & Pick<Backlog, 'workerCount' | 'waitingWorkerCount'>
+export type GroupOnQueue = QueuePosition & Pick<DetailedBacklog, 'workerCount' | 'waitingWorkerCount' | 'outcomes'>
 
 export interface BacklogReaderOptions {
   readonly positions: Pick<LogPositions, 'ask'>
@@ -27,31 +27,44 @@ export async function readBacklogs(
       return { topicId: group.topic.topicId, partition, offset: position.firstOpenOffset, timestampMs: null }
     }),
   )
-  const ranges = cells.map(({ group: { groupId, topic, controls }, partition, position }, i): FreshRange => {
+  const ranges = cells.map(({ group, partition, position }, i): FreshRange => {
     const { logStartOffset = 0, visibleEnd = 0 } = logs[i] ?? {}
-    const startOffset = Math.max(position.nextOffset, logStartOffset)
-    return { groupId, topic, partition, bindings: controls.bindings, startOffset, endOffset: visibleEnd }
+    return {
+      groupId: group.groupId,
+      topic: group.topic,
+      partition,
+      bindings: group.controls.bindings,
+      finishedEarly: group.finishedEarly[partition]!,
+      startOffset: Math.max(position.nextOffset, logStartOffset),
+      endOffset: visibleEnd,
+    }
   })
   const fresh = await freshJobs.count(ranges)
   let next = 0
-  return groups.map(({ groupId, topic, controls, partitions: byPartition, workerCount, waitingWorkerCount }) => {
-    const partitions = byPartition.map((position) => {
+  return groups.map((group) => {
+    const partitions = group.partitions.map((position) => {
       const i = next++
       const log = logs[i] ?? null
       return log === null ? null : partitionBacklog(position, log, fresh[i]!)
     })
-    const known = partitions.filter((each) => each !== null)
-    return {
-      queue: topic.name,
-      topicId: topic.topicId,
-      groupId,
-      isPaused: controls.isPaused,
-      workerCount,
-      waitingWorkerCount,
-      counts: known.length < partitions.length ? null : totalCounts(known),
-      partitions,
-    }
+    return groupBacklog(group, partitions)
   })
+}
+
+function groupBacklog(group: GroupOnQueue, partitions: DetailedBacklog['partitions']): DetailedBacklog {
+  const { groupId, topic, controls, workerCount, waitingWorkerCount, outcomes } = group
+  const known = partitions.filter((each) => each !== null)
+  return {
+    queue: topic.name,
+    topicId: topic.topicId,
+    groupId,
+    isPaused: controls.isPaused,
+    workerCount,
+    waitingWorkerCount,
+    outcomes,
+    counts: known.length < partitions.length ? null : totalCounts(known),
+    partitions,
+  }
 }
 
 function partitionBacklog(position: PartitionPosition, log: LogPosition, fresh: FreshCount): PartitionBacklog {

@@ -1,4 +1,5 @@
 /** The backlog of a group on a queue: its unfinished jobs, for operators. */
+import type { OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
 
 export interface JobCounts {
   /** Waiting for a worker, or for an earlier job of their key. */
@@ -33,6 +34,8 @@ export interface PartitionBacklog extends JobCounts {
 
 export interface DetailedBacklog extends Backlog {
   readonly topicId: string
+  /** Since the queue was opened on this broker. */
+  readonly outcomes: OutcomeCounts
   /** By partition; null where the leader is unavailable. */
   readonly partitions: readonly (PartitionBacklog | null)[]
 }

@@ -5,11 +5,13 @@
  * The first records are read, and each offset beyond them counts as a job. A scan is reused until the group moves, so a queue that is empty or
  * stalled costs no read.
  */
-import { isStratalogError, JOB_HEADERS } from '@stratalog/proto'
+import { isStratalogError } from '@stratalog/proto'
 import { compileBindings } from '../../coordinator/queues/bindings.ts'
+import { optionsOf } from '../../coordinator/queues/job-options.ts'
 import type { GroupControls, JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
+import { isDeadLetterQueue } from './dead-letters.ts'
 import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
 
 export interface FreshRange {
@@ -17,6 +19,8 @@ export interface FreshRange {
   readonly topic: QueueTopic
   readonly partition: number
   readonly bindings: GroupControls['bindings']
+  /** Offsets that do not count. */
+  readonly finishedEarly: ReadonlySet<number>
   readonly startOffset: number
   readonly endOffset: number
 }
@@ -33,6 +37,7 @@ export interface FreshCount {
 interface Scan {
   readonly startOffset: number
   readonly bindings: GroupControls['bindings']
+  readonly finishedEarlyCount: number
   /** Monotonic time of its last read. */
   readAtMs: number
   usedAtMs: number
@@ -71,7 +76,9 @@ export class FreshJobs {
     const pending = scans.filter(needsRead).sort((a, b) => a.scan.readAtMs - b.scan.readAtMs)
     if (pending.length > 0) await this.#readAll(pending)
     return scans.map(({ range, scan: { jobCount, endOffset, first, startsWithForeignJob } }) => {
-      return { count: jobCount + Math.max(0, range.endOffset - endOffset), first, startsWithForeignJob }
+      let unreadCount = Math.max(0, range.endOffset - endOffset)
+      for (const offset of range.finishedEarly) if (offset >= endOffset && offset < range.endOffset) unreadCount--
+      return { count: jobCount + unreadCount, first, startsWithForeignJob }
     })
   }
 
@@ -81,14 +88,16 @@ export class FreshJobs {
     for (const [key, { usedAtMs }] of this.#scans) if (nowMs - usedAtMs > UNUSED_MS_MAX) this.#scans.delete(key)
   }
 
-  #scanOf({ groupId, topic, partition, bindings, startOffset }: FreshRange): Scan {
+  #scanOf({ groupId, topic, partition, bindings, finishedEarly, startOffset }: FreshRange): Scan {
     const key = `${topic.topicId}/${partition}/${groupId}`
     const usedAtMs = this.#options.clock.monotonicMs()
     const former = this.#scans.get(key)
-    if (former?.startOffset === startOffset && former.bindings === bindings) return Object.assign(former, { usedAtMs })
+    const isSame = former?.startOffset === startOffset && former.bindings === bindings
+    if (isSame && former.finishedEarlyCount === finishedEarly.size) return Object.assign(former, { usedAtMs })
     const scan = {
       startOffset,
       bindings,
+      finishedEarlyCount: finishedEarly.size,
       readAtMs: former?.readAtMs ?? 0,
       usedAtMs,
       endOffset: startOffset,
@@ -118,7 +127,7 @@ export class FreshJobs {
   /** @returns whether the scan has advanced. */
   async #read({ range, scan }: RangeScan, signal: AbortSignal): Promise<boolean> {
     const { read, clock } = this.#options
-    const { groupId, topic, partition, bindings } = range
+    const { topic, partition, finishedEarly } = range
     const fromOffset = scan.endOffset
     const positions = new Array<number>(topic.partitionCount).fill(fromOffset)
     scan.readAtMs = clock.monotonicMs()
@@ -131,10 +140,10 @@ export class FreshJobs {
     // A concurrent call has counted these jobs.
     if (scan.endOffset !== fromOffset) return true
     if (result === undefined || result.error !== null || result.nextOffset <= fromOffset) return false
-    const isBound = compileBindings(bindings)
+    const isForGroup = matcherOf(range)
     for (const { offset, content } of result.jobs) {
-      if (offset < fromOffset) continue
-      if (isForGroup(content, groupId, isBound)) {
+      if (offset < fromOffset || finishedEarly.has(offset)) continue
+      if (isForGroup(content)) {
         scan.jobCount++
         scan.first ??= { offset, timestampMs: content.timestampMs }
       } else if (scan.first === null) scan.startsWithForeignJob = true
@@ -154,7 +163,12 @@ function needsRead({ range, scan }: RangeScan): boolean {
   return scan.endOffset < range.endOffset && (scan.jobCount < JOB_COUNT_MAX || range.bindings.length > 0)
 }
 
-function isForGroup(content: JobContent, groupId: string, isBound: (content: JobContent) => boolean): boolean {
-  const only = content.headers.find(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString()
-  return only === undefined ? isBound(content) : only === groupId
+/** As JobPolicy.accepts. Dead letters keep the headers of their jobs, which do not apply to them. */
+function matcherOf({ groupId, topic, bindings }: FreshRange): (content: JobContent) => boolean {
+  const isBound = compileBindings(bindings)
+  if (isDeadLetterQueue(topic.name)) return isBound
+  return (content) => {
+    const onlyGroup = optionsOf(content)?.onlyGroup ?? null
+    return onlyGroup === null ? isBound(content) : onlyGroup === groupId
+  }
 }

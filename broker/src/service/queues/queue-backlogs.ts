@@ -9,7 +9,7 @@ import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import { START_POSITION } from '../../coordinator/consumer-groups/queue-positions.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
-import { NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
+import { NO_CONTROLS, type OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
@@ -37,6 +37,8 @@ export interface QueueBacklogsOptions extends BacklogReaderOptions {
   readonly clock: Clock
 }
 
+const NO_OUTCOMES: OutcomeCounts = { completed: 0, retried: 0, deadLettered: 0 }
+
 export class QueueBacklogs {
   readonly #options: QueueBacklogsOptions
   #latest: readonly DetailedBacklog[] = []
@@ -50,7 +52,9 @@ export class QueueBacklogs {
   constructor(options: QueueBacklogsOptions) {
     const { requests, coordinator, clock } = options
     this.#options = options
-    requests.serve(QUEUE_BACKLOGS, async () => (await this.own()).map(({ partitions: _, ...backlog }) => backlog))
+    requests.serve(QUEUE_BACKLOGS, async () =>
+      (await this.own()).map(({ partitions: _, outcomes: __, ...backlog }) => backlog),
+    )
     requests.serve(WORKED_TOPICS, () => {
       const positions = [...coordinator.actives()].flatMap((active) => active.queuePositions(null, clock.nowMs()))
       return [...new Set(positions.map(({ topic }) => topic.name))]
@@ -109,6 +113,7 @@ export class QueueBacklogs {
         ...stored,
         partitions: stored.partitions.map((position, partition) => live?.partitions[partition] ?? position),
         workerCount: memberCount > 0 ? members : (live?.workerCount ?? 0),
+        outcomes: live?.outcomes ?? NO_OUTCOMES,
         waitingWorkerCount: live?.waitingWorkerCount ?? 0,
       }
     })
@@ -162,6 +167,8 @@ function atStart({ name, topicId, partitions }: TopicImage): GroupOnQueue {
     topic: { name, topicId, partitionCount: partitions.length, racks: null },
     controls: NO_CONTROLS,
     partitions: partitions.map(() => START_POSITION),
+    finishedEarly: partitions.map(() => new Set()),
+    outcomes: NO_OUTCOMES,
     workerCount: 0,
     waitingWorkerCount: 0,
   }

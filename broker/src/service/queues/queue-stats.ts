@@ -1,4 +1,13 @@
 /** What a queue is asked for, and what it says of itself. */
+import type { PartitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
+import type { OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
+
+export interface QueueSnapshot {
+  readonly partitions: readonly PartitionPosition[]
+  readonly workerCount: number
+  readonly waitingWorkerCount: number
+  readonly outcomes: OutcomeCounts
+}
 
 export interface QueueStats {
   readonly ready: number

@@ -14,7 +14,7 @@ import { setMaxListeners } from 'node:events'
 import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
-import { type PartitionPosition, partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
+import { partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type {
@@ -38,7 +38,7 @@ import { JobListing } from './job-listing.ts'
 import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
 import { type WaitingQueue, waitForJobs } from './job-waits.ts'
 import { QueueSaves } from './queue-saves.ts'
-import type { JobsWanted, PartitionProgress, QueueStats } from './queue-stats.ts'
+import type { JobsWanted, PartitionProgress, QueueSnapshot, QueueStats } from './queue-stats.ts'
 import { QueueTimer } from './queue-timer.ts'
 import { QueueView } from './queue-view.ts'
 
@@ -297,12 +297,13 @@ export class Queue {
   }
 
   /** For backlogs. Does no I/O. */
-  snapshot(): { partitions: readonly PartitionPosition[]; workerCount: number; waitingWorkerCount: number } {
+  snapshot(): QueueSnapshot {
     const nowMs = this.#timer.nowMs()
     const partitions = this.#dispatch.ledgers.map((ledger) =>
       partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs),
     )
-    return { partitions, workerCount: this.#workers.size, waitingWorkerCount: this.#dispatch.waitingCount }
+    const { waitingCount: waitingWorkerCount, outcomes } = this.#dispatch
+    return { partitions, workerCount: this.#workers.size, waitingWorkerCount, outcomes }
   }
 
   /** By partition: everything below is done. */

@@ -124,11 +124,9 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   ...Object.fromEntries(['listJobs', 'getJob', 'removeJob'].map((id) => [id, { query: WORKERS, needs: WORKS }])),
   purgeQueue: { query: WORKERS, needs: [need(29, 'delete topic'), ...WORKS] },
   ...Object.fromEntries(
-    ['endJob', 'retryJob', 'failJob', 'extendJob', 'reportProgress'].map((id) => [
-      id,
-      { query: WORKERS, needs: WORKS },
-    ]),
+    ['endJob', 'retryJob', 'failJob', 'extendJob'].map((id) => [id, { query: WORKERS, needs: WORKS }]),
   ),
+  reportProgress: { query: WORKERS, body: {}, needs: WORKS },
   redriveJobs: { body: {}, needs: [need(29, 'write topic'), ...WORKS] },
   movePartition: { body: { replicas: [1] } },
   deleteRecords: { query: 'before=0' },

@@ -23,6 +23,8 @@ import { GROUP, type GrpcTarget, type KafkaTarget, NEW_TOPIC, type RightName, TO
 
 const ADMIN: Principal = { kind: 'User', name: 'admin' }
 const ALICE: Principal = { kind: 'User', name: 'alice' }
+/** For the list of queues. */
+const QUEUE = 'jobs'
 const BYTES = 2 ** 30
 
 type AnyMethod = RpcMethod<never, unknown, never, unknown>
@@ -103,6 +105,7 @@ export class RightsCluster implements KafkaTarget, GrpcTarget {
     const { controller, clients } = this.core
     if (controller.image.topicsByName.has(NEW_TOPIC)) await controller.deleteTopic(NEW_TOPIC)
     if (!controller.image.topicsByName.has(TOPIC)) await this.core.createTopic(TOPIC)
+    if (!controller.image.topicsByName.has(QUEUE)) await this.core.createTopic(QUEUE, 1, { 'queue.attempts': '5' })
     await clients.groups.findCoordinator(contextOf(ADMIN), GROUP)
     const partitions = [{ partitionIndex: 0, committedOffset: 0 }]
     const commit = { groupId: GROUP, topics: [{ name: TOPIC, partitions }] }

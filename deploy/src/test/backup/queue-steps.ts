@@ -65,6 +65,10 @@ export async function changeQueue(history: History): Promise<void> {
     await client.call(QueuesService.purgeQueue, { queue, group })
     return
   }
+  if (history.chance(0.4)) {
+    const last = (await client.call(QueuesService.peekJobs, { queue, group, count: 1000 })).jobs.at(-1)?.delivery
+    if (last) await client.call(QueueAdminService.removeJob, { queue, group, id: `${last.partition}@${last.offset}` })
+  }
   const outcomes = [{ done: true }, { done: true }, { retry: { delayMs: 20 * HOUR_MS } }, null]
   await work(history, queue, group, () => history.pick(outcomes))
 }
