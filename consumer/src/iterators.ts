@@ -1,5 +1,6 @@
 /** The iterators over a subscription or one of its partitions: record by record, and batch by batch. */
 import { tracingChannel } from 'node:diagnostics_channel'
+import { isTraced } from '@stratalog/client'
 import { batchOf, ConsumerBatch } from './consumer-batch.ts'
 import { ConsumerRecord } from './consumer-record.ts'
 import type { Delivery, PartitionCursor } from './delivery.ts'
@@ -19,7 +20,7 @@ class BatchTracer<K, V> {
   #trace: BatchTrace | null = null
 
   follow(next: Promise<IteratorResult<ConsumerBatch<K, V>, undefined>>): typeof next {
-    if (!BATCH_CHANNEL.hasSubscribers) return next
+    if (!isTraced(BATCH_CHANNEL)) return next
     return next.then((result) => {
       if (result.done !== true) this.#begin({ batch: result.value })
       return result

@@ -6,6 +6,7 @@
  * after the acknowledgement, `error` after a failure. Nothing is made or called without subscribers.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
+import { isTraced } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
 import { BulkSend } from './delivery.ts'
 import type { ProducerRecord, RecordHeaders } from './record.ts'
@@ -24,7 +25,7 @@ export interface SendTrace {
 const CHANNEL = tracingChannel<unknown, SendTrace>('stratalog:producer:send')
 
 export function isSendTraced(): boolean {
-  return CHANNEL.hasSubscribers
+  return isTraced(CHANNEL)
 }
 
 export function traceSend<K, V, Result>(

@@ -3,6 +3,7 @@
  * call of a handler. A header such as `traceparent` that a subscriber adds to the first is visible in the second.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
+import { isTraced } from '@stratalog/client'
 import { isSendTraced, type ProducerRecord, TracedRecord } from '@stratalog/producer'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
 import type { Job } from './job.ts'
@@ -49,7 +50,7 @@ export async function tracePut<Result>(
 }
 
 export function isHandlerTraced(): boolean {
-  return PROCESS.hasSubscribers
+  return isTraced(PROCESS)
 }
 
 /** Runs the handler within the stores that subscribers have bound. */

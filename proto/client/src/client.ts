@@ -31,6 +31,7 @@ import type { Purpose } from './connection.ts'
 import { ConnectionPool } from './connection-pool.ts'
 import { connectData, DataConnection, type DataHandlers } from './data-connection.ts'
 import { GroupCaller } from './group-call.ts'
+import { isTraced } from './is-traced.ts'
 import { type DescribeOptions, type MetadataAnswer, MetadataCache } from './metadata-cache.ts'
 import { Notices } from './notices.ts'
 import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } from './options.ts'
@@ -163,7 +164,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     } catch (error) {
       return Promise.reject(error)
     }
-    if (!CALL_TRACING.hasSubscribers) return this.#call(method, request, options)
+    if (!isTraced(CALL_TRACING)) return this.#call(method, request, options)
     return CALL_TRACING.tracePromise(() => this.#call(method, request, options), { path: method.path, request })
   }
 

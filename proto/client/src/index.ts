@@ -82,6 +82,7 @@ export type {
   TransactionId,
 } from './group-types.ts'
 export { tuneHeapForPayloads } from './heap-tuning.ts'
+export { isTraced } from './is-traced.ts'
 export type { CallChannel, LocalTransport } from './local-transport.ts'
 export { type Logger, type LogMethod, SILENT_LOGGER } from './logger.ts'
 export type { Credentials, CredentialsProvider, PasswordLogin, TokenLogin } from './login.ts'

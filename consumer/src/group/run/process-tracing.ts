@@ -4,6 +4,7 @@
  * span.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
+import { isTraced } from '@stratalog/client'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import type { HandlerContext, RecordHandler } from './run-options.ts'
 
@@ -24,7 +25,7 @@ export function callHandler<K, V>(
   context: HandlerContext,
   group: string,
 ): void | Promise<void> {
-  if (!CHANNEL.hasSubscribers) return handler(record, context)
+  if (!isTraced(CHANNEL)) return handler(record, context)
   const trace = { group, record, attempt: context.attempt }
   return CHANNEL.tracePromise(async () => await handler(record, context), trace)
 }
