@@ -3,15 +3,16 @@
  *
  * A queue waits for handlers, streams, calls and a producer. One probe tells for all of them whether the cluster responds.
  */
-import { type Client, ClosingTime } from '@stratalog/client'
-import { isStratalogError } from '@stratalog/proto'
+import { ClosingTime } from '@stratalog/client'
 import { Milestone } from '../change-signal.ts'
+
+/** Resolves if the cluster responds. */
+export type Probe = (signal: AbortSignal) => Promise<unknown>
 
 const PROBE_MS = 250
 
 export class CloseDeadline {
-  readonly #client: Client
-  readonly #group: string
+  readonly #probe: Probe
   readonly #over = new Milestone()
   readonly #ending = new AbortController()
   readonly #time: ClosingTime
@@ -21,11 +22,10 @@ export class CloseDeadline {
   #silentTicks = 0
 
   /** @param timeoutMs undefined = 30 s while the cluster responds, 3 s while it does not. */
-  constructor(client: Client, group: string, timeoutMs: number | undefined) {
-    this.#client = client
-    this.#group = group
+  constructor(timeoutMs: number | undefined, probe: Probe) {
+    this.#probe = probe
     this.#time = new ClosingTime(timeoutMs, { silentMs: () => this.#silentTicks * PROBE_MS, onOver: this.#over.finish })
-    if (timeoutMs === undefined) this.#timer = setInterval(() => void this.#probe(), PROBE_MS)
+    if (timeoutMs === undefined) this.#timer = setInterval(() => void this.#tick(), PROBE_MS)
   }
 
   shorten(timeoutMs: number | undefined): void {
@@ -43,18 +43,12 @@ export class CloseDeadline {
     }
   }
 
-  async #probe(): Promise<void> {
+  async #tick(): Promise<void> {
     this.#silentTicks++
     if (this.#isProbing) return
     this.#isProbing = true
-    try {
-      await this.#client.groups.findCoordinator(this.#group, { signal: this.#ending.signal })
-      this.#silentTicks = 0
-    } catch (error) {
-      // A refusal is a response too: a user that only puts jobs may have no permission on the group.
-      if (isStratalogError(error, 'GROUP_AUTHORIZATION_FAILED')) this.#silentTicks = 0
-    } finally {
-      this.#isProbing = false
-    }
+    const [{ status }] = await Promise.allSettled([this.#probe(this.#ending.signal)])
+    if (status === 'fulfilled') this.#silentTicks = 0
+    this.#isProbing = false
   }
 }

@@ -68,8 +68,7 @@ async function send(
   const patienceMs = Math.min(client.options.requestTimeoutMs, RETRY_MS_MAX)
   const untilMs = performance.now() + PENDING_MS_MAX
   for (;;) {
-    const call = (): Promise<{ ids: string[]; pending?: boolean }> =>
-      client.call(QueuesService.delayJobs, request, { signal })
+    const call = () => client.call(QueuesService.delayJobs, request, { signal })
     const { ids, pending } = await retrying(patienceMs, signal, call, mayRetry)
     // Until a due job is in the log, a later put of its key would overtake it.
     if (!pending || !isIdempotent || performance.now() >= untilMs) return ids

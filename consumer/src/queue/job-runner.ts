@@ -6,7 +6,7 @@
 import { onAbort } from '@stratalog/client'
 import { type StratalogError, withResolvers } from '@stratalog/proto'
 import { ChangeSignal } from '../change-signal.ts'
-import { CloseDeadline } from './close-deadline.ts'
+import { CloseDeadline, type Probe } from './close-deadline.ts'
 import { Job, type JobOrigin } from './job.ts'
 import { type ExecutorContext, JobExecutor } from './job-executor.ts'
 import type { JobMessage } from './job-messages.ts'
@@ -19,6 +19,7 @@ export interface RunnerContext<T> extends ExecutorContext {
   /** Resolves when the queue exists. */
   readonly createQueue: (signal: AbortSignal) => Promise<void>
   readonly openStream: (handlers: Pick<WorkStreamOptions, 'onJobs' | 'onEnded'>) => JobOrigin<T>
+  readonly probe: Probe
   /** Limits the wait for results to be stored after the run's signal; undefined = the default. */
   readonly closeTimeoutMs: number | undefined
 }
@@ -65,10 +66,14 @@ export class JobRunner<T> {
 
   /** Resolves when the runner has stopped, or was aborted. */
   async run(): Promise<void> {
+    const { client } = this.#context
     const stopListening = onAbort(this.#options.signal, () => void this.#stopOnSignal())
     const checks = setInterval(() => this.#prefetch.giveBackIfStuck(), STUCK_MS).unref()
     try {
-      if (this.#stopping === null) this.#start().catch(this.#over.reject)
+      if (client.closed) throw client.closing.reason
+      if (this.#stopping === null) {
+        this.#start().catch((error: unknown) => (client.closed ? this.#over.resolve() : this.#over.reject(error)))
+      }
       await this.#over.promise
     } finally {
       this.abort()
@@ -114,10 +119,12 @@ export class JobRunner<T> {
 
   /** Handlers may take as long as they need, but an outage must not keep the run from ending. */
   async #stopOnSignal(): Promise<void> {
-    const { client, group, closeTimeoutMs } = this.#context
+    const { probe, closeTimeoutMs } = this.#context
     const stopped = this.stop()
     await this.#until(() => this.#runningCount === 0)
-    await new CloseDeadline(client, group, closeTimeoutMs).limit(Promise.race([stopped, this.#until(() => false)]))
+    await new CloseDeadline(closeTimeoutMs, probe).limit(
+      Promise.race([stopped, this.#over.promise.catch(() => undefined)]),
+    )
     this.abort()
   }
 

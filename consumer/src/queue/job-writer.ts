@@ -1,11 +1,11 @@
 /** Puts jobs, each by the route that its options require: the producer, the queue's coordinator, or a single produce request. */
-import { invalidOption, type Serialize, withAbort } from '@stratalog/client'
+import { invalidOption, type Serialize } from '@stratalog/client'
 import { createProducer, type Producer, SendBatchError } from '@stratalog/producer'
 import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
 import { delayJobs } from './delay-jobs.ts'
 import { idOf, serializeValue } from './job-messages.ts'
 import { type JobRecord, tracePut } from './job-tracing.ts'
-import { KeyOrder } from './key-order.ts'
+import { KeyOrder, whenStarted } from './key-order.ts'
 import { PRIORITIES, type PutOptions, type ResolvedPutOptions, resolvePutOptions } from './put-options.ts'
 import { putWhenRoom } from './put-when-room.ts'
 import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
@@ -39,7 +39,7 @@ export class JobWriter<T> {
     const { key, signal } = options
     const turn = key === null ? null : this.#order.enter(String(key), routeOf(options))
     try {
-      if (turn?.start) await withAbort(turn.start, signal)
+      if (turn?.start) await whenStarted(turn.start, signal)
       for (let attempt = 0; ; attempt++) {
         await this.#setup.ensure(this.#setupRequest(options, attempt > 0))
         this.#checkSupport(options)
@@ -64,7 +64,7 @@ export class JobWriter<T> {
     const deadlineMs = performance.now() + timeoutMs
     const earlier = put.key === null ? null : this.#order.ended(String(put.key))
     this.#calls.checkOpen()
-    if (earlier !== null) await withAbort(earlier, put.signal)
+    if (earlier !== null) await whenStarted(earlier, put.signal)
     return await tracePut([record], async ([traced]) => {
       for (let attempt = 0; ; attempt++) {
         const patienceMs = deadlineMs - performance.now()

@@ -4,6 +4,7 @@
  * The producer keeps the order of what it sends to one partition, so consecutive puts on such a route are in flight together. Any other
  * put starts when all earlier ones of its key have ended.
  */
+import { onAbort } from '@stratalog/client'
 import { Milestone } from '../change-signal.ts'
 
 /** Consecutive puts of a key that may be in flight together. */
@@ -51,4 +52,15 @@ export class KeyOrder {
     if (stage.start === null) finish()
     else void stage.start.then(finish)
   }
+}
+
+/** Unlike `withAbort` it takes the same number of microtasks with and without a signal, so the puts of a stage resume in order. */
+export function whenStarted(start: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const stopListening = onAbort(signal, reject)
+    void start.then(() => {
+      stopListening()
+      resolve()
+    })
+  })
 }

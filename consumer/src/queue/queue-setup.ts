@@ -173,7 +173,7 @@ export class QueueSetup {
     const { partitionCount = 0, order, priorities: declared } = this.#layout
     const asks = ({ request }: Waiter): boolean =>
       request.priorities === 'required' || (isNew && request.priorities === 'preferred')
-    const priorities = declared ?? [...served].some(asks)
+    const priorities = declared || [...served].some(asks)
     const request = { queue, partitionCount, byKey: order === 'key', priorities }
     const response = await client.call(QueuesService.createQueue, request, { signal })
     const topic = await this.lookUp(signal)

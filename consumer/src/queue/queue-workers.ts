@@ -1,4 +1,5 @@
 /** The workers of one queue object: a stream for each `run`, and one that all calls of `take` share. */
+import { isStratalogError, MetadataService } from '@stratalog/proto'
 import { GroupControls } from './group-controls.ts'
 import { Job, type JobOrigin } from './job.ts'
 import { JobRunner } from './job-runner.ts'
@@ -62,6 +63,7 @@ export class QueueWorkers<T> {
       queue: this.#queue,
       group: this.#options.group,
       scope: this,
+      probe: (signal) => this.probe(signal),
       closeTimeoutMs: this.#options.closeTimeoutMs ?? client.options.closeTimeoutMs,
       createQueue: (signal) => this.#setup.ensure({ signal, patienceMs: Number.POSITIVE_INFINITY, isFresh: true }),
       openStream: (handlers) => this.#openStream(transactions !== undefined, { ...handlers, exclusive }),
@@ -86,6 +88,13 @@ export class QueueWorkers<T> {
     await this.#taker?.stream.drained()
   }
 
+  /** Resolves if the cluster responds. Only workers query the group, on which a user that only puts jobs has no permission. */
+  probe(signal: AbortSignal): Promise<unknown> {
+    const { client } = this.#calls
+    if (this.isRunning || this.#taker !== null) return client.groups.findCoordinator(this.#options.group, { signal })
+    return client.call(MetadataService.describeTopics, { topics: [this.#queue] }, { signal })
+  }
+
   /** All jobs that are still held are redelivered. */
   abort(): void {
     for (const runner of this.#runners) runner.abort()
@@ -104,7 +113,23 @@ export class QueueWorkers<T> {
       serde,
       isTransactional,
       stream: new WorkStream({ ...options, client: this.#calls.client, queue, group, lockMs, prepare }),
-      checkFeature: (feature) => (this.#setup.hasFeatures ? null : this.#setup.requireFeature(feature, undefined)),
+      checkFeature: (feature) => (this.#setup.hasFeatures ? null : this.#requireFeature(feature)),
+    }
+  }
+
+  /** Also warns, because progress reports are often not awaited. */
+  async #requireFeature(feature: string): Promise<void> {
+    try {
+      await this.#setup.requireFeature(feature, undefined)
+    } catch (error) {
+      if (isStratalogError(error, 'INVALID_REQUEST')) {
+        this.#calls.client.notices.reportOnce(feature, {
+          code: 'QUEUE_SETTINGS',
+          message: error.message,
+          hint: error.hint,
+        })
+      }
+      throw error
     }
   }
 

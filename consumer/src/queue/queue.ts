@@ -236,7 +236,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   async #close(timeoutMs: number | undefined): Promise<void> {
-    this.#closeDeadline = new CloseDeadline(this.client, this.#options.group, timeoutMs)
+    this.#closeDeadline = new CloseDeadline(timeoutMs, (signal) => this.#workers.probe(signal))
     await this.#closeDeadline.limit(this.#drain())
     this.#workers.abort()
     this.#calls.end()

@@ -9,9 +9,10 @@ import { checkedBoolean, checkedRetryDelay, checkedSignal, invalidValue } from '
 /** What happens to a job whose handler has thrown. */
 export type FailureDecision = 'retry' | 'fail' | { readonly retryAfterMs: number }
 
-export type FailureHook<T> =
-  | ((error: unknown, job: Job<T>) => FailureDecision | undefined | Promise<FailureDecision | undefined>)
-  | ((error: unknown, job: Job<T>) => void | Promise<void>)
+// biome-ignore lint/suspicious/noConfusingVoidType: with `undefined`, a hook that only logs would not compile
+type HookResult = FailureDecision | void
+
+export type FailureHook<T> = (error: unknown, job: Job<T>) => HookResult | Promise<HookResult>
 
 export interface WorkOptions<T> {
   /**

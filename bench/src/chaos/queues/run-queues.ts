@@ -85,7 +85,8 @@ class QueueRun implements AsyncDisposable {
   async run(): Promise<QueueReport> {
     const run = this.#run
     const { rate, lockMs, faults } = this.#options
-    await this.#queue.stats()
+    // Creates the queue with its partitions.
+    await this.#queue.putMany([])
     await run.clusterRecovered('the start')
     await Promise.all(this.#workers.map((worker) => worker.start()))
     const putters = await Promise.all(

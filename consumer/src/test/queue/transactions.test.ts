@@ -162,7 +162,7 @@ test('a job whose output the cluster refuses fails alone, and a caller gets the 
   assert.equal(await texts.request<number>(100), 200)
   const written = [...range(0, 7), ...range(8, 20), 100]
   assert.deepEqual(await outputsOf('small'), written)
-  assert.equal(failed.length, 1)
+  assert.equal(failed.length, 1, failed.join())
   assert.deepEqual(await texts.dead.count(), 1)
   stop.abort()
   await working

@@ -11,7 +11,7 @@ test('callers get their own answers from workers at other brokers, also after a 
   const queues = clients.map((client) => createQueue<number>(client, 'doubles'))
   const stop = new AbortController()
   const handler = ({ value }: { readonly value: number }): number => 2 * value
-  await queues[0]!.stats()
+  await queues[0]!.putMany([])
   await cluster.healthy()
   const working = queues.map((queue) => queue.run({ concurrency: 4, signal: stop.signal, handler }))
   const ask = async (places: readonly number[], count: number): Promise<void> => {

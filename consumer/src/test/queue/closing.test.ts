@@ -1,0 +1,152 @@
+/** Closing a queue, and stopping its workers. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { withResolvers } from '@stratalog/proto'
+import { NEVER_MS } from '@stratalog/test-support'
+import { createQueue, type Job } from '../../index.ts'
+import { until } from '../group/group-world.ts'
+import { BOUNDED, collect, finish, QueueWorld } from './queue-world.ts'
+
+const world = new QueueWorld()
+const CLOSED = { code: 'CLIENT_CLOSED' }
+
+test('close stops a worker at any point of its start, without using an attempt', BOUNDED, async () => {
+  await using other = createQueue<string>(world.client, 'starting')
+  await other.put('job')
+  let isHandled = false
+  for (let turnCount = 0; !isHandled; turnCount = 1 + 2 * turnCount) {
+    const source = turnCount < 2 ? { bootstrap: world.broker.bootstrap } : world.client
+    const queue = createQueue(source, 'starting')
+    const running = queue.run({
+      handler: ({ attempt }) => {
+        isHandled = true
+        assert.equal(attempt, 1)
+      },
+    })
+    for (let turn = 0; turn < turnCount; turn++) await new Promise(setImmediate)
+    await queue.close()
+    await running
+    assert.equal((await other.stats()).ready, isHandled ? 0 : 1)
+  }
+})
+
+test('a worker whose client is closed while it starts ends without an error', BOUNDED, async () => {
+  const client = world.newClient()
+  const queue = createQueue(client, 'starting')
+  await Promise.all([queue.run({ handler: () => {} }), client.close()])
+  await assert.rejects(queue.run({ handler: () => {} }), CLOSED)
+})
+
+test('close waits for handlers, which may still put jobs, and for puts in flight', BOUNDED, async () => {
+  const queue = createQueue<string>(world.client, 'draining')
+  await queue.put('first')
+  const [started, release] = [withResolvers<void>(), withResolvers<void>()]
+  const running = queue.run({
+    handler: async () => {
+      started.resolve()
+      await release.promise
+      await queue.put('follow-up')
+    },
+  })
+  await started.promise
+  const closed = queue.close()
+  release.resolve()
+  await Promise.all([closed, running])
+
+  const fresh = createQueue<string>(world.client, 'draining')
+  const puts = [fresh.put('a', { key: 'k' }), fresh.put('b', { key: 'k', id: 'b' }), fresh.put('c', { key: 'k' })]
+  await fresh.close()
+  await Promise.all(puts)
+  await using reader = createQueue<string>(world.client, 'draining')
+  assert.deepEqual(await finish(reader, 4), ['follow-up', 'a', 'b', 'c'])
+})
+
+test('close in a handler or in onError does not wait for its caller, whose result counts', BOUNDED, async () => {
+  await using other = createQueue<string>(world.client, 'within')
+  await other.putMany(['done', 'failed', 'left'])
+  const first = createQueue(world.client, 'within', { closeTimeoutMs: NEVER_MS })
+  await first.run({ handler: () => first.close() })
+  const second = createQueue({ bootstrap: world.broker.bootstrap }, 'within', { closeTimeoutMs: NEVER_MS })
+  await second.run({
+    handler: () => Promise.reject(new Error('no')),
+    onError: () => second.close().then(() => 'fail' as const),
+  })
+  await Promise.all([first.close(), second.close()])
+  await until(async () => (await other.dead.count()) === 1, 'the dead letter')
+  const job = await other.take()
+  assert.deepEqual([job.value, job.attempt], ['left', 1])
+})
+
+test(
+  'after timeoutMs, which a later call shortens, the signal aborts and the job is redelivered',
+  BOUNDED,
+  async () => {
+    const queue = createQueue<string>(world.client, 'hanging', { lockMs: NEVER_MS })
+    await queue.put('job')
+    const started = withResolvers<AbortSignal>()
+    const running = queue.run({ handler: ({ signal }) => new Promise(() => started.resolve(signal)) })
+    const signal = await started.promise
+    await Promise.all([queue.close({ timeoutMs: NEVER_MS }), queue.close({ timeoutMs: 0 }), running])
+    assert.equal(signal.reason.code, 'LOCK_LOST')
+    await using other = createQueue<string>(world.client, 'hanging')
+    assert.equal((await other.take()).attempt, 2)
+  },
+)
+
+test('during an outage, close and the signal of run end by themselves', BOUNDED, async () => {
+  const closing = createQueue<string>(world.client, 'outage')
+  await using stopping = createQueue<string>(world.client, 'outage')
+  await closing.putMany(['a', 'b'])
+  const release = withResolvers<void>()
+  const stop = new AbortController()
+  const handler = (): Promise<void> => release.promise
+  const runs = [closing.run({ handler }), stopping.run({ handler, signal: stop.signal })]
+  await until(async () => (await closing.stats()).taken === 2, 'both handlers')
+  await world.outage(async () => {
+    const calls = [closing.put('c'), closing.put('d', { delayMs: 1 }), closing.stats(), closing.join()]
+    const refused = calls.map((call) => assert.rejects(call, CLOSED))
+    release.resolve()
+    stop.abort()
+    await Promise.all([closing.close(), ...runs, ...refused])
+  })
+  assert.deepEqual((await finish(stopping, 2)).sort(), ['a', 'b'])
+})
+
+test('close stores results that were not awaited, ends loops, and fails waiting takes', BOUNDED, async () => {
+  const queue = createQueue<string>(world.client, 'taking')
+  await queue.put('job')
+  const job: Job<string> = await queue.take()
+  const [looping, refused] = [collect(queue), assert.rejects(queue.take(), CLOSED)]
+  await until(async () => (await queue.stats()).waitingWorkers > 0, 'the takes')
+  const done = job.done()
+  await Promise.all([queue.close(), done, refused])
+  assert.deepEqual(await looping, [])
+})
+
+test('every call of a closed queue fails with CLIENT_CLOSED, and close may be repeated', BOUNDED, async () => {
+  const queue = createQueue<string>(world.client, 'closed')
+  await queue.close()
+  const calls = [
+    queue.put('x'),
+    queue.putMany(['x']),
+    queue.request('x'),
+    queue.take(),
+    queue.run({ handler: () => {} }),
+    queue.stats(),
+    queue.peek(),
+    queue.join(),
+    queue.purge(),
+    queue.cancel('x'),
+    queue.getJob('x'),
+    queue.removeJob('x'),
+    queue.pause(),
+    queue.controls(),
+    queue.dead.peek(),
+    queue.dead.retry(),
+    collect(queue),
+    collect(queue.jobs()),
+    collect(queue.schedules()),
+  ]
+  await Promise.all(calls.map((call) => assert.rejects(call, CLOSED)))
+  await queue.close()
+})

@@ -1,0 +1,93 @@
+/** A broker for the tests of one file, and clients whose warnings are recorded and whose calls can be made to fail. */
+import { after, before } from 'node:test'
+import { startTestBroker, type TestBroker, type TestBrokerOptions } from '@stratalog/broker/testing'
+import { type Client, type ClientOptions, createClient, SILENT_LOGGER } from '@stratalog/client'
+import { StratalogError } from '@stratalog/proto'
+import type { Queue } from '../../index.ts'
+
+/** For tests that would otherwise hang if they fail. */
+export const BOUNDED = { timeout: 120_000 } as const
+
+export class QueueWorld {
+  broker!: TestBroker
+  client!: Client
+  /** The messages that the clients of this world have logged as warnings. */
+  readonly warnings: string[] = []
+
+  /** Registers the hooks that start and stop it. */
+  constructor(options: TestBrokerOptions = {}) {
+    before(async () => {
+      this.broker = await startTestBroker(options)
+      this.client = this.newClient()
+    })
+    after(async () => {
+      await this.client?.close()
+      await this.broker?.close()
+    })
+  }
+
+  newClient(options: ClientOptions = {}): Client {
+    const logger = { ...SILENT_LOGGER, warn: (_: object, message: string) => void this.warnings.push(message) }
+    return createClient({ bootstrap: this.broker.bootstrap, logger, ...options })
+  }
+
+  /** Stops the broker, and restarts it when `during` has resolved. */
+  async outage<Result>(during: () => Promise<Result>): Promise<Result> {
+    await this.broker.stop()
+    try {
+      return await during()
+    } finally {
+      await this.broker.restart()
+    }
+  }
+}
+
+/** Passes the client's calls of one method through `around`. */
+export function intercept(
+  client: Client,
+  { path }: { readonly path: string },
+  around: (call: () => Promise<unknown>) => Promise<unknown>,
+): void {
+  const call = client.call.bind(client)
+  client.call = (method, request, options) => {
+    const send = () => call(method, request, options)
+    return method.path === path ? (around(send) as ReturnType<typeof send>) : send()
+  }
+}
+
+/** The broker executes the next call of the method, but its response is lost. @param meanwhile runs before the client notices. */
+export function loseNextResponse(
+  client: Client,
+  method: { readonly path: string },
+  meanwhile: () => Promise<unknown> = async () => undefined,
+): void {
+  let isLost = false
+  intercept(client, method, async (call) => {
+    const response = await call()
+    if (isLost) return response
+    isLost = true
+    await meanwhile()
+    throw new StratalogError('NETWORK_EXCEPTION')
+  })
+}
+
+/** Takes and acknowledges jobs one by one. */
+export async function finish<T>(queue: Queue<T>, count: number): Promise<T[]> {
+  const values: T[] = []
+  while (values.length < count) {
+    const job = await queue.take()
+    values.push(job.value)
+    await job.done()
+  }
+  return values
+}
+
+export async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const all: Item[] = []
+  for await (const item of items) all.push(item)
+  return all
+}
+
+export function untilAborted(signal: AbortSignal): Promise<never> {
+  return new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
+}
