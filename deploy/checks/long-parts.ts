@@ -22,8 +22,10 @@ export type LongPart = TestPart | SimulatorPart
 /** For mutants the depth multiplies the time allowed for catching each one. */
 const PARTS: readonly LongPart[] = [
   { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/sim/main.ts' },
+  { name: 'queue-model', depth: 200, files: ['queue-model/model'] },
   { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
   { name: 'backup-mutants', depth: 2, files: ['backup/mutants'] },
+  { name: 'queue-model-mutants', depth: 2, files: ['queue-model/mutants'] },
   { name: 'broker-mutants', depth: 30, files: ['bench/src/sim/mutants/'] },
   { name: 'raft-mutants', depth: 30, files: ['raft-ts/src/test/mutants/'] },
   { name: 'group-mutants', depth: 30, files: ['consumer-groups/test/mutants/'] },

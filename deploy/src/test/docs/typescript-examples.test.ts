@@ -77,6 +77,7 @@ test('they run against a broker', async () => {
     ['docs/embedding.md', 0, 'mail to ann@example.org'],
     ['docs/embedding.md', 1, 'first offset 0'],
     ['docs/embedding.md', 2, 'both are stored'],
+    ['docs/queues.md', 1, 'a book'],
     ['producer/README.md', 0, 'fsynced'],
     ['consumer/README.md', 0, 'charged order-7 900'],
     ['consumer/README.md', 1, 'departed'],

@@ -1,0 +1,64 @@
+/** Faults of release 0.2.0 that the comparison with the model must catch. */
+import { type PlantedBug, plant, testPlantedBugs } from '@stratalog/broker/simulation'
+
+function mutant(name: string, file: string, find: string, replace: string): PlantedBug<object> {
+  return plant(name, 'release 0.2.0', file, find, replace)
+}
+
+const ADOPTION = 'service/queues/queue-adoption.ts'
+const DEAD_LETTERS = 'service/queues/dead-letter-format.ts'
+const JOB_PLAN = 'service/queues/delayed-job-plan.ts'
+
+const MUTANTS: readonly PlantedBug<object>[] = [
+  mutant('keeps-the-retention-of-an-existing-topic', ADOPTION, 'await this.#keepUnfinishedJobs(context, topic),', ''),
+  mutant('ignores-the-order-of-a-later-client', ADOPTION, 'wanted.byKey ? await', 'false ? await'),
+  mutant(
+    'orders-a-key-within-one-partition',
+    'coordinator/queues/key-order.ts',
+    'return added.timestampMs < other.timestampMs',
+    'return added.known.partition < other.known.partition',
+  ),
+  mutant('omits-the-stack', DEAD_LETTERS, 'dead.error?.stack || null', 'null'),
+  mutant('redrives-without-the-priority', DEAD_LETTERS, 'priorityOf(own, partition) }', '0 }'),
+  mutant('redrives-to-all-groups', DEAD_LETTERS, 'if (!group || partition < 0) return job', 'if (job) return job'),
+  mutant('lets-a-redriven-job-expire', DEAD_LETTERS, "JOB_HEADERS.redriven, '1'", "'unused', '1'"),
+  mutant(
+    'dead-letters-the-neighbours-of-a-crash',
+    'coordinator/queues/crash-isolation.ts',
+    '!(hadNeighbours || isPrefetched)',
+    'true',
+  ),
+  mutant(
+    'keeps-an-abandoned-long-poll',
+    'service/queues/polled-takes.ts',
+    'const { signal } = context',
+    'const { signal } = new AbortController()',
+  ),
+  mutant(
+    'runs-a-redeclared-schedule-again',
+    JOB_PLAN,
+    'if (hasSameTimes && isRelative) return former.dueMs',
+    'if (hasSameTimes && isRelative) return dueMs',
+  ),
+  mutant(
+    'replaces-a-schedule-by-a-plain-put',
+    JOB_PLAN,
+    'keepsName ? job : { ...job, jobId: immediateId(job.jobId) }',
+    'job',
+  ),
+  mutant(
+    'keeps-the-schedules-of-a-deleted-queue',
+    'service/queues/delayed-job-binding.ts',
+    'if (topicId === null || (isReliable && marker.topicId !== topicId)) {',
+    'if (topicId === null) return\n    if (false) {',
+  ),
+]
+
+testPlantedBugs({
+  bugs: MUTANTS,
+  sample: ['ignores-the-order-of-a-later-client'],
+  sources: new URL('../../../../broker/src/', import.meta.url),
+  script: new URL('./hunt.ts', import.meta.url),
+  stuckMs: 300_000,
+  budgetMs: 600_000,
+})

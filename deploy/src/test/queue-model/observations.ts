@@ -1,0 +1,69 @@
+/** Compares what the read-only calls report with the model. */
+import assert from 'node:assert/strict'
+import { setTimeout as delay } from 'node:timers/promises'
+import { DEADLINE_MS, GROUPS, type History } from './history.ts'
+
+const POLL_MS = { first: 2, max: 200 }
+
+/** Repeats a check until it does not throw. Throws its last error at the deadline. */
+export async function eventually(check: () => Promise<void>): Promise<void> {
+  const endMs = performance.now() + DEADLINE_MS
+  for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(POLL_MS.max, pauseMs * 1.5)) {
+    try {
+      return await check()
+    } catch (error) {
+      if (performance.now() >= endMs) throw error
+    }
+    await delay(pauseMs)
+  }
+}
+
+/** Waits, because due jobs are enqueued and failed jobs are dead-lettered in the background. */
+export async function assertAgreement(history: History): Promise<void> {
+  await eventually(async () => {
+    await assertLaterJobs(history)
+    for (const group of GROUPS) await assertJobs(history, group)
+    await assertDeadLetters(history)
+  })
+}
+
+async function assertJobs(history: History, group: string): Promise<void> {
+  const { model } = history
+  const queue = history.queue(group)
+  const entries = model.entriesOf(group)
+  const states = entries.map(({ isTaken, readyDay }) => {
+    if (isTaken) return 'taken'
+    return readyDay > model.day ? 'delayed' : 'ready'
+  })
+  const expected = entries.map(({ spec }, index) => `${spec.value} ${states[index]} ${spec.key} ${spec.putId}`)
+  const actual = (await Array.fromAsync(queue.jobs())).map((job) => `${job.value} ${job.state} ${job.key} ${job.putId}`)
+  assert.deepEqual(actual.sort(), expected.sort(), `jobs of ${group}: ${actual}; expected ${expected}`)
+  const { ready, taken, delayed, scheduled } = await queue.stats()
+  assert.deepEqual(
+    { group, open: ready + delayed + taken, taken, scheduled },
+    {
+      group,
+      open: entries.length,
+      taken: states.filter((each) => each === 'taken').length,
+      scheduled: model.later.size,
+    },
+  )
+}
+
+async function assertLaterJobs(history: History): Promise<void> {
+  const queue = history.queue()
+  const jobs = [...(await Array.fromAsync(queue.schedules())), ...(await Array.fromAsync(queue.delayedJobs()))]
+  const expected = [...history.model.later].map(([id, { spec }]) => `${id} ${spec.value}`)
+  assert.deepEqual(jobs.map(({ id, value }) => `${id} ${value}`).sort(), expected.sort())
+}
+
+async function assertDeadLetters(history: History): Promise<void> {
+  const letters = await Array.fromAsync(history.queue().dead.jobs())
+  const actual = letters.map(({ value, group, error }) => {
+    const isThrown = error.message.startsWith('failure of')
+    if (isThrown) assert.match(error.stack ?? '', /worker-steps\.ts/)
+    return `${JSON.parse(value.toString())} ${group} ${isThrown ? error.message : null}`
+  })
+  const expected = history.model.dead.map(({ spec, group, message }) => `${spec.value} ${group} ${message}`)
+  assert.deepEqual(actual.sort(), expected.sort())
+}

@@ -1,0 +1,100 @@
+/** Steps of operators, and of time. */
+import assert from 'node:assert/strict'
+import { DEAD_SUFFIX } from '@stratalog/proto'
+import { DAY_MS, GROUPS, type History, QUEUE } from './history.ts'
+import { acknowledgeHeld } from './worker-steps.ts'
+
+/** Dead letters are kept for 30 days, and the end of a history takes some. */
+const DAYS_MAX = 22
+
+/** Nine days are more than the default retention of a topic. */
+export function passTime(history: History): void {
+  const days = history.pick([1, 1, 1, 9])
+  if (history.passedDays + days <= DAYS_MAX) passDays(history, days)
+}
+
+export function passDays(history: History, days: number): void {
+  history.log.push(`${days} days pass`)
+  history.passedDays += days
+  history.broker.passTime(days * DAY_MS)
+  history.model.passDays(days)
+}
+
+export async function togglePause(history: History): Promise<void> {
+  const { paused } = history.model
+  const group = history.pick([...paused, ...paused, ...GROUPS])
+  const isResumed = paused.delete(group)
+  history.log.push(`${isResumed ? 'resume' : 'pause'} ${group}`)
+  if (!isResumed) paused.add(group)
+  await (isResumed ? history.queue(group).resume() : history.queue(group).pause())
+}
+
+export async function redrive(history: History): Promise<void> {
+  const { model } = history
+  const { dead } = history.queue()
+  const all = await Array.fromAsync(dead.jobs())
+  const letters = all.length === 0 || history.chance(0.5) ? all : [history.pick(all)]
+  history.log.push(`redrive ${letters.map(({ value, group }) => `${value} of ${group}`)}`)
+  assert.equal(await dead.retry(letters === all ? {} : { ids: letters.map(({ id }) => id) }), letters.length)
+  for (const { value, group } of letters) {
+    model.redrive(model.dead.find((letter) => letter.group === group && letter.spec.value === JSON.parse(`${value}`))!)
+  }
+}
+
+export async function removeJob(history: History): Promise<void> {
+  const group = history.pick(GROUPS)
+  const queue = history.queue(group)
+  const jobs = (await Array.fromAsync(queue.jobs())).filter(({ state }) => state !== 'taken')
+  // Runs of a schedule cannot be told apart in the model.
+  const unique = jobs.filter(
+    ({ value }) => history.model.entriesOf(group).filter(({ spec }) => spec.value === value).length === 1,
+  )
+  if (unique.length === 0) return
+  const { id, value } = history.pick(unique)
+  history.log.push(`remove ${value} for ${group}`)
+  assert.equal((await queue.getJob(id))?.value, value)
+  assert.equal(await queue.removeJob(id), true)
+  assert.equal(await queue.getJob(id), null)
+  history.model.finish(history.model.entriesOf(group).find(({ spec }) => spec.value === value)!)
+}
+
+export async function purge(history: History): Promise<void> {
+  const group = history.pick(GROUPS)
+  if (history.held.some(({ entry }) => entry.group === group)) return
+  history.log.push(`purge ${group}`)
+  await history.queue(group).purge()
+  for (const entry of history.model.entriesOf(group)) history.model.finish(entry)
+}
+
+export async function addPartitions(history: History): Promise<void> {
+  if (history.model.shape.hasPriorities) return
+  history.log.push(`grow to ${++history.partitionCount} partitions`)
+  await history.client.admin.addPartitions(QUEUE, history.partitionCount)
+}
+
+/** Jobs in flight are redelivered, and their last attempt may be forgotten. Those for which that decides about a dead letter end first. */
+export async function restart(history: History): Promise<void> {
+  const { model } = history
+  for (const held of history.held) {
+    if (model.attemptsLeft(held.entry) <= 0 || model.isExpired(held.entry)) await acknowledgeHeld(history, held)
+  }
+  history.log.push(`restart while ${history.held.map(({ job }) => job.value)} are taken`)
+  await history.broker.restart()
+  for (const { entry } of history.held) {
+    model.release(entry)
+    entry.isAttemptUncertain = true
+  }
+  await history.dropHeld()
+}
+
+/** Nothing of the deleted queue is left in the new one. */
+export async function recreate(history: History): Promise<void> {
+  history.log.push('delete the queue')
+  await history.client.admin.deleteTopic(QUEUE)
+  await history.dropHeld()
+  const topics = await history.client.admin.listTopics()
+  if (topics.some(({ name }) => name === QUEUE + DEAD_SUFFIX))
+    await history.client.admin.deleteTopic(QUEUE + DEAD_SUFFIX)
+  if (history.chance(0.3)) await history.broker.restart()
+  await history.create()
+}

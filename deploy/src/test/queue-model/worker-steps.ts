@@ -1,0 +1,152 @@
+/** Steps of workers: each delivery is checked against the model. */
+import assert from 'node:assert/strict'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { Job } from '@stratalog/consumer'
+import { withResolvers } from '@stratalog/proto'
+import { DAY_MS, DEADLINE_MS, GROUPS, type HeldJob, type History, QUEUE } from './history.ts'
+import type { Entry } from './model.ts'
+import { eventually } from './observations.ts'
+
+const PRIORITY_PARTITIONS = { normal: 0, high: 1, low: 2 }
+const OUTCOMES = ['done', 'done', 'done', 'fail', 'retry now', 'retry now', 'retry later'] as const
+
+export async function take(history: History): Promise<void> {
+  const group = history.pick(GROUPS)
+  await endTrials(history, group)
+  const isExpected = history.model.deliverable(group).length > 0
+  const worker = history.worker(group)
+  const job = await worker.take({ waitMs: isExpected ? DEADLINE_MS : 0 })
+  history.log.push(`${group} takes ${job?.value ?? 'nothing'}`)
+  if (job === null) await worker.close()
+  else history.held.push({ worker, job, entry: receive(history, group, job) })
+  assert.equal(job !== null, isExpected, 'a job is delivered if the model has one')
+}
+
+export async function acknowledge(history: History): Promise<void> {
+  if (history.held.length > 0) await acknowledgeHeld(history, history.pick(history.held))
+}
+
+export async function acknowledgeHeld(history: History, held: HeldJob): Promise<void> {
+  history.held = history.held.filter((each) => each !== held)
+  await using worker = held.worker
+  if (history.chance(0.2)) {
+    await held.job.progress({ percent: 50 })
+    assert.deepEqual(await worker.getJob(held.job.id).then((job) => job && 'progress' in job && job.progress), {
+      percent: 50,
+    })
+  }
+  const error = decide(history, held.entry)
+  if (error === null) await held.job.done()
+  else if (error.decision === 'fail') await held.job.fail(error)
+  else await held.job.retry({ error, ...(error.decision !== 'retry' && { delayMs: error.decision.retryAfterMs }) })
+}
+
+/** Runs a worker until the group has no job that it may receive. @param mayFail false = every job succeeds. */
+export async function work(history: History, group: string = history.pick(GROUPS), mayFail = true): Promise<void> {
+  const { model } = history
+  await endTrials(history, group)
+  if (model.deliverable(group).length === 0) return
+  const concurrency = history.pick([1, 1, 3])
+  history.log.push(`${group} runs with concurrency ${concurrency}`)
+  const { promise: drained, resolve, reject } = withResolvers<void>()
+  const deadline = setTimeout(() => reject(new Error(`${group} did not receive its jobs`)), DEADLINE_MS)
+  const worker = history.worker(group)
+  let runningCount = 0
+  const handler = async (job: Job<string>): Promise<void> => {
+    const entry = receive(history, group, job)
+    runningCount++
+    await nextTurn()
+    const error = decide(history, entry, mayFail)
+    if (--runningCount === 0 && model.deliverable(group).length === 0) resolve()
+    if (error !== null) throw error
+  }
+  const onError = (error: unknown): PlannedFailure['decision'] => {
+    if (error instanceof PlannedFailure) return error.decision
+    reject(error)
+    return 'retry'
+  }
+  worker.run({ concurrency, handler, onError }).catch(reject)
+  await drained.finally(() => {
+    clearTimeout(deadline)
+    return worker.close()
+  })
+}
+
+/** A worker's process dies while it holds one job or several. Only a job that was alone can be to blame. */
+export async function crash(history: History): Promise<void> {
+  const { model } = history
+  const group = history.pick(GROUPS)
+  await endTrials(history, group)
+  if (model.deliverable(group).length === 0) return
+  const client = history.connect()
+  const taking = history.worker(group, client).take({ count: 3, waitMs: DEADLINE_MS })
+  const jobs = await taking.finally(() => client.close())
+  history.log.push(`${group} crashes with ${jobs.map(({ value }) => value)}`)
+  assert.ok(jobs.length > 0, 'a job is delivered if the model has one')
+  for (const entry of jobs.map((job) => receive(history, group, job))) {
+    if (jobs.length === 1) model.retry(entry, null, 0)
+    else model.suspect(entry)
+  }
+}
+
+/** An HTTP long poll whose client disconnects receives nothing, so it uses no attempt of a later job. */
+export async function abandonPoll(history: History): Promise<void> {
+  const group = history.pick(GROUPS)
+  if (history.model.deliverable(group).length > 0) return
+  history.log.push(`${group} abandons a long poll`)
+  const waiting = (count: number): Promise<void> =>
+    eventually(async () => assert.equal((await history.queue(group).stats()).waitingWorkers, count))
+  await waiting(0)
+  const abort = new AbortController()
+  const url = `http://${history.broker.bootstrap}/v1/queues/${QUEUE}/take?group=${group}&waitMs=60000`
+  const poll = assert.rejects(fetch(url, { method: 'POST', signal: abort.signal }), { name: 'AbortError' })
+  await waiting(1).finally(() => abort.abort())
+  await poll
+  await waiting(0)
+}
+
+/** A suspect in flight may hold back the other suspects of its group. */
+async function endTrials(history: History, group: string): Promise<void> {
+  for (const held of history.held) {
+    if (held.entry.group === group && held.entry.isSuspect) await acknowledgeHeld(history, held)
+  }
+}
+
+class PlannedFailure extends Error {
+  readonly decision: 'retry' | 'fail' | { readonly retryAfterMs: number }
+
+  constructor(value: string, decision: PlannedFailure['decision']) {
+    super(`failure of ${value}`)
+    this.decision = decision
+  }
+}
+
+/** Draws the outcome of an attempt, and applies it to the model. Null = success. */
+function decide(history: History, entry: Entry, mayFail = true): PlannedFailure | null {
+  const { model } = history
+  const { value, hasBackoff } = entry.spec
+  const outcome = mayFail ? history.pick(OUTCOMES) : 'done'
+  history.log.push(`  ${value}: ${outcome}`)
+  if (outcome === 'done') {
+    model.finish(entry)
+    return null
+  }
+  // Which reason an expired job's dead letter gives is not specified.
+  if (outcome === 'fail' || model.isExpired(entry)) {
+    model.fail(entry, `failure of ${value}`)
+    return new PlannedFailure(value, 'fail')
+  }
+  const days = outcome === 'retry now' ? 0 : 1
+  model.retry(entry, `failure of ${value}`, days)
+  return new PlannedFailure(value, days === 1 && hasBackoff ? 'retry' : { retryAfterMs: (days * DAY_MS) / 2 })
+}
+
+function receive({ model }: History, group: string, job: Job<string>): Entry {
+  const entry = model.deliver(group, job.value, job.attempt)
+  const { key, putId, priority } = entry.spec
+  assert.deepEqual({ key: job.key, putId: job.putId }, { key, putId })
+  if (model.shape.hasPriorities && (key === null || !model.shape.isByKey)) {
+    assert.equal(Number.parseInt(job.id, 10), PRIORITY_PARTITIONS[priority], `${job.value} has priority ${priority}`)
+  }
+  return entry
+}
