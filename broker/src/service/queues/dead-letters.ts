@@ -53,7 +53,8 @@ export class DeadLetters {
       const { partition, offset } = dead.delivery
       const name = partition < 0 ? JSON.stringify(id) : `${partition}@${offset}`
       const text = `job ${name} of group ${groupId} cannot be written to ${queue}${DEAD_SUFFIX}: ${error.message}`
-      const hint = 'The broker keeps trying, and later jobs of its key wait. Fix the cause, or remove the job.'
+      const hint =
+        'The broker keeps trying, and later jobs of its key wait until the cause is fixed or the queue is purged.'
       throw new StratalogError(error.code, text, { topic: queue, hint, cause: error })
     }
   }

@@ -22,6 +22,7 @@ import type {
   Delivery,
   GroupControls,
   JobPage,
+  JobPlace,
   JobQuery,
   JobResult,
   JobStatus,
@@ -351,10 +352,15 @@ export class Queue {
    */
   async removeJob(id: string): Promise<boolean> {
     const found = await this.findJob(id)
-    const isRemoved = found !== null && this.#dispatch.removeJob(found.job)
-    if (isRemoved) this.#view.invalidate()
+    return (await this.removeJobs(found === null ? [] : [found.job])) > 0
+  }
+
+  /** As {@link removeJob}, for jobs that the caller has read. @returns how many were removed. */
+  async removeJobs(jobs: readonly JobPlace[]): Promise<number> {
+    const { length } = jobs.filter((job) => this.#dispatch.removeJob(job))
+    if (length > 0) this.#view.invalidate()
     await this.#saved()
-    return isRemoved
+    return length
   }
 
   setControls(controls: GroupControls): void {

@@ -51,6 +51,7 @@ export interface RedriveHostOptions extends Pick<JobReaderOptions, 'read' | 'clo
 interface Move {
   /** `PARTITION@OFFSET` of the letter. */
   readonly id: string
+  readonly letter: JobPlace
   readonly job: MovedJob
 }
 
@@ -94,13 +95,13 @@ export class RedriveHost {
         nextId = id
         break
       }
-      if (found.push({ id, job }) === round.count) break
+      if (found.push({ id, letter: { partition, offset }, job }) === round.count) break
     }
     if (found.length === 0) return { redrivenCount: 0, bytes: 0, nextId: null }
     const moves = await this.#fitting(topic, found)
     const letters = await host.openToWork(name)
     await this.#write(topic, moves)
-    await Promise.all(moves.map(({ id }) => letters.removeJob(id)))
+    await letters.removeJobs(moves.map(({ letter }) => letter))
     const jobs = moves.map(({ job }) => job)
     return { redrivenCount: moves.length, bytes: totalRecordBytes(jobs), nextId: found[moves.length]?.id ?? nextId }
   }
