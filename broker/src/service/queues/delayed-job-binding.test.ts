@@ -1,0 +1,101 @@
+/** Delayed jobs go with their topic, also those of release 0.2.0 and while no coordinator is watching. */
+import assert from 'node:assert/strict'
+import { afterEach, beforeEach, test } from 'node:test'
+import { StratalogError } from '@stratalog/proto'
+import { turn } from '../../testing/manual-clock.ts'
+import { active } from '../../testing/offsets-partition.ts'
+import { ID_ONLY } from './job-times.ts'
+import { LaterJobs, laterJob, QUEUE } from './test/later-jobs.ts'
+
+const DELAY_MS = 2000
+
+let later: LaterJobs
+
+beforeEach(async () => {
+  later = await LaterJobs.open()
+  await pass(100)
+})
+
+afterEach(() => later.close())
+
+const pass = (ms: number): Promise<void> => later.clock.advance(ms, turn)
+const leader = () => active(later.replicas[later.cluster.leaderId! - 1]!.partition)
+
+async function add(text: string): Promise<void> {
+  const adding = later.delayed.add(QUEUE, [laterJob(text, later.clock.nowMs() + DELAY_MS)])
+  await pass(100)
+  await adding
+}
+
+/** As a coordinator of release 0.2.0 does: without a marker or a sequence number. */
+async function addUnmarked(text: string): Promise<void> {
+  const value = { ...ID_ONLY, isPut: false, value: Buffer.from(text) }
+  const dueMs = later.clock.nowMs() + DELAY_MS
+  const record = { type: 'delayed-job', groupId: QUEUE, jobId: text, dueMs, value } as const
+  await leader().run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, [record], nowMs))
+}
+
+async function elect(brokerId: number): Promise<void> {
+  later.updateView()
+  later.cluster.elect(brokerId)
+  await pass(200)
+}
+
+async function putValues(): Promise<string[]> {
+  await pass(DELAY_MS)
+  return later.put.map(({ value }) => value)
+}
+
+test('nothing stays in the store when the topic is deleted', async () => {
+  await add('old')
+  later.deleteTopic()
+  later.updateView()
+  await pass(200)
+  assert.deepEqual(await leader().store.delayedGroups(), new Set())
+  await assert.rejects(later.delayed.add(QUEUE, [laterJob('late', 0)]), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
+})
+
+test('a batch that was on its way to a deleted topic does not reach the new one', async () => {
+  await add('old')
+  later.fault = () => ({ error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: false })
+  await pass(DELAY_MS)
+  later.createTopic()
+  later.fault = () => null
+  const adding = later.delayed.add(QUEUE, [laterJob('new', later.clock.nowMs())])
+  assert.deepEqual(await putValues(), ['new'])
+  await adding
+})
+
+for (const featureLevel of [2, 3]) {
+  test(`jobs of release 0.2.0 belong to the topic of their name at feature level ${featureLevel}`, async () => {
+    later.featureLevel = featureLevel
+    await addUnmarked('adopted')
+    await elect(2)
+    assert.equal(await later.delayed.count(QUEUE), 1)
+    later.createTopic()
+    await elect(3)
+    await add('new')
+    assert.deepEqual(await putValues(), ['new'])
+  })
+}
+
+test('jobs that release 0.2.0 has left of a deleted queue are removed', async () => {
+  await addUnmarked('orphan')
+  later.deleteTopic()
+  await elect(2)
+  later.createTopic()
+  await add('new')
+  assert.deepEqual(await putValues(), ['new'])
+})
+
+test('jobs that release 0.2.0 has added for a re-created topic survive the next upgrade', async () => {
+  later.featureLevel = 2
+  await add('old')
+  later.createTopic()
+  later.cluster.elect(2)
+  // Less than a tick, so that this term leaves the marker as it is.
+  await turn()
+  await addUnmarked('after the rollback')
+  await elect(3)
+  assert.ok((await putValues()).includes('after the rollback'))
+})
