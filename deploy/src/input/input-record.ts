@@ -32,6 +32,8 @@ export interface InputShape {
   readonly headers: readonly InputHeader[]
   /** For records that do not name one. */
   readonly partition: number | undefined
+  /** Additional fields that format `jsonl` accepts and ignores. */
+  readonly ignoredFields?: readonly string[]
 }
 
 export interface LinePlace {
@@ -83,7 +85,7 @@ function jsonRecord(text: string, place: LinePlace, shape: InputShape): InputRec
   checkJson(text, place)
   const fields = fieldsOf(text, place, 'it')
   for (const name of fields.keys()) {
-    if (JSONL_FIELDS.includes(name)) continue
+    if (JSONL_FIELDS.includes(name) || shape.ignoredFields?.includes(name)) continue
     const nearest = nearestName(name, JSONL_FIELDS)
     const meant = nearest === null ? '' : `; did you mean ${JSON.stringify(nearest)}?`
     throw invalidLine(place, `has the unknown field ${JSON.stringify(name)}${meant}`)

@@ -1,4 +1,4 @@
-/** Inputs of `stratalog produce`: files and standard input, read one after the other. */
+/** Inputs of `produce` and `queue put`: files and standard input, read one after the other. */
 
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'

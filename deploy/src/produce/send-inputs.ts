@@ -6,29 +6,19 @@
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { createProducer, type Producer, type ProducerRecord } from '@stratalog/producer'
 import type { ClusterOptions } from '../cluster/connect.ts'
-import { usageError } from '../command-error.ts'
 import { InputLedger, type InputPlace } from '../input/input-ledger.ts'
 import { InputLines } from '../input/input-lines.ts'
+import { checkSkipped, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
 import { type InputShape, isJsonInput, lineText, readInputRecord } from '../input/input-record.ts'
 import { printWarning } from '../output/warning.ts'
 import { type InputSource, readInput } from './input-source.ts'
 
-const RECORD_BYTES_MAX = 48 * 1024 * 1024
 const LINGER_MS = 5
 /** How long an interrupted or failed command waits for outstanding acknowledgements. */
 const GRACE_MS = 4_000
 const LEDGER_SIZE_MAX = 4_096
 
-export interface ProduceOptions extends ClusterOptions {
-  /** `-` is standard input. */
-  readonly file?: readonly string[]
-  /** `auto`, `binary` or a name that `TextDecoder` knows. */
-  readonly encoding: string
-  readonly skipLines?: number
-  readonly format: 'lines' | 'jsonl'
-  readonly keySeparator?: string
-  readonly keyField?: string
-  readonly header?: readonly string[]
+export interface ProduceOptions extends ClusterOptions, InputOptions {
   readonly partition?: number
   readonly compression: 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
   readonly acks: 'all' | 'leader' | 'none'
@@ -157,11 +147,4 @@ export class InputSender {
   #throwIfFailed(): void {
     if (this.#failure !== null) throw this.#failure
   }
-}
-
-/** `--skip-lines` beyond the end of the input means that it is another input than before. */
-function checkSkipped(skipLines: number, { lineNumber, source }: InputLines): void {
-  if (lineNumber >= skipLines) return
-  const message = `--skip-lines is ${skipLines}, and ${source ?? 'the input'} has ${lineNumber} lines`
-  throw usageError(message, 'give the input that was begun with')
 }

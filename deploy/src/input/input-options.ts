@@ -1,0 +1,61 @@
+/** The options with which `produce` and `queue put` read their input. */
+import { usageError } from '../command-error.ts'
+import { type InputHeader, type InputShape, isJsonInput, type LinePlace } from './input-record.ts'
+
+/** The longest line, and the largest record. */
+export const RECORD_BYTES_MAX: number = 48 * 1024 * 1024
+
+export interface InputOptions {
+  /** `-` is standard input. */
+  readonly file?: readonly string[]
+  /** `auto`, `binary` or a name that `TextDecoder` knows. */
+  readonly encoding: string
+  readonly skipLines?: number
+  readonly format: 'lines' | 'jsonl'
+  readonly keySeparator?: string
+  readonly keyField?: string
+  readonly header?: readonly string[]
+}
+
+/** Errors: `USAGE` for options that contradict each other. */
+export function readShape(options: InputOptions & { readonly partition?: number }): InputShape {
+  const { format, keySeparator, keyField, partition } = options
+  if (keySeparator !== undefined && format === 'jsonl') {
+    throw usageError(
+      '--key-separator is for lines',
+      'with --format jsonl the key is the field "key", or use --key-field',
+    )
+  }
+  if (keySeparator !== undefined && keyField !== undefined) {
+    throw usageError('--key-separator and --key-field exclude each other', 'choose one of them')
+  }
+  if (keySeparator === '') throw usageError('--key-separator is empty', 'give the text between key and value')
+  const shape: InputShape = {
+    format,
+    keySeparator: keySeparator === undefined ? null : Buffer.from(keySeparator),
+    keyField: keyField ?? null,
+    headers: (options.header ?? []).map(readHeader),
+    partition,
+  }
+  if (isJsonInput(shape) && options.encoding === 'binary') {
+    throw usageError(
+      '--encoding binary is for lines that are no JSON',
+      'leave it out, or name the encoding of the text',
+    )
+  }
+  return shape
+}
+
+/** Parses the value of `--header`. Errors: `USAGE`. */
+export function readHeader(text: string): InputHeader {
+  const at = text.indexOf('=')
+  if (at < 1) throw usageError(`--header ${JSON.stringify(text)} is not key=value`, 'write it as --header source=web')
+  return { key: text.slice(0, at), value: Buffer.from(text.slice(at + 1)) }
+}
+
+/** `--skip-lines` beyond the end of the input means that it is another input than before. */
+export function checkSkipped(skipLines: number, { lineNumber, source }: LinePlace): void {
+  if (lineNumber >= skipLines) return
+  const message = `--skip-lines is ${skipLines}, and ${source ?? 'the input'} has ${lineNumber} lines`
+  throw usageError(message, 'give the input that was begun with')
+}
