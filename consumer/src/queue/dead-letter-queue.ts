@@ -51,6 +51,14 @@ export class DeadLetterQueue<_Value = unknown> {
     for await (const job of this.#letters.jobs({ signal: signalOf('jobs', options) })) yield letterOf(job)
   }
 
+  /** @returns null if it does not exist. */
+  getJob(id: string, options: QueueCallOptions = {}): Promise<DeadLetter | null> {
+    return this.#calls.track(async () => {
+      const job = await this.#letters.getJob(id, options)
+      return job === null || job.state === 'scheduled' ? null : letterOf(job)
+    })
+  }
+
   count(options: QueueCallOptions = {}): Promise<number> {
     return this.#calls.track(() => this.#count(signalOf('count', options)))
   }

@@ -1,67 +1,182 @@
-/** `stratalog queue`: work queues, put to and worked on from a shell. */
+/** `stratalog queue`: puts, processes, inspects and administers the jobs of work queues. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { parseDuration } from '../input/duration.ts'
-import { actionsOf, integerArgument, withClusterOptions } from './shared-options.ts'
+import { withInputOptions } from './input-options.ts'
+import { actionsOf, durationArgument, integerArgument, listArgument, withClusterOptions } from './shared-options.ts'
 
-const RUN_HELP = `
-The program gets the job on standard input, and its STRATALOG_JOB_ID, STRATALOG_JOB_KEY and STRATALOG_JOB_ATTEMPT as environment
-variables. Exit status 0 ends the job; anything else gives it back, for another attempt a second later, then after two, four, ...
-After the fifth attempt it is in NAME.dead.
+const PUT_HELP = `
+Input is read as by \`stratalog produce\`: each line is put as soon as it is complete, and keeps its bytes. For a job with line breaks
+use --format jsonl, with "value" or "valueBase64". The id of each delayed job or schedule is printed; \`queue remove\` cancels it.
 `
-const GROUP_OPTION = [
-  '--group <name>',
-  "who works on it (default: the queue's name); each group gets all jobs",
-] as const
-const run = actionsOf(() => import('../queue/queue-actions.ts'))
+const RUN_HELP = `
+The program receives the job on standard input, and STRATALOG_JOB_ID, STRATALOG_JOB_PUT_ID, STRATALOG_JOB_KEY and
+STRATALOG_JOB_ATTEMPT in its environment. Exit status 0 acknowledges the job. Otherwise it is retried with backoff, and after its last
+attempt it moves to NAME.dead with the exit status and the end of the program's standard error.
+
+A program that exceeds --job-timeout or --stop-timeout receives SIGTERM, and SIGKILL two seconds later.
+`
+const BIND_HELP = `
+A group with bindings receives only the jobs that match at least one of them; without bindings it receives all jobs. A job matches
+if its key and all given headers do. In a key pattern, words are separated by dots: * matches one word, # any number of words.
+
+Waiting jobs that no longer match are skipped permanently. If the group has waiting jobs, such a change needs confirmation.
+`
+const ID_TEXT = 'PARTITION@OFFSET, or the id with which it was put'
+const COUNT_MAX = 1_000_000
+const UINT32_MAX = 2 ** 32 - 1
+/** Below the longest delay of a timer. */
+const TIMEOUT_MS_MAX = 24 * 86_400_000
+
+const put = actionsOf(() => import('../queue/put-jobs.ts'))
+const run = actionsOf(() => import('../queue/run-program.ts'))
+const show = actionsOf(() => import('../queue/show-queues.ts'))
+const inspect = actionsOf(() => import('../queue/show-jobs.ts'))
+const jobs = actionsOf(() => import('../queue/job-actions.ts'))
+const control = actionsOf(() => import('../queue/control-actions.ts'))
 
 export function queueCommand(): Command {
-  const queue = new Command('queue').description('put jobs, do them, and see what waits')
-  withClusterOptions(queue.command('put').description('put jobs, and create the queue if it is missing'))
-    .argument('<name>')
-    .argument('[jobs...]', 'one each; without them every line of standard input is one')
-    .option('--key <key>', 'jobs of a key go to the same partition')
-    .addOption(new Option('--priority <priority>', 'who comes first').choices(['high', 'normal', 'low']))
-    .option('--delay <duration>', 'when to put them, as 500ms, 90s, 15m or 1d', durationArgument)
-    .option('--cron <times>', "puts a job again and again, as '0 8 * * 1-5'")
-    .option('--time-zone <name>', 'for --cron, as Europe/Berlin (default: UTC)')
-    .option('--id <id>', 'puts a job only if none with this id was put in the last five minutes')
-    .action(run('putJobs'))
-  withClusterOptions(queue.command('take').description('print jobs, which are done with that'))
-    .argument('<name>')
-    .option('--count <count>', 'the most to print', integerArgument(1, 1000), 1)
-    .option('--wait <duration>', 'how long to wait for one, as 500ms, 90s or 15m', durationArgument, 0)
-    .option(...GROUP_OPTION)
-    .action(run('takeJobs'))
-  withClusterOptions(queue.command('run').description('give each job to a program, until Ctrl-C'))
-    .argument('<name>')
-    .argument('<program...>', 'behind --, with its arguments')
-    .option('--concurrency <count>', 'jobs at the same time', integerArgument(1, 10_000), 1)
-    .option('--exclusive', 'only while no other worker with this option is at work')
-    .option(...GROUP_OPTION)
-    .addHelpText('after', RUN_HELP)
-    .action(run('runProgram'))
-  withClusterOptions(queue.command('stats').description('show how many jobs wait, are worked on, and come again'))
-    .argument('<name>')
-    .option(...GROUP_OPTION)
-    .action(run('showStats'))
-  withClusterOptions(queue.command('peek').description('show the next jobs, which stay where they are'))
-    .argument('<name>')
-    .option('--count <count>', 'the most to show', integerArgument(1, 1000), 10)
-    .option(...GROUP_OPTION)
-    .action(run('peekJobs'))
-  withClusterOptions(queue.command('purge').description('drop all jobs that are there now'))
-    .argument('<name>')
-    .option('--yes', 'do not ask')
-    .option(...GROUP_OPTION)
-    .action(run('purgeQueue'))
-  withClusterOptions(queue.command('retry-dead').description('put the dead letters of a queue back into it'))
-    .argument('<name>')
-    .action(run('retryDead'))
+  const queue = new Command('queue').description('put, process and inspect jobs, and control their queues')
+  addPut(queue)
+  addWorkers(queue)
+  addInspection(queue)
+  addJobChanges(queue)
+  addControls(queue)
   return queue
 }
 
-function durationArgument(text: string): number {
-  const durationMs = parseDuration(text)
-  if (durationMs === null) throw new InvalidArgumentError('It must be a duration such as 500ms, 90s, 15m, 2h or 1d.')
-  return durationMs
+function onQueue(queue: Command, name: string, description: string): Command {
+  return withClusterOptions(queue.command(name).description(description)).argument('<name>')
+}
+
+function onGroup(queue: Command, name: string, description: string): Command {
+  const groupText = "the group of workers (default: the queue's name); each group receives all jobs"
+  return onQueue(queue, name, description).option('--group <name>', groupText)
+}
+
+function addPut(queue: Command): void {
+  const command = onQueue(queue, 'put', 'put jobs, and create the queue if it does not exist')
+    .argument('[jobs...]', 'one job each; without any, every line of the input is a job')
+    .addOption(new Option('--key <key>', 'the key of every job').conflicts(['keySeparator', 'keyField']))
+    .addOption(new Option('--priority <priority>', 'the priority of every job').choices(['high', 'normal', 'low']))
+    .option('--delay <duration>', 'put them after this time, such as 500ms, 90s, 15m or 1d', durationArgument)
+    .addOption(new Option('--cron <times>', "create a schedule, such as '0 8 * * 1-5'").conflicts('every'))
+    .option('--time-zone <name>', 'for --cron, such as Europe/Berlin (default: UTC)')
+    .option('--every <duration>', 'create a schedule with this interval', durationArgument)
+    .option('--id <id>', 'the id of one job; it is not put if a job with this id was put in the last five minutes')
+    .option('--ttl <duration>', 'dead-letter a job that has waited this long', durationArgument)
+    .option('--attempts <count>', 'attempts per job (default: queue.attempts)', integerArgument(1, 1000))
+    .option('--backoff <duration>', 'delay of the first retry, doubled for each further one', durationArgument)
+    .option('--backoff-max <duration>', 'upper limit of that delay', durationArgument)
+  withInputOptions(command, 'job', '{key, value, headers}').addHelpText('after', PUT_HELP).action(put('putJobs'))
+}
+
+function addWorkers(queue: Command): void {
+  onGroup(queue, 'take', 'print jobs and acknowledge them')
+    .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 1)
+    .option('--wait <duration>', 'how long to wait for one, such as 500ms, 90s or 15m', durationArgument, 0)
+    .action(jobs('takeJobs'))
+  onGroup(queue, 'run', 'run a program for each job, until Ctrl-C')
+    .argument('<program...>', 'after --, with its arguments')
+    .option('--concurrency <count>', 'programs that run concurrently', integerArgument(1, 10_000), 1)
+    .option('--exclusive', 'receive jobs only while no other worker with this option does')
+    .option('--job-timeout <duration>', 'fail a job whose program runs longer, such as 90s', timeoutArgument(1))
+    .addOption(
+      new Option('--stop-timeout <duration>', 'how long running programs may take after Ctrl-C or SIGTERM')
+        .argParser(timeoutArgument(0))
+        .default(20_000, '20s'),
+    )
+    .addHelpText('after', RUN_HELP)
+    .action(run('runProgram'))
+}
+
+function addInspection(queue: Command): void {
+  withClusterOptions(queue.command('list').description('list queues with the job counts of their groups')).action(
+    show('showQueues'),
+  )
+  onGroup(queue, 'stats', 'show job counts, and the pause, rate limit and bindings').action(show('showStats'))
+  onGroup(queue, 'peek', 'show the next jobs without taking them')
+    .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 10)
+    .action(inspect('peekJobs'))
+  const stateText = 'only these; delayed: awaiting a retry, or put with a delay (default: all but dead letters)'
+  onGroup(queue, 'jobs', 'list unfinished jobs or dead letters')
+    .addOption(new Option('--state <state>', stateText).choices(['ready', 'taken', 'delayed', 'dead']))
+    .option('--count <count>', 'the maximum number of jobs', integerArgument(1, COUNT_MAX), 100)
+    .action(inspect('showJobs'))
+  onQueue(queue, 'schedules', 'list schedules with their next run and owner')
+    .option('--count <count>', 'the maximum number of schedules', integerArgument(1, COUNT_MAX), 100)
+    .action(inspect('showSchedules'))
+  onGroup(queue, 'get', 'show one job, schedule or dead letter')
+    .argument('<id>', ID_TEXT)
+    .addOption(deadOption())
+    .option('--value', 'print only its value, byte for byte')
+    .action(inspect('showJob'))
+}
+
+function addJobChanges(queue: Command): void {
+  onGroup(queue, 'remove', 'remove jobs or dead letters, or cancel delayed jobs and schedules')
+    .argument('<ids...>', ID_TEXT)
+    .addOption(deadOption())
+    .action(jobs('removeJobs'))
+  onGroup(queue, 'purge', 'remove all jobs that are in the queue now')
+    .option('--yes', 'do not ask')
+    .action(jobs('purgeQueue'))
+  onQueue(queue, 'retry-dead', 'redrive dead letters to the group in which they failed')
+    .alias('redrive')
+    .argument('[ids...]', 'as `queue jobs --state dead` prints them (default: all)')
+    .action(jobs('retryDead'))
+}
+
+function addControls(queue: Command): void {
+  onGroup(queue, 'pause', 'stop delivering jobs to a group; jobs can still be put').action(control('pauseQueue'))
+  onGroup(queue, 'resume', 'deliver jobs to a paused group again').action(control('resumeQueue'))
+  onGroup(queue, 'rate-limit', 'limit the deliveries to all workers of a group')
+    .argument('<limit>', 'COUNT/DURATION, such as 10/s or 100/5m; `none` removes the limit', rateLimitArgument)
+    .action(control('setRateLimit'))
+  withBindingOptions(onGroup(queue, 'bind', 'add a binding, so that a group receives only matching jobs'))
+    .addHelpText('after', BIND_HELP)
+    .action(control('addBinding'))
+  withBindingOptions(onGroup(queue, 'unbind', 'remove a binding'))
+    .addOption(new Option('--all', 'remove all bindings').conflicts(['key', 'header']))
+    .addHelpText('after', BIND_HELP)
+    .action(control('removeBinding'))
+}
+
+function withBindingOptions(command: Command): Command {
+  return command
+    .option(
+      '--key <pattern>',
+      "a key pattern, such as 'orders.eu.*' or 'orders.#'; repeat for more bindings",
+      listArgument,
+    )
+    .option(
+      '--header <key=value>',
+      'a header that jobs must have, without =value any value; repeat for more',
+      listArgument,
+    )
+    .option('--yes', 'do not ask')
+}
+
+function deadOption(): Option {
+  return new Option('--dead', 'in the dead letters of the queue').conflicts('group')
+}
+
+function timeoutArgument(minMs: number): (text: string) => number {
+  return (text) => {
+    const durationMs = durationArgument(text)
+    if (durationMs < minMs || durationMs > TIMEOUT_MS_MAX) {
+      throw new InvalidArgumentError(`It must be from ${minMs}ms to 24d.`)
+    }
+    return durationMs
+  }
+}
+
+function rateLimitArgument(text: string): { readonly max: number; readonly periodMs: number } | 'none' {
+  if (text === 'none') return text
+  const [, count = '0', period = ''] = /^(\d+)\/(.+)$/.exec(text) ?? []
+  const max = Number(count)
+  const periodMs = parseDuration(/^\d/.test(period) ? period : `1${period}`) ?? 0
+  if (max < 1 || max > UINT32_MAX || periodMs < 1) {
+    throw new InvalidArgumentError('It must be COUNT/DURATION, both above 0, such as 10/s or 100/5m; or none.')
+  }
+  return { max, periodMs }
 }

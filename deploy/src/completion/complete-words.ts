@@ -6,7 +6,7 @@
 import type { Argument, Command, Option } from 'commander'
 
 /** What the user's cluster or disk has names of. */
-export type Named = 'topics' | 'groups' | 'profiles'
+export type Named = 'topics' | 'groups' | 'queues' | 'profiles'
 
 /** Options given so far, by commander's names for them. */
 export type GivenOptions = Readonly<Record<string, string>>
@@ -99,6 +99,11 @@ function kindOfArgument(command: Command, argument: Argument): Named | 'files' |
   if (name === 'topic' || name === 'topics') return 'topics'
   if (/^(file|path|dir|folder)s?$/.test(name)) return 'files'
   if (name !== 'name' || command.name() === 'create' || command.name() === 'add') return null
-  const kinds: Readonly<Record<string, Named>> = { topic: 'topics', group: 'groups', profile: 'profiles' }
+  const kinds: Readonly<Record<string, Named>> = {
+    topic: 'topics',
+    group: 'groups',
+    queue: 'queues',
+    profile: 'profiles',
+  }
   return kinds[command.parent?.name() ?? ''] ?? null
 }

@@ -25,8 +25,13 @@ async function namesOf(kind: Named, options: GivenOptions): Promise<readonly str
   if (kind === 'profiles') return new ProfileStore(process.env).names()
   // Loaded for names only: the rest must not wait for it.
   const { withClient } = await import('../cluster/connect.ts')
-  return await withClient({ ...options, output: 'json', timeout: NAMES_TIMEOUT_MS }, async ({ admin }) => {
+  return await withClient({ ...options, output: 'json', timeout: NAMES_TIMEOUT_MS }, async (client) => {
+    const { admin } = client
     if (kind === 'topics') return (await admin.listTopics()).map(({ name }) => name)
+    if (kind === 'queues') {
+      const { QueueAdminService } = await import('@stratalog/proto')
+      return (await client.call(QueueAdminService.listQueues, {})).queues.map(({ queue }) => queue ?? '')
+    }
     return (await admin.listGroups()).groups.map(({ groupId }) => groupId)
   })
 }

@@ -21,3 +21,8 @@ export function writeRecordData(data: Buffer | string): Promise<void> {
     process.stdout.write(shown, (error) => (error ? reject(error) : resolve()))
   })
 }
+
+/** Passes on the standard error of a program that the user chose to run, unchanged like the standard output that it inherits. */
+export function forwardProgramErrors(chunk: Buffer): void {
+  process.stderr.write(chunk)
+}

@@ -1,25 +1,121 @@
-/** Gives a job to a program on its standard input. */
-import { spawn } from 'node:child_process'
+/**
+ * Runs a program for one job, which it receives on standard input.
+ *
+ * Except on Windows the program has its own process group. Ctrl-C in the terminal therefore lets it finish its job, and terminating it also
+ * terminates the processes that it started.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import type { Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Job } from '@stratalog/consumer'
+import { formatDuration } from '../output/quantity.ts'
+import { forwardProgramErrors } from '../output/standard-streams.ts'
 
-/** Resolves when the program ends with status 0. Rejects otherwise, and when it cannot be started. @param signal ends the program. */
-export async function runForJob(job: Job<Buffer>, program: readonly string[], signal: AbortSignal): Promise<void> {
-  const [command = '', ...args] = program
-  const env = {
-    ...process.env,
-    STRATALOG_JOB_ID: job.id,
-    STRATALOG_JOB_KEY: job.key ?? '',
-    STRATALOG_JOB_ATTEMPT: String(job.attempt),
+/** Fits the 4,096 characters that a dead letter keeps of a message. */
+const STDERR_TAIL_BYTES = 3000
+/** From SIGTERM to SIGKILL. */
+export const KILL_AFTER_MS = 2000
+/** A background process may keep standard error open after the program has exited. */
+const STDERR_DRAIN_MS = 250
+const HAS_PROCESS_GROUPS = process.platform !== 'win32'
+
+/** The error of a job whose program did not exit with status 0. */
+export class ProgramError extends Error {
+  override readonly name = 'ProgramError'
+  /** The message without standard error. */
+  readonly summary: string
+
+  constructor(summary: string, stderrTail: string) {
+    super(stderrTail === '' ? summary : `${summary}: ${stderrTail}`)
+    this.summary = summary
+    // The CLI's own stack says nothing about the program.
+    this.stack = ''
   }
-  const child = spawn(command, args, { env, signal, stdio: ['pipe', 'inherit', 'inherit'] })
-  // A program may end without reading all of the job.
-  child.stdin.on('error', () => undefined)
-  child.stdin.end(job.value)
-  await new Promise<void>((resolve, reject) => {
-    child.once('error', reject)
-    child.once('close', (status, signalName) => {
-      if (status === 0) resolve()
-      else reject(new Error(`${command} ended with ${signalName ?? `status ${status}`}`))
+}
+
+export class JobProgram {
+  /** Resolves on exit status 0. Errors: {@link ProgramError}; Node's error if the program cannot be started. */
+  readonly result: Promise<void>
+  readonly #child: ChildProcess
+  #stderrTail: Buffer = Buffer.alloc(0)
+  #hasExited = false
+  /** Why it is being terminated; null if it is not. */
+  #stopReason: string | null = null
+  #killTimer: NodeJS.Timeout | undefined
+
+  /** @param timeoutMs after which it is terminated; null = no limit. */
+  constructor(job: Job<Buffer>, [command = '', ...args]: readonly string[], timeoutMs: number | null) {
+    this.#child = spawn(command, args, {
+      env: environmentOf(job),
+      detached: HAS_PROCESS_GROUPS,
+      stdio: ['pipe', 'inherit', 'pipe'],
     })
-  })
+    this.result = this.#run(command, job.value, timeoutMs)
+  }
+
+  /** Sends SIGTERM, and SIGKILL shortly after. The job fails whatever the exit status. @param reason follows the program's name. */
+  terminate(reason: string): void {
+    if (this.#hasExited || this.#stopReason !== null) return
+    this.#stopReason = reason
+    this.#signal('SIGTERM')
+    this.#killTimer = setTimeout(() => this.kill(), KILL_AFTER_MS)
+  }
+
+  kill(): void {
+    this.#signal('SIGKILL')
+  }
+
+  async #run(command: string, input: Buffer | null, timeoutMs: number | null): Promise<void> {
+    const child = this.#child
+    await once(child, 'spawn')
+    const stderr = child.stderr as Socket
+    const stderrClosed = new Promise((resolve) => stderr.once('close', resolve))
+    stderr.on('data', (chunk: Buffer) => this.#onStderr(chunk))
+    // A program may exit without reading all of the job.
+    child.stdin!.on('error', () => undefined).end(input ?? '')
+    const onTimeout = (): void => this.terminate(`timed out after ${formatDuration(timeoutMs!)}`)
+    const timer = timeoutMs === null ? undefined : setTimeout(onTimeout, timeoutMs)
+    const [status, signalName] = (await once(child, 'exit')) as [number | null, string | null]
+    this.#hasExited = true
+    clearTimeout(timer)
+    clearTimeout(this.#killTimer)
+    // Processes that it started may have ignored SIGTERM.
+    if (this.#stopReason !== null) this.kill()
+    await Promise.race([stderrClosed, sleep(STDERR_DRAIN_MS, null, { ref: false })])
+    if (!stderr.destroyed) stderr.unref()
+    if (status === 0 && this.#stopReason === null) return
+    const ending = signalName === null ? `exited with status ${status}` : `was killed by ${signalName}`
+    throw new ProgramError(`${command} ${this.#stopReason ?? ending}`, this.#stderrTail.toString().trim())
+  }
+
+  #onStderr(chunk: Buffer): void {
+    forwardProgramErrors(chunk)
+    this.#stderrTail = Buffer.concat([this.#stderrTail, chunk]).subarray(-STDERR_TAIL_BYTES)
+  }
+
+  #signal(signal: NodeJS.Signals): void {
+    const { pid } = this.#child
+    if (pid === undefined) return
+    try {
+      process.kill(HAS_PROCESS_GROUPS ? -pid : pid, signal)
+    } catch {
+      // All of its processes have exited.
+    }
+  }
+}
+
+function environmentOf({ id, putId, key, attempt }: Job<Buffer>): NodeJS.ProcessEnv {
+  return {
+    ...process.env,
+    STRATALOG_JOB_ID: id,
+    STRATALOG_JOB_PUT_ID: withoutNul(putId),
+    STRATALOG_JOB_KEY: withoutNul(key),
+    STRATALOG_JOB_ATTEMPT: String(attempt),
+  }
+}
+
+/** An environment variable cannot contain NUL. */
+function withoutNul(text: string | null): string {
+  return text?.replaceAll('\0', '\\u0000') ?? ''
 }

@@ -1,0 +1,40 @@
+/** Prints a listing whose items are fetched page by page and may be large. JSON is streamed; a table keeps only its cells. */
+import { escapeControls } from '@stratalog/proto/terminal-text'
+import type { OutputFormat } from './failure.ts'
+import { writeOutput, writeRecordData } from './standard-streams.ts'
+import { type Column, renderTable } from './table.ts'
+import { printWarning } from './warning.ts'
+
+export interface LongListing<Row> {
+  readonly rows: AsyncIterable<Row>
+  readonly columns: readonly Column<Row>[]
+  /** The row for scripts. */
+  readonly data: (row: Row) => unknown
+}
+
+/** Prints at most `count` rows, and a warning if there are more. */
+export async function printLongListing<Row>(
+  { rows, columns, data }: LongListing<Row>,
+  { count, output }: { readonly count: number; readonly output: OutputFormat },
+): Promise<void> {
+  const json = (row: Row): string => escapeControls(JSON.stringify(data(row)))
+  const cells: (string | number)[][] = []
+  let printedCount = 0
+  let hasMore = false
+  for await (const row of rows) {
+    hasMore = printedCount === count
+    if (hasMore) break
+    if (output === 'table') cells.push(columns.map(({ cell }) => cell(row)))
+    else if (output === 'jsonl') await writeRecordData(`${json(row)}\n`)
+    else await writeRecordData(`${printedCount === 0 ? '[' : ','}\n  ${json(row)}`)
+    printedCount++
+  }
+  if (output === 'json') writeOutput(printedCount === 0 ? '[]\n' : '\n]\n')
+  if (output === 'table') {
+    const byIndex = columns.map((column, index) => ({ ...column, cell: (row: (string | number)[]) => row[index]! }))
+    writeOutput(renderTable(byIndex, cells))
+  }
+  if (hasMore) {
+    printWarning({ code: 'TRUNCATED', message: `only the first ${count} are listed`, hint: 'raise --count' }, output)
+  }
+}

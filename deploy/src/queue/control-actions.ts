@@ -1,0 +1,118 @@
+/** The subcommands of `stratalog queue` that pause a group, and change its rate limit and bindings. */
+import type { Queue, RateLimit } from '@stratalog/consumer'
+import { QueueAdminService } from '@stratalog/proto'
+import { CommandError, usageError } from '../command-error.ts'
+import { confirm } from '../confirm.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
+import { printDone } from '../output/printer.ts'
+import { counted } from '../output/quantity.ts'
+import { type Binding, bindingText, controlsAsData, rateLimitText, readControls } from './group-controls.ts'
+import { probe, type QueueOptions, withExistingQueue, withQueue } from './open-queue.ts'
+
+interface BindingOptions extends QueueOptions {
+  readonly key?: readonly string[]
+  readonly yes?: true
+  readonly header?: readonly string[]
+}
+
+export async function pauseQueue(name: string, options: QueueOptions): Promise<void> {
+  await withExistingQueue(name, options, async (queue) => {
+    await queue.pause()
+    await printChange(queue, options, 'is paused')
+  })
+}
+
+export async function resumeQueue(name: string, options: QueueOptions): Promise<void> {
+  await withExistingQueue(name, options, async (queue) => {
+    await queue.resume()
+    await printChange(queue, options, 'is resumed')
+  })
+}
+
+export async function setRateLimit(name: string, limit: RateLimit | 'none', options: QueueOptions): Promise<void> {
+  await withExistingQueue(name, options, async (queue) => {
+    await queue.setRateLimit(limit === 'none' ? null : limit)
+    await printChange(queue, options, limit === 'none' ? 'has no rate limit' : `is limited to ${rateLimitText(limit)}`)
+  })
+}
+
+/** Creates the queue if it does not exist, so that a group can be bound before the first job. */
+export async function addBinding(name: string, options: BindingOptions): Promise<void> {
+  const added = bindingsOf(options)
+  await withQueue(name, options, async (queue) => {
+    const current = (await probe(queue)) ? await readBindings(queue, options) : []
+    if (current.length === 0) await confirmNarrowing(queue, options)
+    await setBindings(queue, options, [...without(current, added), ...added])
+  })
+}
+
+/** Errors: `NOT_FOUND`. */
+export async function removeBinding(name: string, options: BindingOptions & { readonly all?: true }): Promise<void> {
+  const removed = options.all ? null : bindingsOf(options)
+  await withExistingQueue(name, options, async (queue) => {
+    if (removed === null) return await setBindings(queue, options, [])
+    const current = await readBindings(queue, options)
+    const [unknown] = without(removed, current)
+    if (unknown !== undefined) {
+      const message = `${subjectOf(queue, options)} has no binding ${bindingText(unknown)}`
+      throw new CommandError('NOT_FOUND', message, '`stratalog queue stats NAME` lists them', EXIT_STATUS.notFound)
+    }
+    const rest = without(current, removed)
+    if (rest.length > 0) await confirmNarrowing(queue, options)
+    await setBindings(queue, options, rest)
+  })
+}
+
+/** Waiting jobs that no longer match are finished for the group, and do not return when the bindings change again. */
+async function confirmNarrowing(queue: Queue<Buffer>, options: BindingOptions): Promise<void> {
+  const { ready, delayed } = await queue.stats()
+  if (ready + delayed === 0) return
+  const waiting = `${subjectOf(queue, options)} has ${counted(ready + delayed, 'waiting job')}`
+  const warning = `${waiting}; those that do not match the new bindings will be skipped permanently.`
+  const refusal = `the bindings were not changed: ${waiting}, and would skip those that do not match`
+  await confirm({ warning, name: options.group ?? queue.name, refusal }, options.yes === true)
+}
+
+/** One for each key pattern, all with the same headers. */
+function bindingsOf({ key: patterns = [], header = [] }: BindingOptions): Binding[] {
+  if (patterns.includes('')) throw usageError('--key is empty', 'omit it to match any key')
+  if (patterns.length === 0 && header.length === 0) {
+    throw usageError('a binding needs --key or --header', "for example --key 'orders.#' or --header region=eu")
+  }
+  const headers = header.map((text) => {
+    const [name = '', ...value] = text.split('=')
+    if (name === '') throw usageError(`--header ${JSON.stringify(text)} has no name`, 'write it as --header region=eu')
+    return { key: name, value: value.length === 0 ? null : Buffer.from(value.join('=')) }
+  })
+  if (new Set(headers.map((each) => each.key)).size < headers.length) {
+    throw usageError('--header names a header twice', 'add one binding for each of its values')
+  }
+  return [...new Set(patterns.length === 0 ? [''] : patterns)].map((keyPattern) => ({ keyPattern, headers }))
+}
+
+function without(bindings: readonly Binding[], others: readonly Binding[]): Binding[] {
+  const texts = new Set(others.map(bindingText))
+  return bindings.filter((each) => !texts.has(bindingText(each)))
+}
+
+async function readBindings(queue: Queue<Buffer>, { group }: QueueOptions): Promise<readonly Binding[]> {
+  return (await readControls(queue, group)).bindings ?? []
+}
+
+async function setBindings(queue: Queue<Buffer>, options: QueueOptions, bindings: Binding[]): Promise<void> {
+  const request = { queue: queue.name, group: options.group ?? queue.name, bindings: { bindings } }
+  await queue.client.call(QueueAdminService.alterQueue, request)
+  const text =
+    bindings.length === 0 ? 'has no bindings and receives all jobs' : `has ${counted(bindings.length, 'binding')}`
+  await printChange(queue, options, text)
+}
+
+async function printChange(queue: Queue<Buffer>, options: QueueOptions, text: string): Promise<void> {
+  const { group = queue.name, output } = options
+  const controls = controlsAsData(await readControls(queue, group))
+  printDone(`${subjectOf(queue, options)} ${text}`, { queue: queue.name, group, controls }, output)
+}
+
+function subjectOf({ name }: Queue<Buffer>, { group = name }: QueueOptions): string {
+  return group === name ? name : `group ${group} of ${name}`
+}

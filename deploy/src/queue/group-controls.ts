@@ -1,0 +1,54 @@
+/** Reads and prints the controls of a group in the protocol's form, which keeps binary header values and those that match any value. */
+import type { Queue, RateLimit } from '@stratalog/consumer'
+import { QueuesService, type stratalog } from '@stratalog/proto'
+import { shellWord } from '@stratalog/proto/terminal-text'
+import { formatDuration } from '../output/quantity.ts'
+
+export type Controls = stratalog.v1.QueueControls.$Properties
+export type Binding = stratalog.v1.Binding.$Properties
+
+/** @param group undefined = the queue's own. */
+export async function readControls({ client, name }: Queue<Buffer>, group: string | undefined): Promise<Controls> {
+  return (await client.call(QueuesService.describeQueue, { queue: name, group: group ?? name })).controls ?? {}
+}
+
+/** The same fields as in the HTTP API. */
+export function controlsAsData(controls: Controls): object {
+  const bindings = (controls.bindings ?? []).map((binding) => ({
+    ...(binding.keyPattern ? { key: binding.keyPattern } : {}),
+    ...(binding.headers?.length ? { headers: Object.fromEntries(headersOf(binding)) } : {}),
+  }))
+  return { paused: controls.paused ?? false, rateLimit: rateLimitOf(controls), bindings }
+}
+
+export function controlPairs(controls: Controls): (readonly [string, string])[] {
+  const bindings = controls.bindings ?? []
+  return [
+    ['paused', controls.paused ? 'yes' : 'no'],
+    ['rate limit', rateLimitText(rateLimitOf(controls))],
+    ...(bindings.length === 0 ? [['bindings', 'none (all jobs)'] as const] : []),
+    ...bindings.map((binding) => ['binding', bindingText(binding)] as const),
+  ]
+}
+
+export function rateLimitText(limit: RateLimit | null): string {
+  return limit === null ? 'none' : `${limit.max} per ${formatDuration(limit.periodMs)}`
+}
+
+/** The options of `queue bind` for it. Equal bindings have equal texts. */
+export function bindingText(binding: Binding): string {
+  const headers = headersOf(binding).map(([name, value]) => (value === null ? name : `${name}=${value}`))
+  const words = [
+    ...(binding.keyPattern ? [`--key ${shellWord(binding.keyPattern)}`] : []),
+    ...headers.sort().map((header) => `--header ${shellWord(header)}`),
+  ]
+  return words.join(' ') || 'all jobs'
+}
+
+function rateLimitOf({ rateLimit }: Controls): RateLimit | null {
+  return rateLimit?.max ? { max: rateLimit.max, periodMs: rateLimit.periodMs ?? 0 } : null
+}
+
+function headersOf({ headers }: Binding): [name: string, value: string | null][] {
+  return (headers ?? []).map(({ key, value }) => [key ?? '', value ? Buffer.from(value).toString() : null])
+}

@@ -1,0 +1,73 @@
+/** The subcommands of `stratalog queue` that take, remove or redrive jobs. */
+import { CommandError } from '../command-error.ts'
+import { confirm } from '../confirm.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
+import { printDone } from '../output/printer.ts'
+import { counted } from '../output/quantity.ts'
+import { writeRecordData } from '../output/standard-streams.ts'
+import { peekedAsData } from './job-output.ts'
+import { probe, type QueueOptions, withExistingQueue, withQueue } from './open-queue.ts'
+import { jobsNotFound } from './show-jobs.ts'
+
+const NEWLINE = Buffer.from('\n')
+
+export async function takeJobs(
+  name: string,
+  options: QueueOptions & { readonly count: number; readonly wait: number },
+): Promise<void> {
+  await withQueue(name, options, async (queue) => {
+    if (options.wait === 0) await probe(queue)
+    for (const job of await queue.take({ count: options.count, waitMs: options.wait })) {
+      const value = (job.value as Buffer | null) ?? Buffer.alloc(0)
+      // Written before it is acknowledged, so that a failed write loses no job.
+      await writeRecordData(
+        options.output === 'table' ? Buffer.concat([value, NEWLINE]) : `${JSON.stringify(peekedAsData(job))}\n`,
+      )
+      await job.done()
+    }
+  })
+}
+
+/** Errors: `NOT_FOUND` for unknown ids, after the others are removed. */
+export async function removeJobs(
+  name: string,
+  ids: readonly string[],
+  options: QueueOptions & { readonly dead?: true },
+): Promise<void> {
+  const removed: string[] = []
+  const missing: string[] = []
+  await withExistingQueue(name, options, async (queue) => {
+    const jobs = options.dead ? queue.dead : queue
+    try {
+      for (const id of new Set(ids)) {
+        if (await jobs.removeJob(id)) removed.push(id)
+        else missing.push(id)
+      }
+    } finally {
+      const count = removed.length
+      const sentence = `removed ${counted(count, options.dead ? 'dead letter' : 'job')} from ${name}`
+      if (count > 0) printDone(sentence, { queue: name, count, ids: removed }, options.output)
+    }
+  })
+  if (missing.length > 0) throw jobsNotFound(name, missing, options.dead === true)
+}
+
+export async function purgeQueue(name: string, options: QueueOptions & { readonly yes?: true }): Promise<void> {
+  const warning = `All jobs of ${name} will be removed, including those that workers hold.`
+  await withExistingQueue(name, options, async (queue) => {
+    await confirm({ warning, name, refusal: 'no job was removed' }, options.yes === true)
+    await queue.purge()
+  })
+  printDone(`${name} is empty`, { queue: name }, options.output)
+}
+
+/** @param given empty = all. Errors: `NOT_FOUND` for unknown ids, after the others are redriven. */
+export async function retryDead(name: string, given: readonly string[], options: QueueOptions): Promise<void> {
+  const ids = [...new Set(given)]
+  const count = await withExistingQueue(name, options, (queue) => queue.dead.retry(ids.length === 0 ? {} : { ids }))
+  printDone(`put ${counted(count, 'dead letter')} back into ${name}`, { queue: name, count }, options.output)
+  if (count >= ids.length) return
+  const message = `${ids.length - count} of ${counted(ids.length, 'dead letter')} not redriven: unknown, or the queue is full`
+  const hint = 'list the remaining ones with `stratalog queue jobs NAME --state dead`'
+  throw new CommandError('NOT_FOUND', message, hint, EXIT_STATUS.notFound)
+}

@@ -1,0 +1,119 @@
+/** Reads the jobs of `queue put` from files or standard input, by the rules of `produce`. */
+import { isUtf8 } from 'node:buffer'
+import type { InputPlace } from '../input/input-ledger.ts'
+import { InputLines } from '../input/input-lines.ts'
+import { checkSkipped, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
+import {
+  type InputHeader,
+  type InputRecord,
+  type InputShape,
+  invalidLine,
+  isJsonInput,
+  type LinePlace,
+  lineText,
+  readInputRecord,
+} from '../input/input-record.ts'
+import type { Warning } from '../output/warning.ts'
+import { type InputSource, readInput } from '../produce/input-source.ts'
+
+export interface InputJob {
+  readonly key: string | null
+  readonly value: Buffer
+  /** Their names are unique, and their values are not null. */
+  readonly headers: readonly InputHeader[]
+  /** Null for a job that was an argument. */
+  readonly place: InputPlace | null
+}
+
+export interface JobInputOptions {
+  readonly inputs: readonly InputSource[]
+  readonly options: InputOptions
+  readonly shape: InputShape
+  readonly signal: AbortSignal
+  readonly onWarning: (warning: Warning) => void
+}
+
+/** The broker accepts this many delayed jobs per request. */
+export const BATCH_COUNT_MAX = 1000
+
+export class JobInput {
+  readonly #options: JobInputOptions
+  #hasWarned = false
+
+  constructor(options: JobInputOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Yields jobs as soon as their lines are complete, so that it follows a pipe. The jobs before an invalid line are yielded before the error.
+   * Errors: `INPUT_INVALID` naming the line; those of {@link readInput}.
+   */
+  async *batches(): AsyncGenerator<readonly InputJob[], void, undefined> {
+    const { inputs, options, shape, signal, onWarning } = this.#options
+    for (const [index, input] of inputs.entries()) {
+      const lines = new InputLines({
+        source: input.name,
+        encoding: options.encoding,
+        isText: isJsonInput(shape),
+        lineBytesMax: RECORD_BYTES_MAX,
+        onWarning,
+      })
+      for await (const chunk of readInput(input, signal)) yield* this.#batchesOf(lines.push(chunk), lines, index)
+      yield* this.#batchesOf(lines.end(), lines, index)
+      checkSkipped(this.#skippedCount(index), lines)
+    }
+  }
+
+  #skippedCount(inputIndex: number): number {
+    return inputIndex === 0 ? (this.#options.options.skipLines ?? 0) : 0
+  }
+
+  *#batchesOf(found: Iterable<Buffer>, lines: InputLines, inputIndex: number): Generator<InputJob[], void, undefined> {
+    let batch: InputJob[] = []
+    try {
+      for (const line of found) {
+        const { lineNumber } = lines
+        if (lineNumber <= this.#skippedCount(inputIndex)) continue
+        const record = readInputRecord(line, lines, this.#options.shape)
+        if (record === null) continue
+        batch.push({ ...this.#contentOf(record, lines), place: { inputIndex, lineNumber } })
+        if (batch.length < BATCH_COUNT_MAX) continue
+        yield batch
+        batch = []
+      }
+    } catch (error) {
+      if (batch.length > 0) yield batch
+      throw error
+    }
+    if (batch.length > 0) yield batch
+  }
+
+  /** Rejects what a record can have and a job cannot. */
+  #contentOf({ key, value, headers, timestamp, partition }: InputRecord, place: LinePlace): Omit<InputJob, 'place'> {
+    if (value === null) throw invalidLine(place, 'has the value null', 'a job needs a value, which may be empty')
+    if (key !== null && !isUtf8(key))
+      throw invalidLine(place, 'has a key that is not UTF-8', 'the key of a job is text')
+    const problem = headerProblem(headers)
+    if (problem !== null) throw invalidLine(place, `has ${problem}`, 'a job has one value for each header')
+    if (!this.#hasWarned && (timestamp !== undefined || partition !== undefined)) {
+      this.#hasWarned = true
+      this.#options.onWarning({
+        code: 'FIELD_IGNORED',
+        message: `${lineText(place)} has a timestamp or a partition, which the queue assigns to its jobs`,
+        hint: 'use `stratalog produce` to keep them',
+      })
+    }
+    return { key: key?.toString() ?? null, value, headers }
+  }
+}
+
+/** Describes the first header that a job cannot have; null if there is none. */
+export function headerProblem(headers: readonly InputHeader[]): string | null {
+  const names = new Set<string>()
+  for (const { key, value } of headers) {
+    if (value === null) return `the header ${JSON.stringify(key)} without a value`
+    if (names.has(key)) return `the header ${JSON.stringify(key)} twice`
+    names.add(key)
+  }
+  return null
+}

@@ -1,0 +1,165 @@
+/** Jobs, schedules and dead letters as table rows, as details, and as JSON. Binary values are base64 in JSON. */
+import type { DeadLetter, JobInfo, PeekedJob, ScheduledJob } from '@stratalog/consumer'
+import { bytesAsJson, isText } from '@stratalog/proto'
+import { formatBytes, formatDuration } from '../output/quantity.ts'
+import { type Column, left, renderPairs, right } from '../output/table.ts'
+
+/** Jobs that are put through other protocols may have no value. */
+type Value = Buffer | null
+export type Listed = JobInfo<Value> | ScheduledJob<Value>
+type Content = Pick<PeekedJob<Value>, 'key' | 'value' | 'headers'>
+type Pair = readonly [name: string, text: string | null]
+
+const CELL_LENGTH_MAX = 60
+const NONE = '-'
+
+const KEY = left<Content>('KEY', ({ key }) => key ?? '')
+const VALUE = left<Content>('VALUE', ({ value }) => valueCell(value))
+
+export const PEEK_COLUMNS: readonly Column<PeekedJob<Value>>[] = [
+  left('JOB', ({ id }) => id),
+  right('ATTEMPTS', ({ attempt }) => attempt),
+  left('PUT', ({ putAt }) => timeText(putAt)),
+  KEY,
+  VALUE,
+]
+
+export const JOB_COLUMNS: readonly Column<Listed>[] = [
+  left('JOB', ({ id }) => id),
+  left('STATE', ({ state }) => state),
+  left('PUT ID', (job) => (job.state === 'scheduled' ? job.id : (job.putId ?? NONE))),
+  right('ATTEMPTS', (job) => (job.state === 'scheduled' ? 0 : job.attempt)),
+  left('DUE', (job) => timeText(job.state === 'scheduled' ? job.runAt : job.retryAt)),
+  KEY,
+  VALUE,
+  left('PROGRESS', (job) => shortened((job.state === 'scheduled' ? null : progressText(job)) ?? NONE)),
+  left('LAST ERROR', (job) => shortened((job.state === 'scheduled' ? null : job.lastError) ?? NONE)),
+]
+
+export const SCHEDULE_COLUMNS: readonly Column<ScheduledJob<Value>>[] = [
+  left('ID', ({ id }) => id),
+  left('REPEATS', (job) => repeatText(job) ?? NONE),
+  left('NEXT RUN', ({ runAt }) => timeText(runAt)),
+  left('OWNER', ({ owner }) => owner ?? NONE),
+  KEY,
+  VALUE,
+]
+
+export const DEAD_COLUMNS: readonly Column<DeadLetter>[] = [
+  left('JOB', ({ id }) => id),
+  left('GROUP', ({ group }) => group),
+  right('ATTEMPTS', ({ attempts }) => attempts),
+  left('FAILED', ({ putAt }) => timeText(putAt)),
+  KEY,
+  VALUE,
+  left('ERROR', (letter) => shortened(errorText(letter))),
+]
+
+export function peekedAsData(job: PeekedJob<Value>): object {
+  const { id, putId, attempt, putAt } = job
+  return { id, putId, attempt, putAt, ...contentAsData(job) }
+}
+
+export function listedAsData(job: Listed): object {
+  if (job.state === 'scheduled') {
+    const { id, state, runAt, everyMs, cron, timeZone, priority, owner } = job
+    return { id, state, runAt, everyMs, cron, timeZone, priority, owner, ...contentAsData(job) }
+  }
+  const { state, retryAt, progress, lastError } = job
+  return { ...peekedAsData(job), state, retryAt, progress, lastError }
+}
+
+export function deadAsData(letter: DeadLetter): object {
+  const { group, attempts, error } = letter
+  return { ...peekedAsData(letter), state: 'dead', group, attempts, error }
+}
+
+export function renderJob(job: Listed): string {
+  if (job.state === 'scheduled') {
+    return renderDetails(job, [
+      ['id', job.id],
+      ['state', job.state],
+      ['next run', timeText(job.runAt)],
+      ['repeats', repeatText(job)],
+      ['priority', job.priority],
+      ['owner', job.owner],
+    ])
+  }
+  return renderDetails(job, [
+    ['id', job.id],
+    ['put id', job.putId],
+    ['state', job.state],
+    ['put', timeText(job.putAt)],
+    ['attempts', String(job.attempt)],
+    ['retry', job.retryAt === null ? null : timeText(job.retryAt)],
+    ['progress', progressText(job)],
+    ['last error', job.lastError],
+  ])
+}
+
+export function renderDeadLetter(letter: DeadLetter): string {
+  const headers = letter.headers.filter(({ key }) => !key.startsWith('stratalog.dead-letter.'))
+  const details = renderDetails({ ...letter, headers }, [
+    ['id', letter.id],
+    ['put id', letter.putId],
+    ['state', 'dead'],
+    ['failed', timeText(letter.putAt)],
+    ['group', letter.group],
+    ['attempts', String(letter.attempts)],
+  ])
+  const { stack } = letter.error
+  return `${details}error:\n${indented(errorText(letter))}${stack === '' ? '' : `stack:\n${indented(stack)}`}`
+}
+
+function contentAsData({ key, value, headers }: Content): object {
+  return {
+    key,
+    headers: headers.map((header) => ({ key: header.key, ...bytesAsJson('value', header.value) })),
+    ...bytesAsJson('value', value),
+  }
+}
+
+function renderDetails({ key, value, headers }: Content, facts: readonly Pair[]): string {
+  const pairs: Pair[] = [
+    ...facts,
+    ['key', key],
+    ...headers.map((header): Pair => ['header', `${header.key}=${bytesText(header.value)}`]),
+    ['value', bytesText(value)],
+  ]
+  return renderPairs(pairs.flatMap(([name, text]) => (text === null ? [] : [[name, text] as const])))
+}
+
+function bytesText(bytes: Value): string {
+  if (bytes === null) return '(null)'
+  return isText(bytes) ? bytes.toString() : `(${formatBytes(bytes.length)} of binary data)`
+}
+
+function valueCell(value: Value): string {
+  return value !== null && isText(value) ? JSON.stringify(shortened(value.toString())) : bytesText(value)
+}
+
+function shortened(text: string): string {
+  return text.length > CELL_LENGTH_MAX ? `${text.slice(0, CELL_LENGTH_MAX)}…` : text
+}
+
+/** Indentation keeps the lines of a client's text from passing as fields. */
+function indented(text: string): string {
+  return `${text.replace(/^/gm, '  ')}\n`
+}
+
+function timeText(atMs: number | null): string {
+  return atMs === null ? NONE : (new Date(atMs).toJSON() ?? `${atMs} ms`)
+}
+
+function progressText({ progress }: JobInfo<Value>): string | null {
+  return progress === null ? null : JSON.stringify(progress)
+}
+
+function repeatText({ everyMs, cron, timeZone }: ScheduledJob<Value>): string | null {
+  if (cron !== null) return `${cron} (${timeZone ?? 'UTC'})`
+  return everyMs === null ? null : `every ${formatDuration(everyMs)}`
+}
+
+function errorText({ error: { name, message } }: DeadLetter): string {
+  return name === '' ? message : `${name}: ${message}`
+}

@@ -1,0 +1,47 @@
+/** Opens the queue of a command. Jobs are bytes here, whatever format other clients use. */
+import { BYTES_SERDE, isStratalogError, StratalogError } from '@stratalog/client'
+import { createQueue, type Queue } from '@stratalog/consumer'
+import { type ClusterOptions, withClient } from '../cluster/connect.ts'
+
+export interface QueueOptions extends ClusterOptions {
+  readonly group?: string
+}
+
+/** For producers and workers, which create the queue on first use. */
+export async function withQueue<Result>(
+  name: string,
+  options: QueueOptions,
+  action: (queue: Queue<Buffer>) => Promise<Result>,
+): Promise<Result> {
+  return await withClient(options, async (client) => {
+    const group = options.group === undefined ? {} : { group: options.group }
+    await using queue = createQueue<Buffer>(client, name, { serde: BYTES_SERDE, ...group })
+    return await action(queue)
+  })
+}
+
+/** For commands that inspect or administer a queue: a mistyped name must not create one. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+export async function withExistingQueue<Result>(
+  name: string,
+  options: QueueOptions,
+  action: (queue: Queue<Buffer>) => Promise<Result>,
+): Promise<Result> {
+  return await withQueue(name, options, async (queue) => {
+    if (await probe(queue)) return await action(queue)
+    throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `queue '${name}' does not exist`, {
+      hint: 'list the queues with `stratalog queue list`; the first job or worker creates a queue',
+      topic: name,
+    })
+  })
+}
+
+/** Whether the queue exists. Fails quickly if no broker is reachable, whereas the calls of a queue would retry. */
+export async function probe({ client, name }: Queue<Buffer>): Promise<boolean> {
+  try {
+    await client.admin.describeTopics([name])
+    return true
+  } catch (error) {
+    if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return false
+    throw error
+  }
+}

@@ -1,0 +1,135 @@
+/** `stratalog queue put`: jobs from arguments, files or standard input. The first error ends it, and reports where to continue. */
+import type { PutOptions } from '@stratalog/consumer'
+import { interruptedError, usageError } from '../command-error.ts'
+import { type InputOptions, readShape } from '../input/input-options.ts'
+import type { InputShape } from '../input/input-record.ts'
+import { checkEncoding } from '../input/text-encoding.ts'
+import { printWarning, type Warning } from '../output/warning.ts'
+import { findInputs } from '../produce/input-source.ts'
+import { withResumeHint } from '../produce/resume-hint.ts'
+import { ShutdownSignal } from '../shutdown-signal.ts'
+import { BATCH_COUNT_MAX, headerProblem, type InputJob, JobInput } from './job-input.ts'
+import { JobSender } from './job-sender.ts'
+import { probe, type QueueOptions, withQueue } from './open-queue.ts'
+import { PutReport } from './put-report.ts'
+
+/** Durations are in ms. */
+interface PutJobsOptions
+  extends QueueOptions,
+    InputOptions,
+    Pick<PutOptions, 'key' | 'priority' | 'cron' | 'timeZone' | 'id' | 'attempts'> {
+  readonly delay?: number
+  readonly every?: number
+  readonly ttl?: number
+  readonly backoff?: number
+  readonly backoffMax?: number
+}
+
+type Batches = AsyncIterable<readonly InputJob[]> | Iterable<readonly InputJob[]>
+
+/** How long an interrupted command waits for outstanding acknowledgements. */
+const GRACE_MS = 4000
+/** Printed by `queue take`, `peek` and `jobs`, so that their output can be put again. */
+const PRINTED_FIELDS = ['id', 'putId', 'attempt', 'putAt', 'state', 'retryAt', 'progress', 'lastError']
+
+/** Errors: `USAGE`; `INPUT_INVALID` naming the line; the first error of a job; `INTERRUPTED` after Ctrl-C. */
+export async function putJobs(name: string, values: readonly string[], options: PutJobsOptions): Promise<void> {
+  const shape = { ...readShape(options), ignoredFields: PRINTED_FIELDS }
+  checkUsage(values, options, shape)
+  const inputs = values.length > 0 ? [] : await findInputs(options.file ?? [])
+  const shutdown = new ShutdownSignal()
+  const { signal } = shutdown
+  const onWarning = (warning: Warning): void => printWarning(warning, options.output)
+  const batches =
+    values.length > 0
+      ? argumentBatches(values, shape)
+      : new JobInput({ inputs, options, shape, signal, onWarning }).batches()
+  const report = new PutReport(name, options.output)
+  try {
+    await withQueue(name, options, async (queue) => {
+      const put = { ...putOptionsOf(options), signal: abortAfterGrace(shutdown) }
+      await probe(queue)
+      // Validates the options and creates the queue before the first line arrives, which may take long.
+      await queue.putMany([], { ...put, signal })
+      const sender = new JobSender(queue, put, (ids) => report.addIds(ids))
+      try {
+        for await (const batch of options.id === undefined ? batches : await onlyJob(batches)) {
+          signal.throwIfAborted()
+          await sender.send(batch)
+        }
+      } catch (error) {
+        if (report.hasIds) report.end(sender.count)
+        await queue.close({ timeoutMs: 0 })
+        const cause = signal.aborted ? interruptedError('stopped', '') : error
+        throw values.length > 0 ? cause : withResumeHint(cause, sender.acknowledgedPlace, inputs, options)
+      }
+      report.end(sender.count)
+    })
+  } finally {
+    shutdown.release()
+  }
+}
+
+function checkUsage(values: readonly string[], options: PutJobsOptions, shape: InputShape): void {
+  checkEncoding(options.encoding)
+  const problem = headerProblem(shape.headers)
+  if (problem !== null) throw usageError(`--header gives ${problem}`, 'a job has one value for each header')
+  if (options.backoffMax !== undefined && options.backoff === undefined) {
+    throw usageError('--backoff-max requires --backoff', 'add the delay of the first retry, such as --backoff 5s')
+  }
+  if (options.timeZone !== undefined && options.cron === undefined) {
+    throw usageError('--time-zone requires --cron', "add the schedule, such as --cron '0 8 * * *'")
+  }
+  const inputOptions = {
+    '--file': options.file !== undefined,
+    '--skip-lines': options.skipLines !== undefined,
+    '--encoding': options.encoding !== 'auto',
+    '--format': options.format !== 'lines',
+    '--key-separator': options.keySeparator !== undefined,
+    '--key-field': options.keyField !== undefined,
+  }
+  const [given] = Object.entries(inputOptions).find(([, isGiven]) => isGiven) ?? []
+  if (given !== undefined && values.length > 0) {
+    throw usageError(`${given} does not apply to jobs in arguments`, 'pass the jobs on standard input or with --file')
+  }
+}
+
+function putOptionsOf(options: PutJobsOptions): PutOptions {
+  const { key, priority, cron, timeZone, id, attempts, backoff, backoffMax } = options
+  const maxDelay = backoffMax === undefined ? {} : { maxDelayMs: backoffMax }
+  const all = {
+    key,
+    priority,
+    cron,
+    timeZone,
+    id,
+    attempts,
+    delayMs: options.delay,
+    everyMs: options.every,
+    ttlMs: options.ttl,
+    backoff: backoff === undefined ? undefined : { delayMs: backoff, ...maxDelay },
+  }
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
+}
+
+function* argumentBatches(values: readonly string[], { headers }: InputShape): Generator<InputJob[], void, undefined> {
+  for (let start = 0; start < values.length; start += BATCH_COUNT_MAX) {
+    const batch = values.slice(start, start + BATCH_COUNT_MAX)
+    yield batch.map((value) => ({ key: null, value: Buffer.from(value), headers, place: null }))
+  }
+}
+
+/** Reads the input to its end: a second job with the same id would be dropped as a duplicate, or replace the first. */
+async function onlyJob(batches: Batches): Promise<Batches> {
+  const jobs: InputJob[] = []
+  for await (const batch of batches) {
+    if (jobs.push(...batch) > 1) throw usageError('--id identifies one job, and several are given', 'omit --id')
+  }
+  return [jobs]
+}
+
+function abortAfterGrace(shutdown: ShutdownSignal): AbortSignal {
+  const controller = new AbortController()
+  void shutdown.received.then(() => setTimeout(() => controller.abort(), GRACE_MS).unref())
+  return controller.signal
+}

@@ -1,0 +1,37 @@
+/** The output of `queue put`. Ids are written as they arrive, because the input may be endless. */
+import { escapeLine } from '@stratalog/proto/terminal-text'
+import type { OutputFormat } from '../output/failure.ts'
+import { printDone } from '../output/printer.ts'
+import { counted } from '../output/quantity.ts'
+import { writeOutput } from '../output/standard-streams.ts'
+
+export class PutReport {
+  readonly #queue: string
+  readonly #format: OutputFormat
+  #hasIds = false
+
+  constructor(queue: string, format: OutputFormat) {
+    this.#queue = queue
+    this.#format = format
+  }
+
+  /** Whether output was written that {@link end} must complete, also after an error. */
+  get hasIds(): boolean {
+    return this.#hasIds
+  }
+
+  addIds(ids: readonly string[]): void {
+    if (this.#format === 'table') writeOutput(ids.map((id) => `id: ${escapeLine(id)}\n`).join(''))
+    else {
+      const before = this.#hasIds ? ',' : `{"queue":${JSON.stringify(this.#queue)},"ids":[`
+      writeOutput(before + ids.map((id) => JSON.stringify(id)).join(','))
+    }
+    this.#hasIds = true
+  }
+
+  end(count: number): void {
+    const queue = this.#queue
+    if (this.#hasIds && this.#format !== 'table') writeOutput(`],"count":${count}}\n`)
+    else printDone(`put ${counted(count, 'job')} into ${queue}`, { queue, count }, this.#format)
+  }
+}

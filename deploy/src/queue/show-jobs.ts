@@ -1,0 +1,82 @@
+/** The subcommands of `stratalog queue` that show jobs. They create nothing. */
+import type { DeadLetter, JobState, Queue } from '@stratalog/consumer'
+import { CommandError } from '../command-error.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
+import { printLongListing } from '../output/long-listing.ts'
+import { printDocument, printListing } from '../output/printer.ts'
+import { writeRecordData } from '../output/standard-streams.ts'
+import {
+  DEAD_COLUMNS,
+  deadAsData,
+  JOB_COLUMNS,
+  type Listed,
+  listedAsData,
+  PEEK_COLUMNS,
+  peekedAsData,
+  renderDeadLetter,
+  renderJob,
+  SCHEDULE_COLUMNS,
+} from './job-output.ts'
+import { type QueueOptions, withExistingQueue } from './open-queue.ts'
+
+interface ListOptions extends QueueOptions {
+  readonly count: number
+}
+
+export async function peekJobs(name: string, options: ListOptions): Promise<void> {
+  const jobs = await withExistingQueue(name, options, (queue) => queue.peek(options.count))
+  printListing(jobs, PEEK_COLUMNS, options.output, peekedAsData)
+}
+
+export async function showJobs(
+  name: string,
+  options: ListOptions & { readonly state?: JobState | 'dead' },
+): Promise<void> {
+  const { state, group } = options
+  await withExistingQueue(name, options, (queue) =>
+    state === 'dead'
+      ? printLongListing({ rows: deadLetters(queue, group), columns: DEAD_COLUMNS, data: deadAsData }, options)
+      : printLongListing({ rows: unfinished(queue, state), columns: JOB_COLUMNS, data: listedAsData }, options),
+  )
+}
+
+export async function showSchedules(name: string, options: ListOptions): Promise<void> {
+  await withExistingQueue(name, options, (queue) =>
+    printLongListing({ rows: queue.schedules(), columns: SCHEDULE_COLUMNS, data: listedAsData }, options),
+  )
+}
+
+/** Errors: `NOT_FOUND`. */
+export async function showJob(
+  name: string,
+  id: string,
+  options: QueueOptions & { readonly dead?: true; readonly value?: true },
+): Promise<void> {
+  const found = await withExistingQueue<DeadLetter | Listed | null>(name, options, (queue) =>
+    options.dead ? queue.dead.getJob(id) : queue.getJob(id),
+  )
+  if (found === null) throw jobsNotFound(name, [id], options.dead === true)
+  if (options.value) await writeRecordData(found.value ?? '')
+  else if ('error' in found) printDocument(deadAsData(found), () => renderDeadLetter(found), options.output)
+  else printDocument(listedAsData(found), () => renderJob(found), options.output)
+}
+
+export function jobsNotFound(queue: string, ids: readonly string[], isDead: boolean): CommandError {
+  const message = `queue '${queue}' has no ${isDead ? 'dead letter' : 'unfinished job'} ${ids.join(', ')}`
+  const hint = isDead
+    ? 'list them with `stratalog queue jobs NAME --state dead`'
+    : 'list them with `stratalog queue jobs NAME`; for a dead letter add --dead'
+  return new CommandError('NOT_FOUND', message, hint, EXIT_STATUS.notFound)
+}
+
+async function* unfinished(queue: Queue<Buffer>, state: JobState | undefined): AsyncGenerator<Listed> {
+  yield* queue.jobs({ state })
+  if (state === undefined || state === 'delayed') yield* queue.delayedJobs()
+}
+
+/** @param group undefined = those of all groups. */
+async function* deadLetters(queue: Queue<Buffer>, group: string | undefined): AsyncGenerator<DeadLetter> {
+  for await (const letter of queue.dead.jobs()) {
+    if (group === undefined || letter.group === group) yield letter
+  }
+}
