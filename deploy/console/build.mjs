@@ -1,5 +1,5 @@
 /**
- * Builds the console into a folder that brokers serve: `index.html` and, under `assets/`, script and styles with a hash in their names, each also
+ * Builds the console into a folder that brokers serve: `index.html` and, under `assets/`, scripts and styles with a hash in their names, each also
  * compressed. Without a folder as its argument it builds `dist/`, if the sources have changed. Plain JavaScript, as the Node of who installs the
  * package runs it.
  */
@@ -12,15 +12,20 @@ import { build } from 'esbuild'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const source = join(here, 'src')
+const terminalText = join(here, '..', '..', 'proto', 'src', 'terminal-text.ts')
 
 async function buildConsole(out) {
   const assets = join(out, 'assets')
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     entryPoints: [join(source, 'main.tsx'), join(source, 'styles', 'console.css')],
     entryNames: '[name]-[hash]',
     outdir: assets,
     write: false,
     bundle: true,
+    splitting: true,
+    metafile: true,
+    // By path, because packages are neither linked nor built when the console is built during an installation.
+    alias: { '@stratalog/proto/terminal-text': terminalText },
     minify: true,
     charset: 'utf8',
     format: 'esm',
@@ -39,11 +44,19 @@ async function buildConsole(out) {
     writeFileSync(`${path}.gz`, gzipSync(contents, { level: 9 }))
     names.add(basename(path)).add(`${basename(path)}.gz`)
   }
-  const nameOf = (ending) => [...names].find((name) => name.endsWith(ending))
+  const outputOf = (entry) => Object.entries(metafile.outputs).find(([, each]) => each.entryPoint?.endsWith(entry))
+  const [script, { imports }] = outputOf('main.tsx')
+  const [styles] = outputOf('console.css')
+  const preloads = imports
+    .filter(({ kind }) => kind === 'import-statement')
+    .map(({ path }) => `<link rel="modulepreload" href="{{root}}assets/${basename(path)}">`)
   const page = readFileSync(join(source, 'index.html'), 'utf8')
   writeFileSync(
     join(out, 'index.html'),
-    page.replace('{{script}}', nameOf('.js')).replace('{{styles}}', nameOf('.css')),
+    page
+      .replace('{{script}}', basename(script))
+      .replace('{{styles}}', basename(styles))
+      .replace('{{preloads}}', preloads.join('\n')),
   )
   for (const name of readdirSync(assets)) if (!names.has(name)) rmSync(join(assets, name))
 }
@@ -51,7 +64,7 @@ async function buildConsole(out) {
 function stateOfSources() {
   const hash = createHash('sha256')
   const files = readdirSync(source, { recursive: true }).map((name) => join(source, name))
-  for (const path of [join(here, 'build.mjs'), join(here, 'package.json'), ...files.sort()]) {
+  for (const path of [join(here, 'build.mjs'), join(here, 'package.json'), terminalText, ...files.sort()]) {
     if (statSync(path).isFile()) hash.update(`${path}\n`).update(readFileSync(path))
   }
   return hash.digest('hex')

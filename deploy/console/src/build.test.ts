@@ -3,11 +3,13 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { after, test } from 'node:test'
 
-const BYTES_MAX = 150_000
-const ZIPPED_BYTES_MAX = 50_000
+/** Of the files that index.html names, which every visit loads. */
+const INITIAL = { bytesMax: 150_000, zippedBytesMax: 50_000 }
+/** Of the pages that are loaded on first use. */
+const LAZY = { bytesMax: 40_000, zippedBytesMax: 14_000 }
 /** Names of markup languages, which browsers never load. */
 const NAMESPACES = /http:\/\/www\.w3\.org\/[\w/]+/g
 
@@ -20,11 +22,20 @@ function bytesOf(paths: readonly string[]): number {
   return paths.reduce((sum, path) => sum + statSync(path).size, 0)
 }
 
-test('script and styles keep to their budget', () => {
-  const plain = bytesOf(assets.filter((path) => !path.endsWith('.gz')))
-  const zipped = bytesOf(assets.filter((path) => path.endsWith('.gz')))
-  assert.ok(plain > 0 && plain <= BYTES_MAX, `${plain} bytes, at most ${BYTES_MAX}`)
-  assert.ok(zipped > 0 && zipped <= ZIPPED_BYTES_MAX, `${zipped} bytes compressed, at most ${ZIPPED_BYTES_MAX}`)
+function assertBudget(paths: readonly string[], { bytesMax, zippedBytesMax }: typeof INITIAL): void {
+  const plain = bytesOf(paths)
+  const zipped = bytesOf(paths.map((path) => `${path}.gz`))
+  assert.ok(plain > 0 && plain <= bytesMax, `${plain} bytes, at most ${bytesMax}`)
+  assert.ok(zipped > 0 && zipped <= zippedBytesMax, `${zipped} bytes compressed, at most ${zippedBytesMax}`)
+}
+
+test('scripts and styles keep to their budgets', () => {
+  const page = readFileSync(join(out, 'index.html'), 'utf8')
+  const files = assets.filter((path) => !path.endsWith('.gz'))
+  const initial = files.filter((path) => page.includes(basename(path)))
+  const lazy = files.filter((path) => !initial.includes(path))
+  assertBudget(initial, INITIAL)
+  assertBudget(lazy, LAZY)
 })
 
 test('no other host is named, and nothing makes markup from strings', () => {

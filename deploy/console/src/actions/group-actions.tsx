@@ -178,11 +178,12 @@ function OffsetChanges({ offsets }: { readonly offsets: readonly OffsetChange[] 
   )
 }
 
-export function openDeleteGroup({ group, members }: GroupDetails): void {
+export function openDeleteGroup({ group, members, queues }: GroupDetails): void {
+  const loss = queues.length > 0 ? 'which jobs the group has finished, and its controls' : 'what the group has read'
   const preview = async (): Promise<Preview> =>
     members.length > 0
       ? { text: `The group has ${counted(members.length, 'member')}. Stop them first.`, tone: 'warn', isRefused: true }
-      : { text: 'Forgets what the group has read. This cannot be undone.', tone: 'bad', confirm: group }
+      : { text: `Forgets ${loss}. This cannot be undone.`, tone: 'bad', confirm: group }
   openDialog(`Delete group ${group}`, () => (
     <Action
       state=""

@@ -3,7 +3,11 @@ import type {
   AccessOperations,
   BalanceOperations,
   ClusterOperations,
+  ControlsOperations,
+  DelayedOperations,
   GroupsOperations,
+  JobsOperations,
+  QueuesOperations,
   RecordsOperations,
   TopicsOperations,
 } from '@stratalog/proto/http-api'
@@ -11,7 +15,11 @@ import type {
 type AllOperations = AccessOperations &
   BalanceOperations &
   ClusterOperations &
+  ControlsOperations &
+  DelayedOperations &
   GroupsOperations &
+  JobsOperations &
+  QueuesOperations &
   RecordsOperations &
   TopicsOperations
 
@@ -44,6 +52,16 @@ export const ROUTES = {
   describeGroup: 'GET /v1/groups/{group}',
   deleteGroup: 'DELETE /v1/groups/{group}',
   resetOffsets: 'PATCH /v1/groups/{group}/offsets',
+  listQueues: 'GET /v1/queues',
+  describeQueue: 'GET /v1/queues/{queue}',
+  alterQueue: 'PATCH /v1/queues/{queue}/controls',
+  listJobs: 'GET /v1/queues/{queue}/entries',
+  getJob: 'GET /v1/queues/{queue}/entries/{id}',
+  removeJob: 'DELETE /v1/queues/{queue}/entries/{id}',
+  listSchedules: 'GET /v1/queues/{queue}/schedules',
+  listDelayedJobs: 'GET /v1/queues/{queue}/delayed',
+  cancelJob: 'DELETE /v1/queues/{queue}/delayed/{job}',
+  redriveJobs: 'POST /v1/queues/{queue}/redrive',
   listTopics: 'GET /v1/topics',
   createTopic: 'POST /v1/topics',
   describeTopic: 'GET /v1/topics/{topic}',

@@ -4,9 +4,9 @@ import { closeDialog, openDialog } from './dialog.tsx'
 import { letterKeys } from './preferences.ts'
 
 const KEYS: readonly (readonly [keys: string, action: string])[] = [
-  ['Ctrl K', 'go to a topic, group, broker or record'],
+  ['Ctrl K', 'go to a topic, group, queue, broker or record'],
   ['/', 'filter the list'],
-  ['g, then o t g b a', 'overview, topics, groups, brokers, access'],
+  ['g, then o t g q b a', 'overview, topics, groups, queues, brokers, access'],
   ['j, k', 'next and previous row'],
   ['Enter', 'open'],
   ['u', 'up to the list'],

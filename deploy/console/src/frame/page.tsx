@@ -1,5 +1,4 @@
 /** The page for an address, and its title. */
-import { AccessPage } from '../pages/access.tsx'
 import { Brokers } from '../pages/brokers.tsx'
 import { GroupPage } from '../pages/group.tsx'
 import { Groups } from '../pages/groups.tsx'
@@ -7,6 +6,7 @@ import { Overview } from '../pages/overview.tsx'
 import { TopicPage } from '../pages/topic.tsx'
 import { Topics } from '../pages/topics.tsx'
 import { PageHead } from '../parts/basics.tsx'
+import { Lazy } from './lazy.tsx'
 import { PAGES } from './pages.ts'
 import { to } from './router.ts'
 
@@ -19,10 +19,18 @@ export function Page({ path }: { readonly path: readonly string[] }) {
       return item === undefined ? <Topics /> : <TopicPage key={item} name={item} tab={tab} item={part} />
     case 'groups':
       return item === undefined ? <Groups /> : <GroupPage key={item} group={item} />
+    case 'queues':
+      return (
+        <Lazy>
+          {({ Queues, QueuePage }) =>
+            item === undefined ? <Queues /> : <QueuePage key={item} queue={item} tab={tab} />
+          }
+        </Lazy>
+      )
     case 'brokers':
       return <Brokers brokerId={item === undefined ? null : Number(item)} />
     case 'access':
-      return <AccessPage />
+      return <Lazy>{({ AccessPage }) => <AccessPage />}</Lazy>
     default:
       return (
         <>

@@ -3,6 +3,7 @@ export const PAGES: readonly { readonly path: string; readonly name: string; rea
   { path: '', name: 'Overview', key: 'o' },
   { path: 'topics', name: 'Topics', key: 't' },
   { path: 'groups', name: 'Groups', key: 'g' },
+  { path: 'queues', name: 'Queues', key: 'q' },
   { path: 'brokers', name: 'Brokers', key: 'b' },
   { path: 'access', name: 'Access', key: 'a' },
 ]

@@ -1,11 +1,11 @@
-/** Finds topics, groups and brokers by name, and records by their place, such as `payments.settled 7@48211907`. */
+/** Finds topics, groups, queues and brokers by name, and records by their place, such as `payments.settled 7@48211907`. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask } from '../api/client.ts'
 import { whole } from '../format/numbers.ts'
 import { parseTopicPlace } from '../records/record-place.ts'
 import { closeDialog, openDialog } from './dialog.tsx'
 import { PAGES } from './pages.ts'
-import { go, to, toBroker, toGroup, toRecord, toTopic } from './router.ts'
+import { go, to, toBroker, toGroup, toQueue, toRecord, toTopic } from './router.ts'
 
 interface Target {
   readonly kind: string
@@ -117,10 +117,15 @@ function useTopics(text: string): readonly Target[] {
 function useOthers(): readonly Target[] {
   const pages = useRef(PAGES.map(({ path, name }) => ({ kind: 'page', name, address: to(path === '' ? [] : [path]) })))
   const [groups, setGroups] = useState<readonly Target[]>([])
+  const [queues, setQueues] = useState<readonly Target[]>([])
   const [brokers, setBrokers] = useState<readonly Target[]>([])
   useEffect(() => {
     ask('listGroups', {}).then(
       ({ groups }) => setGroups(groups.map(({ group }) => ({ kind: 'group', name: group, address: toGroup(group) }))),
+      () => undefined,
+    )
+    ask('listQueues', {}).then(
+      ({ queues }) => setQueues(queues.map(({ queue }) => ({ kind: 'queue', name: queue, address: toQueue(queue) }))),
       () => undefined,
     )
     ask('describeCluster', {}).then(
@@ -131,5 +136,5 @@ function useOthers(): readonly Target[] {
       () => undefined,
     )
   }, [])
-  return [...groups, ...brokers, ...pages.current]
+  return [...queues, ...groups, ...brokers, ...pages.current]
 }

@@ -13,6 +13,9 @@ export function to(path: readonly (string | number)[], query: Query = {}): strin
 
 export const toTopic = (topic: string, ...more: (string | number)[]): string => to(['topics', topic, ...more])
 export const toGroup = (group: string): string => to(['groups', group])
+/** @param group omitted from the address if it is the queue's own. */
+export const toQueue = (queue: string, group = queue, tab = '', query: Query = {}): string =>
+  to(tab === '' ? ['queues', queue] : ['queues', queue, tab], { group: group === queue ? null : group, ...query })
 export const toBroker = (brokerId: number): string => to(['brokers', brokerId])
 export const toRecord = (topic: string, partition: number, offset: number): string =>
   to(['topics', topic, 'records', `${partition}@${offset}`])

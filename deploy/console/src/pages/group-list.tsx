@@ -2,7 +2,7 @@
 import type { Group } from '@stratalog/proto/http-api'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { counted, UNKNOWN, whole, wholeOr } from '../format/numbers.ts'
-import { toGroup } from '../frame/router.ts'
+import { toGroup, toQueue } from '../frame/router.ts'
 import { Duration, Mark, type Tone } from '../parts/basics.tsx'
 import { LongTable } from '../parts/long-table.tsx'
 import { Trend } from '../plots/small.tsx'
@@ -57,9 +57,14 @@ export function GroupList({ groups }: { readonly groups: readonly Group[] }) {
   )
 }
 
+function stateOf({ group, queues: [queue], stall, state }: Group) {
+  if (queue !== undefined) return <a href={toQueue(queue, group)}>queue group</a>
+  return stall === null ? STATES[state] : `stuck on partition ${stall.partition}`
+}
+
 function cellsOf(group: Group, trends: Trends) {
   const tone = toneOfGroup(group)
-  const { topics, stall, state } = group
+  const { topics } = group
   return [
     <>
       {tone !== null && <Mark tone={tone} />}
@@ -73,7 +78,7 @@ function cellsOf(group: Group, trends: Trends) {
       floor={SMALL_LAG}
       label="Records to read, the last hour"
     />,
-    stall === null ? STATES[state] : `stuck on partition ${stall.partition}`,
+    stateOf(group),
     whole(group.memberCount),
     <span class="dim">
       {topics.length === 0 ? UNKNOWN : topics.slice(0, SHOWN_TOPICS).join(', ')}

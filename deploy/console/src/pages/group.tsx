@@ -6,7 +6,7 @@ import { mayChange } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { counted, shortCount, UNKNOWN, whole, wholeOr } from '../format/numbers.ts'
-import { to, toRecord, toTopic } from '../frame/router.ts'
+import { to, toQueue, toRecord, toTopic } from '../frame/router.ts'
 import { Age, Duration, PageHead, SectionHead, Time, Verdict } from '../parts/basics.tsx'
 import { Section, sentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
@@ -35,10 +35,12 @@ export function GroupPage({ group }: { readonly group: string }) {
         <span class="grow" />
         {details !== null && mayChange() && (
           <>
-            <button type="button" onClick={() => openResetOffsets(details)}>
-              Reset offsets…
-            </button>
-            {details.members.length === 0 && (
+            {details.queues.length === 0 && (
+              <button type="button" onClick={() => openResetOffsets(details)}>
+                Reset offsets…
+              </button>
+            )}
+            {details.members.length + details.workerCount === 0 && (
               <button type="button" class="danger" onClick={() => openDeleteGroup(details)}>
                 Delete…
               </button>
@@ -49,13 +51,29 @@ export function GroupPage({ group }: { readonly group: string }) {
       <Section source={source} rows={10}>
         {(data) => (
           <>
-            <Conclusion details={data} />
+            {data.queues.length > 0 ? <QueueLinks details={data} /> : <Conclusion details={data} />}
             <LagPlot history={history.data.value} details={data} />
-            <Assignment details={data} />
+            {data.queues.length === 0 && <Assignment details={data} />}
           </>
         )}
       </Section>
     </>
+  )
+}
+
+/** A queue group has workers and jobs in place of members and offsets: the page of each queue shows them. */
+function QueueLinks({ details: { group, queues, workerCount } }: { readonly details: GroupDetails }) {
+  return (
+    <Verdict>
+      A queue group with {counted(workerCount, 'connected worker')}. Its jobs, dead letters and controls are in{' '}
+      {queues.map((queue, index) => (
+        <span key={queue}>
+          {index > 0 && ', '}
+          <a href={toQueue(queue, group)}>queue {queue}</a>
+        </span>
+      ))}
+      .
+    </Verdict>
   )
 }
 

@@ -16,11 +16,14 @@ export function RecordValue({
   record,
   oddPaths,
   download,
+  label = 'Value',
 }: {
-  readonly record: ApiRecord
+  readonly record: Pick<ApiRecord, 'value' | 'valueBase64' | 'valueBytes'>
   readonly oddPaths: readonly string[]
-  /** Address of the whole value as a file. */
-  readonly download: string
+  /** Address of the whole value as a file; null if there is none. */
+  readonly download: string | null
+  /** Unique on the page. */
+  readonly label?: string
 }) {
   const { value, valueBase64, valueBytes } = record
   const isJson = typeof value === 'string' && (isObjectText(value) || /^\s*\[/.test(value))
@@ -38,7 +41,7 @@ export function RecordValue({
         {!isNull && <Choice label="Show value as" choices={forms} value={form} onChoose={setForm} />}
         <span class="grow" />
         {typeof value === 'string' && valueBytes === undefined && <CopyButton text={value} />}
-        {!isNull && (
+        {!isNull && download !== null && (
           <a href={download} download>
             Download
           </a>
@@ -48,7 +51,7 @@ export function RecordValue({
         <p class="dim">None: with compaction this deletes the key.</p>
       ) : (
         // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by the keyboard
-        <section class="value-box" tabIndex={0} aria-label="Value">
+        <section class="value-box" tabIndex={0} aria-label={label}>
           {form === 'json' && <JsonText text={(value ?? '').slice(0, SHOWN_BYTES)} oddPaths={oddPaths} />}
           {form === 'text' && <pre>{visibleLines((value ?? '').slice(0, SHOWN_BYTES))}</pre>}
           {form === 'bytes' && <Bytes value={value ?? ''} base64={valueBase64 ?? null} />}

@@ -4,13 +4,13 @@ import { ask } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
-import { to, toTopic } from '../frame/router.ts'
+import { Lazy } from '../frame/lazy.tsx'
+import { to, toQueue, toTopic } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { Refusal, Refusals, Section } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
 import { parseRecordPlace } from '../records/record-place.ts'
 import { GroupList } from './group-list.tsx'
-import { PartitionPage } from './partition.tsx'
 import { Partitions } from './partitions.tsx'
 import { Records } from './records.tsx'
 import { TopicSettings } from './topic-settings.tsx'
@@ -75,8 +75,14 @@ function Facts({ topic }: { readonly topic: Topic }) {
       {logBytes !== null && <span>{bytesText(logBytes)}</span>}
       {isCompacted && <span>compacted</span>}
       {isDeleted && <span>{retentionMs === null ? 'kept for ever' : `${durationText(retentionMs)} retention`}</span>}
+      {topic.isQueue && <QueueLink name={topic.name} />}
     </p>
   )
+}
+
+function QueueLink({ name }: { readonly name: string }) {
+  const queue = name.replace(/\.dead$/, '')
+  return <a href={toQueue(queue, queue, queue === name ? '' : 'dead')}>Open the queue</a>
 }
 
 function Tab({
@@ -102,7 +108,7 @@ function Tab({
       return item === null ? (
         <Partitions topic={name} facts={topic} />
       ) : (
-        <PartitionPage topic={name} partition={Number(item)} facts={topic} />
+        <Lazy>{({ PartitionPage }) => <PartitionPage topic={name} partition={Number(item)} facts={topic} />}</Lazy>
       )
     case 'groups':
       return <TopicGroups topic={name} />

@@ -79,8 +79,9 @@ export function Time({ atMs, exact = false }: { readonly atMs: Unknown; readonly
 }
 
 function timeTitle(atMs: number): string {
-  const ago = Math.max(0, currentTime() - atMs)
-  return `${dateTime(atMs, 'UTC')} UTC\n${dateTime(atMs, 'local')} local time\n${durationText(ago)} ago`
+  const agoMs = currentTime() - atMs
+  const distance = agoMs < 0 ? `in ${durationText(-agoMs)}` : `${durationText(agoMs)} ago`
+  return `${dateTime(atMs, 'UTC')} UTC\n${dateTime(atMs, 'local')} local time\n${distance}`
 }
 
 export function copyText(text: string): Promise<boolean> {

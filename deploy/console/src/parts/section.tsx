@@ -63,7 +63,7 @@ export function sentence(text: string): string {
   return /^[a-z]+(?:\s|$)/.test(text) ? `${text[0]!.toUpperCase()}${text.slice(1)}${end}` : `${text}${end}`
 }
 
-function Placeholder({ rows }: { readonly rows: number }) {
+export function Placeholder({ rows }: { readonly rows: number }) {
   const [isShown, setIsShown] = useState(false)
   useEffect(() => {
     const timer = setTimeout(() => setIsShown(true), PATIENCE_MS)

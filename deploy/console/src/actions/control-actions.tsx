@@ -1,0 +1,144 @@
+/** The dialogs that change the rate limit and the bindings of a group. */
+import type { Binding, RateLimit } from '@stratalog/proto/http-api'
+import { useState } from 'preact/hooks'
+import { ask } from '../api/client.ts'
+import { durationText, parseDuration } from '../format/durations.ts'
+import { counted } from '../format/numbers.ts'
+import { openDialog } from '../frame/dialog.tsx'
+import { Action, Field, type Preview } from './action.tsx'
+import { openConfirmation, type QueueTarget, queueWords } from './queue-actions.tsx'
+
+const PERIOD_UNITS = [
+  ['h', 3_600_000],
+  ['m', 60_000],
+  ['s', 1000],
+  ['ms', 1],
+] as const
+
+export function rateLimitText({ max, periodMs }: RateLimit): string {
+  return `At most ${counted(max, 'delivery', 'deliveries')} per ${durationText(periodMs)}, to all workers of the group together.`
+}
+
+/** Exact, and in the syntax of the CLI. */
+function periodText(periodMs: number): string {
+  const [unit, unitMs] = PERIOD_UNITS.find(([, size]) => periodMs % size === 0)!
+  return `${periodMs / unitMs}${unit}`
+}
+
+export function openRateLimit(target: QueueTarget, current: RateLimit | null): void {
+  openDialog(`Rate limit of ${target.group}`, () => <RateLimitForm target={target} current={current} />)
+}
+
+function RateLimitForm({ target, current }: { readonly target: QueueTarget; readonly current: RateLimit | null }) {
+  const { queue, group } = target
+  const [max, setMax] = useState(String(current?.max ?? ''))
+  const [period, setPeriod] = useState(periodText(current?.periodMs ?? 1000))
+  const periodMs = Math.round(parseDuration(period) ?? 0)
+  const rateLimit = max.trim() === '' ? null : { max: Number(max), periodMs }
+  const preview = async (): Promise<Preview> => {
+    if (rateLimit === null) return { text: 'No rate limit.', isRefused: current === null }
+    if (!Number.isInteger(rateLimit.max) || rateLimit.max < 1) return invalid('Deliveries must be an integer above 0.')
+    if (periodMs < 1) return invalid('The period must be a duration, such as 1s or 5m.')
+    return { text: rateLimitText(rateLimit) }
+  }
+  return (
+    <Action
+      state={`${max} ${period}`}
+      preview={preview}
+      words={queueWords('rate-limit', target, rateLimit === null ? 'none' : `${max.trim()}/${periodText(periodMs)}`)}
+      button="Set rate limit"
+      act={() => ask('alterQueue', { queue, group }, { rateLimit })}
+    >
+      <div class="form">
+        <Field label="Deliveries" value={max} onInput={setMax} hint="Empty removes the limit." />
+        <Field label="Period" value={period} onInput={setPeriod} hint="Such as 1s, 5m or 1h." />
+      </div>
+    </Action>
+  )
+}
+
+/** @param count of the group's bindings now. */
+export function openAddBinding(target: QueueTarget, count: number): void {
+  openDialog(`Add a binding to ${target.group}`, () => <BindingForm target={target} isFirst={count === 0} />)
+}
+
+function BindingForm({ target, isFirst }: { readonly target: QueueTarget; readonly isFirst: boolean }) {
+  const [key, setKey] = useState('')
+  const [headerText, setHeaderText] = useState('')
+  const pairs = headerText
+    .split(',')
+    .filter((pair) => pair.trim() !== '')
+    .map((pair): [string, string | null] => {
+      const [name = '', ...value] = pair.split('=')
+      return [name.trim(), value.length === 0 ? null : value.join('=').trim()]
+    })
+  const binding = { ...(key === '' ? {} : { key }), headers: Object.fromEntries(pairs) }
+  const preview = async (): Promise<Preview> => {
+    if (key === '' && pairs.length === 0) return { text: 'Enter a key pattern, headers, or both.', isRefused: true }
+    if (pairs.some(([name]) => name === '')) return invalid('Each header needs a name.')
+    if (Object.keys(binding.headers).length < pairs.length) return invalid('A header is named twice.')
+    if (!isFirst) return { text: 'The group also receives the jobs that match this binding.' }
+    return narrowing('do not match', target)
+  }
+  return (
+    <Action
+      state={`${key} ${headerText}`}
+      preview={preview}
+      words={queueWords('bind', target, ...bindingWords(binding))}
+      button="Add binding"
+      act={() => changeBindings(target, (bindings) => [...without(bindings, binding), binding])}
+    >
+      <div class="form">
+        <Field
+          label="Key pattern"
+          value={key}
+          onInput={setKey}
+          hint="orders.eu.* or orders.#: * is one word, # any number."
+        />
+        <Field label="Headers" value={headerText} onInput={setHeaderText} hint="Such as region=eu, tier=gold." />
+      </div>
+    </Action>
+  )
+}
+
+/** @param count of the group's bindings now. */
+export function openRemoveBinding(target: QueueTarget, binding: Binding, count: number): void {
+  const preview =
+    count === 1
+      ? { text: 'This is the last binding: without it the group receives all jobs.' }
+      : narrowing('match only this binding', target)
+  openConfirmation(`Remove a binding of ${target.group}`, preview, {
+    words: queueWords('unbind', target, ...bindingWords(binding)),
+    button: 'Remove binding',
+    act: () => changeBindings(target, (bindings) => without(bindings, binding)),
+  })
+}
+
+/** Reads the bindings again, because the request replaces all of them and the dialog may have been open for long. */
+async function changeBindings(
+  { queue, group }: QueueTarget,
+  change: (bindings: readonly Binding[]) => Binding[],
+): Promise<void> {
+  const { controls } = await ask('describeQueue', { queue, group })
+  await ask('alterQueue', { queue, group }, { bindings: change(controls.bindings) })
+}
+
+function without(bindings: readonly Binding[], binding: Binding): Binding[] {
+  const identity = JSON.stringify(bindingWords(binding))
+  return bindings.filter((each) => JSON.stringify(bindingWords(each)) !== identity)
+}
+
+function bindingWords({ key, headers = {} }: Binding): string[] {
+  const pairs = Object.entries(headers).map(([name, value]) => (value === null ? name : `${name}=${value}`))
+  return [...(key ? ['--key', key] : []), ...pairs.sort().flatMap((pair) => ['--header', pair])]
+}
+
+/** For a change after which the group receives fewer jobs. */
+function narrowing(which: string, { group }: QueueTarget): Preview {
+  const text = `The group skips all jobs that ${which}, including those that are waiting now. This cannot be undone.`
+  return { text, tone: 'bad', confirm: group }
+}
+
+function invalid(text: string): Preview {
+  return { text, tone: 'warn', isRefused: true }
+}

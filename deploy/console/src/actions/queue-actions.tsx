@@ -1,0 +1,122 @@
+/** The dialogs that pause a queue, and that remove, cancel or redrive its jobs. */
+import type { Topic } from '@stratalog/proto/http-api'
+import { ask } from '../api/client.ts'
+import { counted } from '../format/numbers.ts'
+import { visibleText } from '../format/visible-text.ts'
+import { openDialog } from '../frame/dialog.tsx'
+import { Action, type ActionProps, type Preview } from './action.tsx'
+
+/** One group on one queue. */
+export interface QueueTarget {
+  readonly queue: string
+  readonly group: string
+  /** With the user's permissions; null until it is loaded. */
+  readonly topic: Topic | null
+}
+
+/** The broker's limit per request. */
+const REDRIVE_COUNT_MAX = 1000
+
+export function deadTopicOf(queue: string): string {
+  return `${queue}.dead`
+}
+
+/** The words of a `queue` subcommand for this group. */
+export function queueWords(command: string, { queue, group }: QueueTarget, ...more: string[]): string[] {
+  return ['queue', command, queue, ...more, ...(group === queue ? [] : ['--group', group])]
+}
+
+/** A dialog without inputs. */
+export function openConfirmation(
+  title: string,
+  preview: Preview,
+  props: Pick<ActionProps, 'words' | 'button' | 'act'>,
+): void {
+  openDialog(title, () => <Action state="" preview={() => Promise.resolve(preview)} {...props} />)
+}
+
+export function openPause(target: QueueTarget, paused: boolean): void {
+  const { queue, group } = target
+  const button = paused ? 'Pause' : 'Resume'
+  const text = paused
+    ? `The workers of ${group} receive no more jobs, and can finish those that they hold. Jobs can still be put.`
+    : `The workers of ${group} receive jobs again.`
+  openConfirmation(
+    `${button} ${queue}`,
+    { text },
+    {
+      words: queueWords(button.toLowerCase(), target),
+      button,
+      act: () => ask('alterQueue', { queue, group }, { paused }),
+    },
+  )
+}
+
+export function openRemoveJob(target: QueueTarget, id: string, isTaken: boolean): void {
+  const { queue, group } = target
+  const lock = isTaken ? ' Its worker loses the lock.' : ''
+  const text = `Removes the job for the group ${group}, without a dead letter.${lock} This cannot be undone.`
+  openConfirmation(
+    `Remove job ${id}`,
+    { text, tone: 'bad', confirm: id },
+    {
+      words: queueWords('remove', target, id),
+      button: 'Remove job',
+      act: () => ask('removeJob', { queue, group, id }),
+    },
+  )
+}
+
+export function openCancel(queue: string, id: string, noun: 'schedule' | 'delayed job'): void {
+  const text = `The ${noun} puts no more jobs, for any group. This cannot be undone.`
+  openConfirmation(
+    `Cancel ${noun} ${visibleText(id)}`,
+    // An id can be long, or contain characters that cannot be typed.
+    { text, tone: 'bad', confirm: queue },
+    {
+      words: ['queue', 'remove', queue, id],
+      button: `Cancel ${noun}`,
+      act: () => ask('cancelJob', { queue, job: id }),
+    },
+  )
+}
+
+export function openRemoveDeadLetter(queue: string, id: string): void {
+  openConfirmation(
+    `Remove dead letter ${id}`,
+    { text: 'The job can no longer be retried. This cannot be undone.', tone: 'bad', confirm: id },
+    {
+      words: ['queue', 'remove', queue, id, '--dead'],
+      button: 'Remove dead letter',
+      act: () => ask('removeJob', { queue: deadTopicOf(queue), id }),
+    },
+  )
+}
+
+export function openRetry(queue: string, id: string): void {
+  openConfirmation(
+    `Retry dead letter ${id}`,
+    { text: `Moves the job back to ${queue}, for the group in which it failed. Its attempts start again.` },
+    {
+      words: ['queue', 'retry-dead', queue, id],
+      button: 'Retry',
+      act: () => ask('redriveJobs', { queue }, { ids: [id] }),
+    },
+  )
+}
+
+export function openRetryAll(queue: string, count: number): void {
+  // Bounded by `count`, because redriven jobs may fail again meanwhile.
+  const act = async (): Promise<void> => {
+    for (let left = count; left > 0; ) {
+      const { redrivenCount } = await ask('redriveJobs', { queue }, { count: Math.min(left, REDRIVE_COUNT_MAX) })
+      if (redrivenCount === 0) return
+      left -= redrivenCount
+    }
+  }
+  openConfirmation(
+    `Retry all dead letters of ${queue}`,
+    { text: `Moves ${counted(count, 'job')} back to ${queue}, each for the group in which it failed.` },
+    { words: ['queue', 'retry-dead', queue], button: 'Retry all', act },
+  )
+}

@@ -1,0 +1,83 @@
+/** The layout of one job in a list: facts and actions, the beginning of its value, its error, and details on demand. */
+import type { Header, JobEntry } from '@stratalog/proto/http-api'
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { bytesText } from '../../format/numbers.ts'
+import { visibleLines, visibleText } from '../../format/visible-text.ts'
+import { Pairs } from '../../parts/basics.tsx'
+import { RecordValue } from '../record-value.tsx'
+
+export type JobContent = Pick<JobEntry, 'key' | 'keyBase64' | 'value' | 'valueBase64' | 'headers'>
+
+export interface JobItemProps {
+  readonly id: string
+  readonly job: JobContent
+  readonly facts: ComponentChildren
+  readonly actions: ComponentChildren
+  readonly error?: string | undefined
+  readonly stack?: string
+  /** Address of the value as a file; null for a job that is not in a topic yet. */
+  readonly download: string | null
+}
+
+/** More than two lines can show. */
+const PREVIEW_LENGTH = 600
+
+export function JobItem({ id, job, facts, actions, error, stack, download }: JobItemProps) {
+  const [isOpen, setIsOpen] = useState(false)
+  const key = job.key ?? (job.keyBase64 === undefined ? null : binaryText(job.keyBase64))
+  return (
+    <li>
+      <p class="facts">
+        <strong>{visibleText(id)}</strong>
+        {key !== null && (
+          <span>
+            key <code>{visibleText(key.slice(0, PREVIEW_LENGTH))}</code>
+          </span>
+        )}
+        {facts}
+      </p>
+      <span class="pager">{actions}</span>
+      <code class={job.value ? 'payload' : 'payload dim'}>{previewOf(job)}</code>
+      {error && <p class="failure">{visibleText(error.split('\n', 1)[0]!)}</p>}
+      <details onToggle={(event) => setIsOpen(event.currentTarget.open)}>
+        <summary>Details</summary>
+        {isOpen && (
+          <>
+            {error && !stack?.includes(error) && <TextBox title="Error" id={id} text={error} />}
+            {stack && <TextBox title="Stack" id={id} text={stack} />}
+            <RecordValue record={job} oddPaths={[]} download={download} label={`Value of ${id}`} />
+            <Pairs title="Headers" pairs={(job.headers ?? []).map(headerPair)} />
+          </>
+        )}
+      </details>
+    </li>
+  )
+}
+
+function TextBox({ title, id, text }: { readonly title: string; readonly id: string; readonly text: string }) {
+  return (
+    <>
+      <h3>{title}</h3>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by the keyboard */}
+      <section class="value-box" tabIndex={0} aria-label={`${title} of ${id}`}>
+        <pre>{visibleLines(text)}</pre>
+      </section>
+    </>
+  )
+}
+
+function previewOf({ value, valueBase64 }: JobContent): string {
+  if (valueBase64 !== undefined) return binaryText(valueBase64)
+  if (typeof value !== 'string') return 'no value'
+  return value === '' ? 'empty' : visibleText(value.slice(0, PREVIEW_LENGTH))
+}
+
+function headerPair({ key, value, valueBase64 }: Header): readonly [ComponentChildren, ComponentChildren] {
+  const text = valueBase64 === undefined ? visibleText(value ?? 'no value') : binaryText(valueBase64)
+  return [<code>{visibleText(key)}</code>, <code>{text}</code>]
+}
+
+function binaryText(base64: string): string {
+  return `${bytesText(Math.floor((base64.replace(/=+$/, '').length * 3) / 4))} of binary data`
+}

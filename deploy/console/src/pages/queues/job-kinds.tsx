@@ -1,0 +1,164 @@
+/** The facts and actions of each kind of job: unfinished jobs, delayed jobs and schedules, and dead letters. */
+import type { DelayedJob, JobEntry, Topic } from '@stratalog/proto/http-api'
+import {
+  deadTopicOf,
+  openCancel,
+  openRemoveDeadLetter,
+  openRemoveJob,
+  openRetry,
+  type QueueTarget,
+} from '../../actions/queue-actions.tsx'
+import { addressOf } from '../../api/client.ts'
+import { now } from '../../api/connection.ts'
+import { mayDo } from '../../api/session.ts'
+import { durationText } from '../../format/durations.ts'
+import { counted } from '../../format/numbers.ts'
+import { visibleText } from '../../format/visible-text.ts'
+import { Age, Time } from '../../parts/basics.tsx'
+import { parseRecordPlace } from '../../records/record-place.ts'
+import { JobItem } from './job-item.tsx'
+
+const DEAD_PREFIX = 'stratalog.dead-letter.'
+const PROGRESS_LENGTH_MAX = 200
+
+export function UnfinishedJob({ target, job }: { readonly target: QueueTarget; readonly job: JobEntry }) {
+  const { id, state, attempt, putAtMs, retryAtMs, progress } = job
+  const facts = (
+    <>
+      <PutId job={job} />
+      <span>
+        put <Age atMs={putAtMs} /> ago
+      </span>
+      <span>{state === 'taken' ? `taken, attempt ${attempt}` : counted(attempt, 'attempt')}</span>
+      {retryAtMs !== undefined && <Due label="retry" atMs={retryAtMs} />}
+      {progress !== undefined && <Progress id={id} progress={progress} />}
+    </>
+  )
+  const actions = mayDo(target.topic, 'read') && (
+    <JobButton text="Remove" id={id} onClick={() => openRemoveJob(target, id, state === 'taken')} />
+  )
+  const download = downloadOf(target.queue, id)
+  return <JobItem id={id} job={job} facts={facts} actions={actions} error={job.lastError} download={download} />
+}
+
+export function ScheduledJob({ target, job }: { readonly target: QueueTarget; readonly job: DelayedJob }) {
+  const { id, runAtMs, everyMs, cron, timeZone, priority, owner } = job
+  const isSchedule = everyMs !== null || cron !== null
+  const facts = (
+    <>
+      {everyMs !== null && <span>every {durationText(everyMs)}</span>}
+      {cron !== null && (
+        <span>
+          <code>{visibleText(cron)}</code> {timeZone ?? 'UTC'}
+        </span>
+      )}
+      <Due label={isSchedule ? 'next run' : 'due'} atMs={runAtMs} />
+      {priority !== 'normal' && <span>{priority} priority</span>}
+      {owner !== null && <span>owner {visibleText(owner)}</span>}
+    </>
+  )
+  const actions = mayDo(target.topic, 'write') && (
+    <JobButton
+      text="Cancel"
+      id={id}
+      onClick={() => openCancel(target.queue, id, isSchedule ? 'schedule' : 'delayed job')}
+    />
+  )
+  return <JobItem id={id} job={job} facts={facts} actions={actions} download={null} />
+}
+
+export function DeadLetter({
+  target: { queue, topic },
+  deadTopic,
+  job,
+}: {
+  readonly target: QueueTarget
+  readonly deadTopic: Topic | null
+  readonly job: JobEntry
+}) {
+  const { id, putAtMs, headers = [] } = job
+  const text = (name: string): string => headers.findLast(({ key }) => key === DEAD_PREFIX + name)?.value ?? ''
+  const facts = (
+    <>
+      <PutId job={job} />
+      <span>
+        failed <Age atMs={putAtMs} /> ago
+      </span>
+      {text('attempts') !== '' && <span>{counted(Number(text('attempts')), 'attempt')}</span>}
+      {text('group') !== '' && <span>group {visibleText(text('group'))}</span>}
+    </>
+  )
+  const actions = mayDo(deadTopic, 'read') && (
+    <>
+      {mayDo(topic, 'write') && <JobButton text="Retry" id={id} onClick={() => openRetry(queue, id)} />}
+      <JobButton text="Remove" id={id} onClick={() => openRemoveDeadLetter(queue, id)} />
+    </>
+  )
+  return (
+    <JobItem
+      id={id}
+      job={{ ...job, headers: headers.filter(({ key }) => !key.startsWith(DEAD_PREFIX)) }}
+      facts={facts}
+      actions={actions}
+      error={[text('error'), text('message')].filter((part) => part !== '').join(': ')}
+      stack={text('stack')}
+      download={downloadOf(deadTopicOf(queue), id)}
+    />
+  )
+}
+
+function JobButton({
+  text,
+  id,
+  onClick,
+}: {
+  readonly text: string
+  readonly id: string
+  readonly onClick: () => void
+}) {
+  return (
+    <button type="button" class="quiet" aria-label={`${text} ${id}`} onClick={onClick}>
+      {text}…
+    </button>
+  )
+}
+
+function PutId({ job: { putId } }: { readonly job: JobEntry }) {
+  if (putId === undefined) return null
+  return (
+    <span>
+      id <code>{visibleText(putId)}</code>
+    </span>
+  )
+}
+
+function Due({ label, atMs }: { readonly label: string; readonly atMs: number }) {
+  const leftMs = Math.ceil((atMs - now()) / 1000) * 1000
+  return (
+    <span>
+      {label} <Time atMs={atMs} /> ({leftMs > 0 ? `in ${durationText(leftMs)}` : 'now'})
+    </span>
+  )
+}
+
+/** A number from 0 to 100 is a percentage, as in BullMQ. */
+function Progress({ id, progress }: { readonly id: string; readonly progress: unknown }) {
+  if (typeof progress === 'number' && progress >= 0 && progress <= 100) {
+    return (
+      <span>
+        <progress max={100} value={progress} aria-label={`Progress of ${id}`} />
+        {Number(progress.toFixed(1))} %
+      </span>
+    )
+  }
+  return (
+    <span>
+      progress <code>{visibleText(JSON.stringify(progress).slice(0, PROGRESS_LENGTH_MAX))}</code>
+    </span>
+  )
+}
+
+function downloadOf(topic: string, id: string): string | null {
+  const place = parseRecordPlace(id)
+  return place === null ? null : addressOf('downloadValue', { topic, ...place })
+}

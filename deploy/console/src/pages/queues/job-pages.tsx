@@ -1,0 +1,76 @@
+/** A list of jobs that the broker returns page by page. */
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { useSource } from '../../api/source.ts'
+import { Section } from '../../parts/section.tsx'
+import type { JobContent } from './job-item.tsx'
+
+interface Page<Job> {
+  readonly jobs: readonly Job[]
+  readonly nextPageToken: string | null
+}
+
+type LoadPage<Job> = (request: { readonly count: number; readonly pageToken: string }) => Promise<Page<Job>>
+
+const PAGE_COUNT = 20
+/** The broker returns an empty page when its scan limit is reached before a job matches. */
+const EMPTY_PAGES_MAX = 10
+/** Pages with more characters than this are refreshed less often. */
+const LARGE_LENGTH = 256 * 1024
+
+export function JobPages<Job extends JobContent>({
+  name,
+  load,
+  empty,
+  children,
+}: {
+  /** Identifies the list. */
+  readonly name: string
+  readonly load: LoadPage<Job>
+  readonly empty: ComponentChildren
+  readonly children: (job: Job) => ComponentChildren
+}) {
+  const [tokens, setTokens] = useState<readonly string[]>([])
+  const token = tokens.at(-1) ?? ''
+  const source = useSource(`${name} ${token}`, () => loadFilled(load, token), intervalOf)
+  return (
+    <Section source={source} rows={4}>
+      {({ jobs, nextPageToken }) => {
+        const isOnlyPage = tokens.length === 0 && nextPageToken === null
+        return (
+          <>
+            {jobs.length > 0 && <ol class="jobs">{jobs.map(children)}</ol>}
+            {jobs.length === 0 && <div class="empty">{isOnlyPage ? empty : 'No jobs on this page.'}</div>}
+            {!isOnlyPage && (
+              <div class="actions">
+                <button type="button" disabled={tokens.length === 0} onClick={() => setTokens(tokens.slice(0, -1))}>
+                  Previous page
+                </button>
+                <button
+                  type="button"
+                  disabled={nextPageToken === null}
+                  onClick={() => setTokens([...tokens, nextPageToken!])}
+                >
+                  Next page
+                </button>
+              </div>
+            )}
+          </>
+        )
+      }}
+    </Section>
+  )
+}
+
+async function loadFilled<Job>(load: LoadPage<Job>, pageToken: string): Promise<Page<Job>> {
+  let page = await load({ count: PAGE_COUNT, pageToken })
+  for (let count = 1; page.jobs.length === 0 && page.nextPageToken !== null && count < EMPTY_PAGES_MAX; count++) {
+    page = await load({ count: PAGE_COUNT, pageToken: page.nextPageToken })
+  }
+  return page
+}
+
+function intervalOf({ jobs }: Page<JobContent>): number {
+  const length = jobs.reduce((sum, { value, valueBase64 }) => sum + (value ?? valueBase64 ?? '').length, 0)
+  return length > LARGE_LENGTH ? 30_000 : 5000
+}

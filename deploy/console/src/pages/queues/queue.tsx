@@ -1,0 +1,155 @@
+/** One group on one queue: its counts, and tabs for jobs by state, schedules, dead letters and controls. */
+import type { QueueState, QueueSummary } from '@stratalog/proto/http-api'
+import { openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
+import { ask } from '../../api/client.ts'
+import { mayDo } from '../../api/session.ts'
+import { useSource } from '../../api/source.ts'
+import { counted, whole } from '../../format/numbers.ts'
+import { go, place, to, toQueue, toTopic } from '../../frame/router.ts'
+import { Age, PageHead, Verdict } from '../../parts/basics.tsx'
+import { Placeholder, Refusal, Section } from '../../parts/section.tsx'
+import { Controls } from './controls.tsx'
+import { DeadLetters, Jobs, Scheduled } from './job-tabs.tsx'
+
+const TABS = [
+  ['', 'Ready', 'readyCount'],
+  ['taken', 'Taken', 'takenCount'],
+  ['retrying', 'Retrying', 'delayedCount'],
+  ['scheduled', 'Scheduled', 'scheduledCount'],
+  ['dead', 'Dead letters', 'deadCount'],
+  ['controls', 'Controls', null],
+] as const
+/** For the topic and the list of groups, which rarely change. */
+const SLOW_MS = 30_000
+
+export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab: string }) {
+  const group = place.value.query.get('group') || queue
+  const topicSource = useSource(`queue topic ${queue}`, () => ask('describeTopic', { topic: queue }), SLOW_MS)
+  const source = useSource(`queue ${queue} ${group}`, () => ask('describeQueue', { queue, group }))
+  const summary = useSource('queue groups', () => ask('listQueues', {}), SLOW_MS).data.value?.queues.find(
+    (each) => each.queue === queue,
+  )
+  const topic = topicSource.data.value
+  const topicError = topicSource.error.value
+  const state = source.data.value
+  const target: QueueTarget = { queue, group, topic }
+  return (
+    <>
+      <PageHead title={queue} above={<a href={to(['queues'])}>Queues</a>}>
+        {topic !== null && state !== null && <Facts state={state} summary={summary} />}
+        <span class="grow" />
+        <GroupChoice target={target} tab={tab} summary={summary} />
+        {state !== null && mayDo(topic, 'read') && (
+          <button type="button" onClick={() => openPause(target, !state.controls.paused)}>
+            {state.controls.paused ? 'Resume…' : 'Pause…'}
+          </button>
+        )}
+      </PageHead>
+      {topicError !== null && <Refusal error={topicError} />}
+      {topicError === null && topic === null && <Placeholder rows={8} />}
+      {topicError === null && topic !== null && (
+        <Section source={source} rows={8}>
+          {(data) => (
+            <>
+              {data.controls.paused && (
+                <Verdict tone="warn">Paused: the workers of {group} receive no jobs. Jobs can still be put.</Verdict>
+              )}
+              <Tabs state={data} tab={tab} />
+              <Tab key={`${group} ${tab}`} target={target} state={data} tab={tab} />
+            </>
+          )}
+        </Section>
+      )}
+    </>
+  )
+}
+
+function Facts({ state, summary }: { readonly state: QueueState; readonly summary: QueueSummary | undefined }) {
+  const { queue, oldestAtMs, waitingWorkerCount, controls } = state
+  return (
+    <p class="sum facts">
+      {oldestAtMs !== null && (
+        <span>
+          oldest job <Age atMs={oldestAtMs} />
+        </span>
+      )}
+      <span>{counted(waitingWorkerCount, 'idle worker')}</span>
+      {summary?.byKey && <span>ordered by key</span>}
+      {summary?.priorities && <span>priorities</span>}
+      {controls.rateLimit !== null && <span>rate-limited</span>}
+      {controls.bindings.length > 0 && <span>{counted(controls.bindings.length, 'binding')}</span>}
+      <a href={toTopic(queue)}>Topic</a>
+    </p>
+  )
+}
+
+function GroupChoice({
+  target: { queue, group },
+  tab,
+  summary,
+}: {
+  readonly target: QueueTarget
+  readonly tab: string
+  readonly summary: QueueSummary | undefined
+}) {
+  const groups = [...new Set([...(summary?.groups.map((each) => each.group) ?? []), group])]
+  if (groups.length === 1 && group === queue) return null
+  return (
+    <label class="group-choice">
+      Group{' '}
+      <select value={group} onChange={(event) => go(toQueue(queue, event.currentTarget.value, tab))}>
+        {groups.map((name) => (
+          <option key={name} value={name}>
+            {name}
+          </option>
+        ))}
+      </select>
+    </label>
+  )
+}
+
+function Tabs({ state, tab }: { readonly state: QueueState; readonly tab: string }) {
+  return (
+    <nav class="tabs wrapping" aria-label="Queue">
+      {TABS.map(([path, name, field]) => {
+        const count = field === null ? null : state[field]
+        return (
+          <a key={path} href={toQueue(state.queue, state.group, path)} aria-current={path === tab ? 'page' : undefined}>
+            {name}{' '}
+            {count !== null && (
+              <span class={path === 'dead' && count > 0 ? 'count warn' : 'count'}>{whole(count)}</span>
+            )}
+          </a>
+        )
+      })}
+    </nav>
+  )
+}
+
+function Tab({
+  target,
+  state,
+  tab,
+}: {
+  readonly target: QueueTarget
+  readonly state: QueueState
+  readonly tab: string
+}) {
+  switch (tab) {
+    case '':
+      return <Jobs target={target} state="ready" />
+    case 'taken':
+      return <Jobs target={target} state="taken" />
+    case 'retrying':
+      return <Jobs target={target} state="delayed" />
+    case 'scheduled':
+      return <Scheduled target={target} />
+    case 'dead':
+      if (state.deadCount === null) return <p class="empty">This queue has no dead-letter topic.</p>
+      return <DeadLetters target={target} count={state.deadCount} />
+    case 'controls':
+      return <Controls target={target} controls={state.controls} />
+    default:
+      return <p class="empty">There is no such page.</p>
+  }
+}

@@ -1,0 +1,121 @@
+/** The list of queues, with one row for each group of workers. */
+import type { QueueGroupSummary, QueueList, QueueSummary } from '@stratalog/proto/http-api'
+import { ask } from '../../api/client.ts'
+import { useSource } from '../../api/source.ts'
+import { counted, UNKNOWN, whole } from '../../format/numbers.ts'
+import { replaceQuery, toQueue } from '../../frame/router.ts'
+import { Age, Mark, PageHead } from '../../parts/basics.tsx'
+import { FilterInput, filterText, matcher } from '../../parts/filter-input.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
+import { Refusals, Section } from '../../parts/section.tsx'
+import { Shell } from '../../parts/shell.tsx'
+
+interface Row {
+  readonly summary: QueueSummary
+  /** Null if the user may describe none of the queue's groups. */
+  readonly group: QueueGroupSummary | null
+  /** The first row of a queue shows the counts that its groups share. */
+  readonly isFirst: boolean
+}
+
+const COLUMNS = [
+  { name: 'Queue' },
+  { name: 'Ready', kind: 'num' },
+  { name: 'Taken', kind: 'num p2' },
+  { name: 'Retrying', kind: 'num p2' },
+  { name: 'Scheduled', kind: 'num p3' },
+  { name: 'Dead', kind: 'num' },
+  { name: 'Oldest job', kind: 'num p2' },
+  { name: 'Idle workers', kind: 'num p3' },
+]
+
+export function Queues() {
+  const source = useSource('queues', () => ask('listQueues', {}))
+  const queues = source.data.value?.queues ?? []
+  const failingCount = queues.filter(({ deadCount }) => (deadCount ?? 0) > 0).length
+  return (
+    <>
+      <PageHead title="Queues">
+        {queues.length > 0 && (
+          <p class="sum">
+            {counted(queues.length, 'queue')}, {failingCount === 0 ? 'none' : whole(failingCount)} with dead letters
+          </p>
+        )}
+      </PageHead>
+      <Section source={source} rows={12}>
+        {(list) => <FilteredQueues list={list} />}
+      </Section>
+    </>
+  )
+}
+
+function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList }) {
+  if (queues.length === 0 && errors.length === 0) {
+    return (
+      <div class="empty">
+        <p>No queues yet. The first job creates one:</p>
+        <Shell words={['queue', 'put', 'NAME', 'JOB']} />
+      </div>
+    )
+  }
+  const matches = matcher(filterText())
+  const rows = queues.flatMap((summary) =>
+    (summary.groups.length === 0 ? [null] : summary.groups)
+      .filter((group) => matches(`${summary.queue} ${group?.group ?? ''}`))
+      .toSorted((a, b) => Number(b?.group === summary.queue) - Number(a?.group === summary.queue))
+      .map((group, index): Row => ({ summary, group, isFirst: index === 0 })),
+  )
+  return (
+    <>
+      <Refusals errors={errors} />
+      <FilterInput label="Filter queues" placeholder="Filter by queue or group" />
+      {rows.length === 0 ? (
+        <p class="empty">
+          No queue matches.{' '}
+          <button type="button" class="quiet" onClick={() => replaceQuery({ q: '' })}>
+            Clear the filter
+          </button>
+        </p>
+      ) : (
+        <LongTable
+          label="Queues"
+          className="queues"
+          columns={COLUMNS}
+          items={rows}
+          keyOf={({ summary, group }) => `${summary.queue} ${group?.group}`}
+          cellsOf={cellsOf}
+        />
+      )}
+    </>
+  )
+}
+
+function cellsOf({ summary: { queue, scheduledCount, deadCount }, group, isFirst }: Row) {
+  const name = group?.group ?? queue
+  const count = (value: number | null | undefined, tab: string | null) => {
+    if (typeof value !== 'number') return UNKNOWN
+    if (value === 0) return <span class="dim">0</span>
+    return tab === null ? whole(value) : <a href={toQueue(queue, name, tab)}>{whole(value)}</a>
+  }
+  return [
+    <>
+      <a href={toQueue(queue, name)}>
+        {queue}
+        {name !== queue && <span class="dim"> · {name}</span>}
+      </a>
+      {group?.paused && <span class="tag">paused</span>}
+    </>,
+    count(group?.readyCount, ''),
+    count(group?.takenCount, 'taken'),
+    count(group?.delayedCount, 'retrying'),
+    isFirst && count(scheduledCount, 'scheduled'),
+    isFirst && (
+      <>
+        {(deadCount ?? 0) > 0 && <Mark tone="warn" />}
+        {count(deadCount, 'dead')}
+      </>
+    ),
+    <Age atMs={group?.oldestAtMs} />,
+    count(group?.waitingWorkerCount, null),
+  ]
+}
