@@ -14,9 +14,9 @@ const MUTANTS: readonly PlantedBug<object>[] = [
   mutant('ignores-the-order-of-a-later-client', ADOPTION, 'wanted.byKey ? await', 'false ? await'),
   mutant(
     'orders-a-key-within-one-partition',
-    'coordinator/queues/key-order.ts',
-    'return added.timestampMs < other.timestampMs',
-    'return added.known.partition < other.known.partition',
+    'coordinator/queues/keyed-jobs.ts',
+    'key: keyOf(content),',
+    'key: content.key && known.partition + keyOf(content),',
   ),
   mutant('omits-the-stack', DEAD_LETTERS, 'dead.error?.stack || null', 'null'),
   mutant('redrives-without-the-priority', DEAD_LETTERS, 'priorityOf(own, partition) }', '0 }'),

@@ -5,6 +5,12 @@ import { DEADLINE_MS, GROUPS, type History } from './history.ts'
 
 const POLL_MS = { first: 2, max: 200 }
 
+export async function listOf<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const list: Item[] = []
+  for await (const item of items) list.push(item)
+  return list
+}
+
 /** Repeats a check until it does not throw. Throws its last error at the deadline. */
 export async function eventually(check: () => Promise<void>): Promise<void> {
   const endMs = performance.now() + DEADLINE_MS
@@ -36,7 +42,7 @@ async function assertJobs(history: History, group: string): Promise<void> {
     return readyDay > model.day ? 'delayed' : 'ready'
   })
   const expected = entries.map(({ spec }, index) => `${spec.value} ${states[index]} ${spec.key} ${spec.putId}`)
-  const actual = (await Array.fromAsync(queue.jobs())).map((job) => `${job.value} ${job.state} ${job.key} ${job.putId}`)
+  const actual = (await listOf(queue.jobs())).map((job) => `${job.value} ${job.state} ${job.key} ${job.putId}`)
   assert.deepEqual(actual.sort(), expected.sort(), `jobs of ${group}: ${actual}; expected ${expected}`)
   const { ready, taken, delayed, scheduled } = await queue.stats()
   assert.deepEqual(
@@ -52,13 +58,13 @@ async function assertJobs(history: History, group: string): Promise<void> {
 
 async function assertLaterJobs(history: History): Promise<void> {
   const queue = history.queue()
-  const jobs = [...(await Array.fromAsync(queue.schedules())), ...(await Array.fromAsync(queue.delayedJobs()))]
+  const jobs = [...(await listOf(queue.schedules())), ...(await listOf(queue.delayedJobs()))]
   const expected = [...history.model.later].map(([id, { spec }]) => `${id} ${spec.value}`)
   assert.deepEqual(jobs.map(({ id, value }) => `${id} ${value}`).sort(), expected.sort())
 }
 
 async function assertDeadLetters(history: History): Promise<void> {
-  const letters = await Array.fromAsync(history.queue().dead.jobs())
+  const letters = await listOf(history.queue().dead.jobs())
   const actual = letters.map(({ value, group, error }) => {
     const isThrown = error.message.startsWith('failure of')
     if (isThrown) assert.match(error.stack ?? '', /worker-steps\.ts/)

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import { DAY_MS, GROUPS, type History, QUEUE } from './history.ts'
+import { listOf } from './observations.ts'
 import { acknowledgeHeld } from './worker-steps.ts'
 
 /** Dead letters are kept for 30 days, and the end of a history takes some. */
@@ -32,7 +33,7 @@ export async function togglePause(history: History): Promise<void> {
 export async function redrive(history: History): Promise<void> {
   const { model } = history
   const { dead } = history.queue()
-  const all = await Array.fromAsync(dead.jobs())
+  const all = await listOf(dead.jobs())
   const letters = all.length === 0 || history.chance(0.5) ? all : [history.pick(all)]
   history.log.push(`redrive ${letters.map(({ value, group }) => `${value} of ${group}`)}`)
   assert.equal(await dead.retry(letters === all ? {} : { ids: letters.map(({ id }) => id) }), letters.length)
@@ -44,7 +45,7 @@ export async function redrive(history: History): Promise<void> {
 export async function removeJob(history: History): Promise<void> {
   const group = history.pick(GROUPS)
   const queue = history.queue(group)
-  const jobs = (await Array.fromAsync(queue.jobs())).filter(({ state }) => state !== 'taken')
+  const jobs = (await listOf(queue.jobs())).filter(({ state }) => state !== 'taken')
   // Runs of a schedule cannot be told apart in the model.
   const unique = jobs.filter(
     ({ value }) => history.model.entriesOf(group).filter(({ spec }) => spec.value === value).length === 1,
