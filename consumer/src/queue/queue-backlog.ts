@@ -60,8 +60,14 @@ export class QueueBacklog<T> {
     return this.#calls.callIfExists(QueuesService.describeQueue, this.#target, signal)
   }
 
-  async stats(options: QueueCallOptions): Promise<QueueStats> {
-    const description = await this.describe(signalOf('stats', options))
+  /** @param onMissing awaited if the queue does not exist. */
+  async stats(
+    options: QueueCallOptions,
+    onMissing?: (signal: AbortSignal | undefined) => Promise<void>,
+  ): Promise<QueueStats> {
+    const signal = signalOf('stats', options)
+    const description = await this.describe(signal)
+    if (description === null) await onMissing?.(signal)
     if (description === null) return { ...EMPTY, dead: this.#target.queue.endsWith(DEAD_SUFFIX) ? null : 0 }
     const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers } = description
     return { ready, taken, delayed, scheduled, waitingWorkers, dead: known(dead), oldestAt: known(oldestAtMs) }

@@ -5,7 +5,7 @@
  * Invariant: callers of {@link QueueSetup.ensure} resume in the order of their calls, which keeps the order of their jobs.
  */
 import { abortError, backoffDelayMs, delay, onAbort, RETRY_BACKOFF, type TopicMetadata } from '@stratalog/client'
-import { asStratalogError, QueuesService, StratalogError } from '@stratalog/proto'
+import { asStratalogError, isStratalogError, QueuesService, StratalogError } from '@stratalog/proto'
 import { layoutWarnings } from './layout-warnings.ts'
 import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
 import type { QueueLayout } from './queue-options.ts'
@@ -91,6 +91,15 @@ export class QueueSetup {
       this.#waiters.add(waiter)
       if (!this.#isRunning) void this.#run()
     })
+  }
+
+  /** As {@link ensure}, but does nothing for a user that may not create the queue. */
+  async createIfAllowed(signal: AbortSignal | undefined): Promise<void> {
+    try {
+      await this.ensure({ signal, isFresh: true })
+    } catch (error) {
+      if (!isStratalogError(error, 'TOPIC_AUTHORIZATION_FAILED')) throw error
+    }
   }
 
   /** Errors: INVALID_REQUEST naming the feature, unless the cluster is at feature level 3; those of {@link ensure}. */

@@ -59,6 +59,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   readonly #options: ResolvedQueueOptions<T>
   readonly #ownsClient: boolean
   readonly #calls: QueueCalls
+  readonly #setup: QueueSetup
   readonly #writer: JobWriter<T>
   readonly #workers: QueueWorkers<T>
   readonly #backlog: QueueBacklog<T>
@@ -74,6 +75,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     this.#options = options
     this.#ownsClient = ownsClient
     this.#calls = calls
+    this.#setup = setup
     this.#writer = new JobWriter(calls, setup, name, options.serde)
     this.#workers = new QueueWorkers(calls, setup, name, options)
     this.#backlog = new QueueBacklog(calls, name, options.group, options.serde)
@@ -139,8 +141,9 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#workers.run(options)
   }
 
+  /** Unlike the other read-only calls it creates a missing queue if the user may, because programs for release 0.2.0 rely on that. */
   stats(options: QueueCallOptions = {}): Promise<QueueStats> {
-    return this.#calls.track(() => this.#backlog.stats(options))
+    return this.#calls.track(() => this.#backlog.stats(options, (signal) => this.#setup.createIfAllowed(signal)))
   }
 
   /** The next jobs, without taking them. @param count default 10; at most 1,000. */

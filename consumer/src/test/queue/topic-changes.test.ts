@@ -15,8 +15,6 @@ async function deleteQueue(name: string): Promise<void> {
 
 test('a queue that does not exist reads as empty, and is not created', BOUNDED, async () => {
   await using queue = createQueue(world.client, 'absent', { order: 'key', rateLimit: { max: 1, periodMs: 1 } })
-  const empty = { ready: 0, taken: 0, delayed: 0, scheduled: 0, dead: 0, oldestAt: null, waitingWorkers: 0 }
-  assert.deepEqual(await queue.stats(), empty)
   assert.deepEqual(await queue.controls(), { paused: false, rateLimit: null, bindings: [] })
   const listings = [queue.jobs(), queue.schedules(), queue.delayedJobs(), queue.dead.jobs()]
   const lists = await Promise.all([queue.peek(), queue.dead.peek(), ...listings.map(collect<unknown>)])
@@ -34,6 +32,13 @@ test('a queue that does not exist reads as empty, and is not created', BOUNDED, 
   await Promise.all([queue.join(), queue.purge(), queue.dead.purge()])
   const names = (await world.client.admin.listTopics()).map(({ name }) => name)
   assert.ok(!names.some((name) => name.startsWith('absent')), names.join())
+})
+
+test('stats creates a missing queue with its options, as in release 0.2.0', BOUNDED, async () => {
+  await using queue = createQueue(world.client, 'counted', { order: 'key' })
+  const empty = { ready: 0, taken: 0, delayed: 0, scheduled: 0, dead: 0, oldestAt: null, waitingWorkers: 0 }
+  assert.deepEqual(await queue.stats(), empty)
+  assert.equal((await world.client.admin.describeTopics(['counted']))[0]?.configs['queue.order'], 'key')
 })
 
 test('options that differ from an existing queue are applied or reported', BOUNDED, async () => {
