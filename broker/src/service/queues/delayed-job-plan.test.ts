@@ -44,6 +44,7 @@ test('a changed schedule replaces the stored one without an extra run', () => {
     'a past date': [hourly, job(-5, every(60)), AT, 55],
     'a cron': [hourly, job(480, { cron: '0 8 * * *' }), LATER, 480],
     'a period after a cron': [job(480, { cron: '0 8 * * *' }), job(0, every(60)), LATER, 60],
+    'a future date after an overdue run': [job(-1, every(60)), job(7, every(60)), AT, 7],
     'an overdue run': [job(-1, every(60)), job(480, { cron: '0 8 * * *' }), LATER, -1],
   } as const
   for (const [name, [stored, declared, rules, nextMinute]] of Object.entries(cases)) {

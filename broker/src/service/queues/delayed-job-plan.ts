@@ -80,15 +80,16 @@ export class JobPlan {
   }
 }
 
-/** The next run of a schedule that replaces `former`. The declaration itself never causes or skips a run. */
+/** The next run of a schedule that replaces `former`. Unless it names a future date, the declaration neither causes nor skips a run. */
 function redeclaredRunMs(former: DueJob, { dueMs, value }: DueJob, isRelative: boolean, nowMs: number): number {
-  if (former.dueMs <= nowMs) return former.dueMs
+  const isOverdue = former.dueMs <= nowMs
+  if (!isRelative) return dueMs > nowMs || isOverdue ? dueMs : (nextRunMs(value, dueMs, nowMs) ?? former.dueMs)
   const { everyMs, cron, timeZone } = former.value
   const hasSameTimes = everyMs === value.everyMs && cron === value.cron && timeZone === value.timeZone
   // A delay counts from the first declaration.
-  if (hasSameTimes && isRelative) return former.dueMs
+  if (hasSameTimes || isOverdue) return former.dueMs
   if (dueMs > nowMs) return dueMs
-  if (!isRelative || value.everyMs === 0) return nextRunMs(value, dueMs, nowMs) ?? former.dueMs
+  if (value.everyMs === 0) return nextRunMs(value, dueMs, nowMs) ?? former.dueMs
   if (everyMs === 0) return nowMs + value.everyMs
   const lastRunMs = Math.min(nowMs, former.dueMs - everyMs)
   return Math.max(nowMs, lastRunMs + value.everyMs)

@@ -13,7 +13,7 @@ import assert from 'node:assert/strict'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { Random } from 'raft-ts/testing'
 import { settled } from '../../../testing/manual-clock.ts'
-import type { NewDelayedJob } from '../delayed-job-intake.ts'
+import type { AddedJobs, NewDelayedJob } from '../delayed-job-intake.ts'
 import { type Fault, LaterJobs, laterJob, type PutJob, QUEUE } from './later-jobs.ts'
 
 const STEPS = 60
@@ -39,6 +39,8 @@ interface SimJob {
   isCancelled: boolean
   /** Whether it must follow the earlier jobs with its due time. */
   isOrdered: boolean
+  /** Requests with the job that have no response yet. */
+  requestCount: number
   putCount: number
   lastPutMs: number
 }
@@ -114,6 +116,7 @@ export class DelayedSimulation {
       isGone: false,
       isCancelled: false,
       isOrdered: false,
+      requestCount: 0,
       putCount: 0,
       lastPutMs: 0,
       ...given,
@@ -142,7 +145,7 @@ export class DelayedSimulation {
         this.#send(added, jobs, requestId)
       })
     }
-    this.#later.delayed.add(QUEUE, jobs, requestId).then(
+    this.#request(added, jobs, requestId).then(
       ({ ids }) => {
         for (const [i, job] of added.entries()) {
           const isChanged = job.id !== null && job.id !== ids[i] && job.generation === this.#generation
@@ -159,6 +162,13 @@ export class DelayedSimulation {
     )
   }
 
+  #request(added: readonly SimJob[], jobs: readonly NewDelayedJob[], requestId: string): Promise<AddedJobs> {
+    for (const job of added) job.requestCount++
+    return this.#later.delayed.add(QUEUE, jobs, requestId).finally(() => {
+      for (const job of added) job.requestCount--
+    })
+  }
+
   /** As by a service at each start. */
   #declare(): void {
     const nowMs = this.#later.clock.nowMs()
@@ -169,7 +179,7 @@ export class DelayedSimulation {
     const job = this.#jobs[this.#declared]!
     const jobId = `declared ${this.#declared}`
     const schedule = laterJob(String(this.#declared), nowMs, { jobId, everyMs: EVERY_MS, delayMs: 0 })
-    this.#later.delayed.add(QUEUE, [schedule]).then(() => {
+    this.#request([job], [schedule], '').then(() => {
       job.id = jobId
     }, expected)
     if (this.#random.below(2) === 0) this.#putNow(jobId)
@@ -178,7 +188,10 @@ export class DelayedSimulation {
   /** Below feature level 3, jobs may outlive their topic if the coordinator changes twice meanwhile. */
   #recreate(): void {
     for (const job of this.#jobs) {
-      if (job.isGone !== true) job.isGone = job.id !== null && this.#later.featureLevel > 2 ? true : 'maybe'
+      // A request in flight, even a repeat, may reach the new topic.
+      const isSettled = job.id !== null && job.requestCount === 0
+      job.isGone = isSettled && (job.isGone === true || this.#later.featureLevel > 2) ? true : 'maybe'
+      job.isCancelled &&= isSettled
       job.putCount = 0
       job.isOrdered = false
     }
@@ -198,7 +211,7 @@ export class DelayedSimulation {
     const value = String(this.#jobs.length)
     const job = this.#newJob()
     this.#later.delayed.add(QUEUE, [laterJob(value, job.dueMs, { jobId, everyMs: job.everyMs })]).then(() => {
-      former.isGone = true
+      if (former.generation === this.#generation) former.isGone = true
       job.id = jobId
     }, expected)
   }
