@@ -51,7 +51,9 @@ function wholeOperation(tag, { parameters = [], requestBody, responses, ...rest 
     tags: [tag],
     ...rest,
     parameters: named,
-    ...(requestBody === undefined ? {} : { requestBody: { required: requestBody.required ?? true, content: jsonOf(requestBody.$ref) } }),
+    ...(requestBody === undefined
+      ? {}
+      : { requestBody: { required: requestBody.required ?? true, content: jsonOf(requestBody.$ref) } }),
     responses: { ...Object.fromEntries(answers), default: { $ref: '#/components/responses/Error' } },
   }
 }

@@ -119,8 +119,8 @@ test('finished jobs of an adopted topic stay for its consumers', TIMEOUT, async 
   await createTopic('events')
   const { warnings } = await client.call(QueuesService.createQueue, { queue: 'events' })
   const { entries } = await client.call(AdminService.describeTopicConfig, { name: 'events' })
-  const valueOf = (name: string): unknown => entries.find(({ key }) => key === name)?.value
-  const values = ['queue.unfinished.jobs', 'queue.done.jobs', 'retention.ms'].map(valueOf)
+  const textOfValue = (name: string): unknown => entries.find(({ key }) => key === name)?.value
+  const values = ['queue.unfinished.jobs', 'queue.done.jobs', 'retention.ms'].map(textOfValue)
   assert.deepEqual([warnings, values], [[], ['keep', 'keep', String(7 * DAY_MS)]])
 })
 

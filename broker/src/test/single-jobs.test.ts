@@ -118,9 +118,9 @@ test('the error of a failed job is recorded in its dead letter', TIMEOUT, async 
   const error = { name: 'RangeError', message: 'too large', stack: 'at handler' }
   await http('POST', `failed/jobs/${await take('failed')}/fail`, { error })
   const [letter] = (await http<JobList>('POST', 'failed.dead/take?waitMs=20000')).jobs
-  const valueOf = (name: string): unknown =>
+  const textOfValue = (name: string): unknown =>
     letter!.headers!.find(({ key }) => key === `stratalog.dead-letter.${name}`)?.value
-  assert.deepEqual(['error', 'message', 'stack'].map(valueOf), Object.values(error))
+  assert.deepEqual(['error', 'message', 'stack'].map(textOfValue), Object.values(error))
 })
 
 test('expired jobs of a full queue release capacity although no worker has ever started', TIMEOUT, async () => {

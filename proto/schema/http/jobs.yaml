@@ -64,7 +64,8 @@ schemas:
       id: { type: string, description: "`PARTITION@OFFSET`." }
       putId: { type: string, description: The id with which the job or its schedule was put. }
       state: { type: string, enum: [ready, taken, delayed], description: "`delayed`: it waits for its retry backoff." }
-      attempt: { type: integer, description: "Deliveries that count against the limit of attempts; 0 before the first." }
+      attempt:
+        { type: integer, description: "Deliveries that count against the limit of attempts; 0 before the first." }
       putAtMs: { type: [integer, "null"] }
       lockedUntilMs: { type: integer }
       retryAtMs: { type: integer }

@@ -248,7 +248,12 @@ schemas:
     properties:
       id:
         { type: string, description: "Of the job: partition and offset. Of one that is put later: what takes it back." }
-      warnings: { type: array, items: { type: string }, description: Guarantees that the queue cannot give. Omitted if there are none. }
+      warnings:
+        {
+          type: array,
+          items: { type: string },
+          description: Guarantees that the queue cannot give. Omitted if there are none.,
+        }
   CancelAnswer:
     type: object
     required: [cancelled]
@@ -259,7 +264,12 @@ schemas:
     required: [jobs]
     properties:
       jobs: { type: array, items: { $ref: Job } }
-      warnings: { type: array, items: { type: string }, description: Guarantees that the queue cannot give. Omitted if there are none. }
+      warnings:
+        {
+          type: array,
+          items: { type: string },
+          description: Guarantees that the queue cannot give. Omitted if there are none.,
+        }
   Job:
     type: object
     required: [job, id, attempt, putAtMs]
@@ -267,7 +277,8 @@ schemas:
       job: { type: string, description: What the requests that end it name. Another attempt has another one. }
       id: { type: string, description: The same for each attempt. }
       putId: { type: string, description: The id with which the job or its schedule was put. }
-      attempt: { type: integer, description: "Deliveries that count against the limit of attempts; 0 before the first." }
+      attempt:
+        { type: integer, description: "Deliveries that count against the limit of attempts; 0 before the first." }
       putAtMs: { type: [integer, "null"] }
       lockedUntilMs: { type: integer }
       key: { type: [string, "null"] }
