@@ -511,8 +511,10 @@ export class QueueSimulation implements TransactionsQueue {
     const hasSuspects = this.#crashes.check(coordinator) || hadSuspects
     if (!hasUnwanted && !hasSuspects && !this.#savesDeliveries) this.#checkShares()
     for (const each of dead) {
-      this.#jobs.at(each.delivery).isDying = true
-      this.#crashes.checkDead(this.#jobs.at(each.delivery), each)
+      const job = this.#jobs.at(each.delivery)
+      job.isDying = true
+      assert.ok(!each.reason.includes('job expired') || job.expiryMs <= this.#nowMs, `job ${nameOf(job)} expires early`)
+      this.#crashes.checkDead(job, each)
     }
     this.#dying.push(...dead)
     this.#asked.push(...missing)

@@ -149,7 +149,7 @@ export class SimJobs {
     invariant(delivery.content === job.content, () => `job ${name} has the content of another one`)
     if (this.#rules.isByKey) {
       for (const earlier of this.#sameKey(job)) {
-        const isOver = earlier.hasEnded || earlier.isDeleted || earlier.isPurged || this.#isUnwanted(earlier, nowMs)
+        const isOver = earlier.isEndStored || earlier.isDeleted || earlier.isPurged || this.#isUnwanted(earlier, nowMs)
         invariant(isOver, () => `job ${name} comes before ${nameOf(earlier)} of the same key has ended`)
       }
       const { key } = job.content
@@ -279,7 +279,7 @@ export class SimJobs {
         endSavedWith: 0,
         wasTaken: Boolean(open?.storedDelivery),
       })
-      Object.assign(job, { notBeforeMs, deliveryCount, isDying: false, overdueSinceMs: null })
+      Object.assign(job, { isEndStored: isGone, notBeforeMs, deliveryCount, isDying: false, overdueSinceMs: null })
     }
     this.endSave()
   }

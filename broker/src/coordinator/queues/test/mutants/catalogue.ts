@@ -174,8 +174,8 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'commits-jobs-of-an-aborted-transaction',
     'KAFKA-17754',
     'queues/staged-jobs.ts',
-    ' && transaction.producerEpoch === raisedEpoch - 1\n',
-    '\n',
+    "outcome === 'commit' && ",
+    '',
   ),
   plant(
     'keeps-a-job-that-was-given-back-during-its-transaction',
