@@ -324,8 +324,9 @@ export class JobLedger {
   #add(entry: Entry): Entry {
     this.#jobs.set(entry.offset, entry)
     const page = pageOf(entry.offset)
-    const jobs = this.#pages.get(page) ?? new Set()
-    this.#pages.set(page, jobs.add(entry))
+    const jobs = this.#pages.get(page)
+    if (jobs === undefined) this.#pages.set(page, new Set([entry]))
+    else jobs.add(entry)
     this.#deadlines.schedule(entry)
     return entry
   }
@@ -349,10 +350,14 @@ export class JobLedger {
   #changed(offset: number): void {
     this.#changedPages.add(pageOf(offset))
     if (offset < this.#end) return
+    if (pageOf(this.#end) < pageOf(offset)) this.#changedUpTo(offset)
+    this.#end = offset + 1
+  }
+
+  #changedUpTo(offset: number): void {
     for (const page of this.#pages.keys()) {
       if (page >= pageOf(this.#end) && page <= pageOf(offset)) this.#changedPages.add(page)
     }
-    this.#end = offset + 1
   }
 
   #entryOf(job: Job): Entry {

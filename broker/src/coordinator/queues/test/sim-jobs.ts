@@ -8,7 +8,7 @@ import { EXPIRY_SCAN_MS } from '../backlog.ts'
 import type { JobDispatch } from '../job-dispatch.ts'
 import type { JobLedger } from '../job-ledger.ts'
 import type { Delivery, JobContent, JobPlace } from '../queue-types.ts'
-import type { Job } from '../stored-job.ts'
+import { isCondemned, type Job } from '../stored-job.ts'
 
 export interface SimJob extends JobPlace {
   readonly content: JobContent
@@ -202,6 +202,9 @@ export class SimJobs {
         isGone === job.hasEnded,
         () => `job ${nameOf(job)} is ${isGone ? 'lost' : 'there, though it has ended'}`,
       )
+      // It may have been released and then rejected within one run; new jobs wait for that save.
+      const isRejected = job.wasTaken && this.#isUnwanted(job, nowMs) && (open === null || isCondemned(open))
+      if (isRejected) job.savedWith = this.#saveCount + 1
       if (open === null) continue
       const isInFlight = open.isTaken || open.storedDelivery !== null
       const isReleased = job.wasTaken && !isInFlight && open.deadlineMs !== Number.POSITIVE_INFINITY
