@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { checkedInteger, type NumberRange } from '@stratalog/client'
 import { checkOptions, type OptionNames, type stratalog } from '@stratalog/proto'
 import { headerMessages, headersOf } from './job-messages.ts'
-import { checkedHeaders, checkedName, invalidValue, type JobHeaders, UINT32_MAX } from './option-checks.ts'
+import { checkedHeaders, checkedName, invalidValue, UINT32_MAX } from './option-checks.ts'
 
 /** At most `max` deliveries in any `periodMs`, to all workers of the group together. */
 export interface RateLimit {
@@ -15,7 +15,8 @@ export interface RateLimit {
 export interface Binding {
   /** Words separated by dots, where `*` matches one word and `#` any number of words: `orders.eu.*`. Default: any key, or none. */
   readonly key?: string
-  readonly headers?: JobHeaders
+  /** Null matches any value of that header. */
+  readonly headers?: Readonly<Record<string, string | Uint8Array | null>>
 }
 
 export interface QueueControls {
@@ -63,7 +64,7 @@ function bindingMessage(binding: Binding, index: number): stratalog.v1.Binding.$
   const { key, headers = {} } = binding
   return {
     keyPattern: key === undefined ? '' : checkedName(`${name}.key`, key),
-    headers: headerMessages(checkedHeaders(`${name}.headers`, headers)),
+    headers: headerMessages(checkedHeaders(`${name}.headers`, headers, { allowsNull: true })),
   }
 }
 
@@ -77,7 +78,7 @@ export function controlsOf(message: stratalog.v1.QueueControls.$Properties | nul
 }
 
 function bindingOf({ keyPattern, headers }: stratalog.v1.Binding.$Properties): Binding {
-  const entries = headersOf(headers).map(({ key, value }) => [key, textOrBytes(value ?? Buffer.alloc(0))])
+  const entries = headersOf(headers).map(({ key, value }) => [key, value && textOrBytes(value)])
   return {
     ...(keyPattern ? { key: keyPattern } : {}),
     ...(entries.length > 0 && { headers: Object.fromEntries(entries) }),

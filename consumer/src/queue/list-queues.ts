@@ -30,7 +30,8 @@ export interface QueueGroupSummary {
 }
 
 /**
- * The queues that the user may describe, by name, without the topics of their dead letters.
+ * The queues that the user may describe, by name, without the topics of their dead letters. Warns (`GROUPS_NOT_LISTED`) if groups may be missing
+ * because a coordinator is unavailable.
  *
  * @param source a client, or options for one that lives as long as the call.
  */
@@ -43,7 +44,11 @@ export async function listQueues(
   if (!isShared) checkClientOptions('listQueues', source, {})
   const client = isShared ? source : createClient(source)
   try {
-    const { queues } = await new QueueCalls(client).call(QueueAdminService.listQueues, {}, signal)
+    const { queues, errors } = await new QueueCalls(client).call(QueueAdminService.listQueues, {}, signal)
+    for (const { message } of errors) {
+      const hint = 'List the queues again when the coordinator is available.'
+      client.notices.report({ code: 'GROUPS_NOT_LISTED', message: `queue groups may be missing: ${message}`, hint })
+    }
     return queues.map(summaryOf)
   } finally {
     if (!isShared) await client.close()

@@ -61,11 +61,16 @@ export function isBytes(value: unknown): value is string | Uint8Array | null {
   return typeof value === 'string' || value === null || types.isUint8Array(value)
 }
 
-export function checkedHeaders(name: string, headers: JobHeaders): JobHeaders {
+export function checkedHeaders<Headers extends object>(
+  name: string,
+  headers: Headers,
+  { allowsNull = false } = {},
+): Headers {
   if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers) {
     throw invalidValue(name, headers, 'an object of strings or Uint8Arrays')
   }
   for (const [key, value] of Object.entries(headers)) {
+    if (value === null && allowsNull) continue
     if (!isBytes(value)) throw invalidValue(`${name}.${key}`, value, 'a string or a Uint8Array')
   }
   return headers

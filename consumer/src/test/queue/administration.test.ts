@@ -88,6 +88,8 @@ test('bindings and a rate limit are applied when jobs are first taken, and can b
   assert.equal(await queue.take({ waitMs: 0 }), null)
   assert.deepEqual(await queue.setRateLimit(null), { paused: false, rateLimit: null, bindings })
   assert.deepEqual(await finish(queue, 1), ['over the limit'])
+  const anyRegion = [{ headers: { region: null } }]
+  assert.deepEqual((await queue.setBindings(anyRegion)).bindings, anyRegion)
   await queue.setBindings([])
   await queue.put('any')
   assert.deepEqual(await finish(queue, 1), ['any'])
