@@ -64,7 +64,7 @@ export function isBytes(value: unknown): value is string | Uint8Array | null {
 export function checkedHeaders<Headers extends object>(
   name: string,
   headers: Headers,
-  { allowsNull = false } = {},
+  { allowsNull = false }: { readonly allowsNull?: boolean } = {},
 ): Headers {
   if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers) {
     throw invalidValue(name, headers, 'an object of strings or Uint8Arrays')
