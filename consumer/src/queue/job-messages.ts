@@ -1,8 +1,7 @@
 /** Conversions between the protocol's job messages and the values that applications use. */
-import { inspect } from 'node:util'
 import type { Deserialize, Serialize } from '@stratalog/client'
 import { headerList, type RecordHeaders } from '@stratalog/producer'
-import { isStratalogError, JOB_HEADERS, messageOf, StratalogError, type stratalog } from '@stratalog/proto'
+import { JOB_HEADERS, messageOf, StratalogError, type stratalog } from '@stratalog/proto'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
 import { isBytes } from './option-checks.ts'
 
@@ -19,8 +18,6 @@ export interface JobError {
   /** Empty if there is none. */
   readonly stack: string
 }
-
-const ERROR_LENGTH_MAX = { name: 255, message: 4096, stack: 8192 }
 
 export function idOf({ partition, offset }: JobDelivery): string {
   return `${partition ?? 0}@${offset ?? 0}`
@@ -77,17 +74,5 @@ export function deserializeValue<T>(serde: Deserialize<T>, bytes: Buffer | null,
   } catch (cause) {
     const text = `job ${id} of ${queue} cannot be read: ${messageOf(cause)}`
     throw new StratalogError('SERIALIZATION_FAILED', text, { cause, topic: queue })
-  }
-}
-
-/** Accepts any thrown value, including errors of other realms and objects that cannot be converted to a string. */
-export function jobErrorOf(thrown: unknown): JobError {
-  const { name, message, stack } = Object(thrown) as Partial<Record<keyof JobError, unknown>>
-  const kind = isStratalogError(thrown) ? thrown.code : typeof name === 'string' ? name : typeof thrown
-  const text = typeof message === 'string' ? message : typeof thrown === 'string' ? thrown : inspect(thrown)
-  return {
-    name: kind.slice(0, ERROR_LENGTH_MAX.name),
-    message: text.slice(0, ERROR_LENGTH_MAX.message),
-    stack: typeof stack === 'string' ? stack.slice(0, ERROR_LENGTH_MAX.stack) : '',
   }
 }

@@ -1,8 +1,10 @@
 /** A job that is locked for this worker: others receive it only if the worker returns it, or is gone. */
+
 import { type BackoffOptions, backoffDelayMs, type Deserialize, delay, type TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
 import { checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
+import { jobErrorOf } from './job-error.ts'
 import type { HeldJob } from './job-locks.ts'
 import {
   attemptOf,
@@ -12,7 +14,6 @@ import {
   idOf,
   type JobMessage,
   type JobOutcome,
-  jobErrorOf,
   putIdOf,
 } from './job-messages.ts'
 import { checkedRetryDelay, invalidValue } from './option-checks.ts'

@@ -147,7 +147,8 @@ export class Backlog {
 
   #expire(known: KnownJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
     known.mayDeadLetter = mayDeadLetter
-    this.#options.transitions.condemn(known, EXPIRED)
+    const reason = known.lastError === null ? EXPIRED : `${EXPIRED}; its last attempt failed with: ${known.lastError}`
+    this.#options.transitions.condemn(known, reason)
   }
 
   #isWanted(job: NewJob): boolean {

@@ -160,6 +160,16 @@ test('a job that is no longer worth doing goes to the dead letters', async () =>
   assert.equal(reason?.value?.toString(), 'the job expired before a worker finished it')
 })
 
+test('the dead letter of a job that expires during its backoff names the last error', async () => {
+  await using own = await startTestBroker()
+  await using jobs = createQueue<string>({ bootstrap: own.bootstrap }, 'late')
+  await jobs.put('job', { ttlMs: 600_000 })
+  await (await jobs.take()).retry({ delayMs: 3_600_000, error: new Error('no route') })
+  own.passTime(600_000)
+  await jobs.join()
+  assert.match((await jobs.dead.peek())[0]!.error.message, /^the job expired .*: no route$/)
+})
+
 test('takes that were given up get no jobs', async () => {
   await using jobs = createQueue<string>(client, 'given-up')
   for (let count = 0; count < 10; count++) {

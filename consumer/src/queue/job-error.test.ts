@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { jobErrorOf } from './job-error.ts'
+
+test('an error without a message is described by its nested errors, its cause or its name', () => {
+  const refused = [new Error('connect ECONNREFUSED ::1:25'), new Error('connect ECONNREFUSED 127.0.0.1:25')]
+  assert.equal(jobErrorOf(new AggregateError(refused)).message, refused.map(({ message }) => message).join('; '))
+  assert.equal(jobErrorOf(new Error('', { cause: new Error('disk full') })).message, 'disk full')
+  assert.equal(jobErrorOf(new RangeError()).message, 'RangeError')
+})
+
+test('a value whose properties cannot be read is still converted', () => {
+  const getter = {
+    name: 'HttpError',
+    get message(): string {
+      throw new TypeError('no response')
+    },
+  }
+  assert.deepEqual(jobErrorOf(getter), { name: 'HttpError', message: 'HttpError', stack: '' })
+  const { proxy, revoke } = Proxy.revocable({}, {})
+  revoke()
+  assert.deepEqual(jobErrorOf(proxy), { name: 'object', message: 'object', stack: '' })
+})

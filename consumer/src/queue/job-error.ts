@@ -1,0 +1,41 @@
+/** Converts what a handler has thrown into the error that a dead letter records. */
+import { inspect } from 'node:util'
+import { isStratalogError } from '@stratalog/proto'
+import type { JobError } from './job-messages.ts'
+
+const LENGTH_MAX = { name: 255, message: 4096, stack: 8192 }
+const NESTED_COUNT_MAX = 10
+
+/** Accepts any thrown value, including errors of other realms and objects whose getters throw. The message is never empty. */
+export function jobErrorOf(thrown: unknown): JobError {
+  const name = textOf(() => (isStratalogError(thrown) ? thrown.code : Object(thrown).name)) || typeof thrown
+  const message = textOf(() => messageOf(thrown)) || textOf(() => nestedMessages(thrown)) || name
+  return {
+    name: name.slice(0, LENGTH_MAX.name),
+    message: message.slice(0, LENGTH_MAX.message),
+    stack: textOf(() => Object(thrown).stack).slice(0, LENGTH_MAX.stack),
+  }
+}
+
+function messageOf(thrown: unknown): string {
+  if (typeof thrown === 'string') return thrown
+  const { message } = Object(thrown)
+  return typeof message === 'string' ? message : inspect(thrown)
+}
+
+/** Node reports a failed connection to a name with several addresses as an AggregateError without a message. */
+function nestedMessages(thrown: unknown): string {
+  const { errors, cause, code } = Object(thrown)
+  const nested: unknown[] = Array.isArray(errors) ? errors.slice(0, NESTED_COUNT_MAX) : [cause ?? code ?? '']
+  return nested.map(messageOf).join('; ')
+}
+
+/** Empty if `read` throws, or returns no string. */
+function textOf(read: () => unknown): string {
+  try {
+    const text = read()
+    return typeof text === 'string' ? text : ''
+  } catch {
+    return ''
+  }
+}
