@@ -2,11 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { matchesAny } from './topic-pattern.ts'
 
+/** The time limit is wall-clock time, which a busy machine uses up. */
+const AMPLE_MS = 60_000
+
 test('a pattern matches whole names, in the syntax of the brokers', () => {
-  assert.equal(matchesAny('orders-.*', ['payments', 'orders-eu']), true)
-  assert.equal(matchesAny('orders', ['orders-eu']), false)
-  assert.equal(matchesAny('(?i)ORDERS-(?P<region>..)', ['orders-eu']), true)
-  assert.equal(matchesAny('orders', []), false)
+  assert.equal(matchesAny('orders-.*', ['payments', 'orders-eu'], AMPLE_MS), true)
+  assert.equal(matchesAny('orders', ['orders-eu'], AMPLE_MS), false)
+  assert.equal(matchesAny('(?i)ORDERS-(?P<region>..)', ['orders-eu'], AMPLE_MS), true)
+  assert.equal(matchesAny('orders', [], AMPLE_MS), false)
 })
 
 test('where JavaScript cannot tell, in time or at all, a pattern counts as matching', () => {
