@@ -54,8 +54,7 @@ export function createQueue<T = unknown>(
 export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposable {
   readonly name: string
   readonly client: Client
-  /** Jobs that failed permanently or expired. */
-  readonly dead: DeadLetterQueue<T>
+  readonly #dead: DeadLetterQueue<T>
   readonly #options: ResolvedQueueOptions<T>
   readonly #ownsClient: boolean
   readonly #calls: QueueCalls
@@ -71,7 +70,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     const setup = new QueueSetup(calls, name, options.layout)
     this.name = name
     this.client = client
-    this.dead = new DeadLetterQueue(calls, name)
+    this.#dead = new DeadLetterQueue(calls, name)
     this.#options = options
     this.#ownsClient = ownsClient
     this.#calls = calls
@@ -79,6 +78,11 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     this.#writer = new JobWriter(calls, setup, name, options.serde)
     this.#workers = new QueueWorkers(calls, setup, name, options)
     this.#backlog = new QueueBacklog(calls, name, options.group, options.serde)
+  }
+
+  /** Jobs that failed permanently or expired. */
+  get dead(): DeadLetterQueue<T> {
+    return this.#dead
   }
 
   /**
