@@ -1,10 +1,12 @@
 /** `stratalog queue run`: a worker that runs a program for each job, until a signal stops it. */
+
 import type { Job, Queue } from '@stratalog/consumer'
 import { type CommandError, usageError } from '../command-error.ts'
 import { formatDuration } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
+import { startErrorOf } from './find-program.ts'
 import { JobProgram, KILL_AFTER_MS, ProgramError } from './job-program.ts'
 import { type QueueOptions, withQueue } from './open-queue.ts'
 
@@ -24,12 +26,18 @@ const START_ERRORS: readonly unknown[] = ['ENOENT', 'EACCES', 'ENOTDIR']
 /** Errors: `USAGE` if the program cannot be started; those of `Queue.run`. */
 export async function runProgram(name: string, command: readonly string[], options: RunOptions): Promise<void> {
   if (command[0] === '') throw usageError('the name of the program is empty', 'give the program after --')
+  const code = startErrorOf(command[0]!)
+  if (code !== null) throw cannotStart(command[0]!, code)
   const shutdown = new ShutdownSignal()
   try {
     await withQueue(name, options, (queue) => new ProgramWorker(queue, command, options).run(shutdown.signal))
   } finally {
     shutdown.release()
   }
+}
+
+function cannotStart(program: string, code: string): CommandError {
+  return usageError(`${program} cannot be started (${code})`, 'check the name of the program, PATH and its permissions')
 }
 
 class ProgramWorker {
@@ -100,8 +108,7 @@ class ProgramWorker {
 
   #report({ id, attempt }: Job<Buffer>, error: NodeJS.ErrnoException): void {
     if (START_ERRORS.includes(error.code)) {
-      const message = `${this.#command[0]} cannot be started (${error.code})`
-      this.#startError ??= usageError(message, 'check the name of the program, PATH and its permissions')
+      this.#startError ??= cannotStart(this.#command[0]!, error.code!)
       this.#stop.abort()
       return
     }

@@ -94,7 +94,7 @@ test('a stopped worker lets programs finish, and kills those that exceed --stop-
 })
 
 test('a program that cannot be started stops the worker and keeps the jobs', LIMITED, async () => {
-  await cli.text('put unstarted a b c')
+  await cli.text('put unstarted a b c --attempts 1')
   const { status, stderr } = await cli.run('run unstarted -- ./no-such-program')
   assert.equal(status, 2)
   assert.match(stderr, /no-such-program cannot be started \(ENOENT\)/)

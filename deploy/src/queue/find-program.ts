@@ -1,0 +1,22 @@
+/** Checks that a program can be started, before a worker uses an attempt of a job to find that out. */
+import { accessSync, constants } from 'node:fs'
+import { delimiter, join } from 'node:path'
+
+/** The error code with which starting the program would fail; null if none is known. Windows has other search rules, and is not checked. */
+export function startErrorOf(program: string): string | null {
+  const searchPath = process.env['PATH']
+  if (process.platform === 'win32' || searchPath === undefined) return null
+  const paths = program.includes('/') ? [program] : searchPath.split(delimiter).map((each) => join(each, program))
+  const codes = paths.map(accessErrorOf)
+  if (codes.includes(null)) return null
+  return codes.includes('EACCES') ? 'EACCES' : 'ENOENT'
+}
+
+function accessErrorOf(path: string): string | null {
+  try {
+    accessSync(path, constants.X_OK)
+    return null
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code ?? 'ENOENT'
+  }
+}
