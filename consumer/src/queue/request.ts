@@ -35,6 +35,8 @@ const TIMEOUT_MS: NumberRange = { default: 30_000, min: 1, max: 3_600_000 }
 const NETWORK_MS = 2000
 /** How long a worker retries its response while brokers fail. */
 const RESPONSE_RETRY_MS = 10_000
+/** The limit of Queues.AnswerJob. */
+const RESPONSE_BYTES_MAX = 1024 * 1024
 const RESPONSES = jsonSerde<unknown>()
 
 /** Errors: INVALID_CONFIG. */
@@ -82,7 +84,11 @@ export async function respondTo(client: Client, queue: string, job: Job<unknown>
 function contentOf(result: unknown, queue: string): { readonly value?: Uint8Array; readonly failure?: string } {
   if (result === undefined) return {}
   try {
-    return { value: bytesOf(RESPONSES.serialize(result, queue)) ?? Buffer.from('null') }
+    const value = bytesOf(RESPONSES.serialize(result, queue)) ?? Buffer.from('null')
+    if (value.length <= RESPONSE_BYTES_MAX) return { value }
+    return {
+      failure: `the job is done, but its response has ${value.length} bytes; the limit is ${RESPONSE_BYTES_MAX}`,
+    }
   } catch (error) {
     return { failure: `the job is done, but its answer is no JSON: ${messageOf(error)}` }
   }

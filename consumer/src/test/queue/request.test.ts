@@ -47,11 +47,12 @@ test('a request resolves with what the handler returns, each caller with its own
 
 test('nothing, null and what is no JSON are answers, too', async () => {
   await using queue = createQueue<string>(client, 'odd')
-  const answers: Record<string, unknown> = { nothing: undefined, null: null, big: 1n }
+  const answers: Record<string, unknown> = { nothing: undefined, null: null, big: 1n, long: 'x'.repeat(2 ** 20) }
   const stop = work<string>('odd', { handler: ({ value }) => answers[value] })
   assert.equal(await queue.request('nothing'), undefined)
   assert.equal(await queue.request('null'), null)
   await assert.rejects(queue.request('big'), { code: 'JOB_FAILED', message: /its answer is no JSON/ })
+  await assert.rejects(queue.request('long'), { code: 'JOB_FAILED', message: /the limit is 1048576/ })
   await stop()
 })
 
