@@ -14,7 +14,7 @@ export const JOB_HEADERS = {
   priority: 'stratalog.priority',
   /** The only group that receives the job. Set when a dead letter is redriven. */
   onlyGroup: 'stratalog.only-group',
-  /** If present, the job does not expire, whatever `ttlMs` and `queue.ttl.ms` specify. Set when a dead letter is redriven. */
+  /** The queue to which the job was redriven. The job does not expire, and in any other queue `onlyGroup` is ignored. */
   redriven: 'stratalog.redriven',
 } as const
 

@@ -277,7 +277,13 @@ export class ClientServices {
       locator: this.groups.locator,
       read: (request, signal) => fetch.fetchOwn(request, signal),
     })
-    new RedriveHost({ ...parts, host: queues, writer, read: (request, signal) => fetch.fetchOwn(request, signal) })
+    new RedriveHost({
+      ...parts,
+      host: queues,
+      writer,
+      coordinators,
+      read: (request, signal) => fetch.fetchOwn(request, signal),
+    })
     serveJobRequests({ ...parts, queues, answers })
     serveBackupRequests({ ...parts, queues, delayed })
     return queues

@@ -115,6 +115,26 @@ test('a redriven job reaches only the group in which it failed', TIMEOUT, async 
   )
 })
 
+test('a redriven job that is copied to another queue is delivered there', TIMEOUT, async () => {
+  await http('POST', '/queues/source', 'copied')
+  await failNext('source')
+  await redrive('source')
+  const { value, headers } = await take('source')
+  await client.call(QueuesService.createQueue, { queue: 'target' })
+  await client.call(QueuesService.delayJobs, { queue: 'target', jobs: [{ value: value!, headers: headers! }] })
+  assert.equal(text((await take('target')).value), 'copied')
+})
+
+test('a letter is kept while its group does not work on the queue', TIMEOUT, async () => {
+  await http('POST', '/queues/kept', 'job')
+  await failNext('kept', 'leaver')
+  await http('DELETE', '/groups/leaver')
+  await assert.rejects(redrive('kept'), { code: 'GROUP_ID_NOT_FOUND', message: /0@0 .* leaver/ })
+  assert.equal((await peek('kept.dead')).length, 1)
+  await take('kept', 'leaver')
+  assert.equal(await redrive('kept'), 1)
+})
+
 test('the largest job is dead-lettered and redriven, whatever the limit of its dead letters', TIMEOUT, async () => {
   const limit = 2 * MIB
   await http('POST', '/topics', { name: 'files.dead', partitionCount: 1, settings: { 'max.message.bytes': '1024' } })

@@ -94,7 +94,7 @@ function recordOf(letter: JobMessage, topic: string, hasPriorities: boolean): Jo
   // A delayed job that the topic rejected has partition -1, and has failed for all groups.
   const group = origin < 0 ? null : headerText(all, DEAD_LETTER_HEADERS.group)
   // These take effect once the brokers are upgraded.
-  headers.push({ key: JOB_HEADERS.redriven, value: Buffer.from('1') })
+  headers.push({ key: JOB_HEADERS.redriven, value: Buffer.from(topic) })
   if (group !== null) headers.push({ key: JOB_HEADERS.onlyGroup, value: Buffer.from(group) })
   const partition = hasPriorities ? (origin in PRIORITIES ? origin : 0) : undefined
   return { topic, key: letter.key ?? null, value: letter.value ?? null, headers, partition }

@@ -64,6 +64,8 @@ export interface JobDispatchOptions {
   readonly staged?: readonly JobStaging[]
   /** Then the options in the headers of jobs do not apply. Default: false. */
   readonly holdsDeadLetters?: boolean
+  /** Identifies jobs that were redriven in another queue. */
+  readonly topicName?: string
   /** Whether a delivery is saved before its worker receives it. Default: false. */
   readonly savesDeliveries?: boolean
 }
@@ -90,7 +92,7 @@ export class JobDispatch {
     const { rules, isBehind, mayExpire } = options
     const { hasPriorities } = rules
     const afterSave = this.#afterSave
-    const policy = new JobPolicy(rules, options.groupId, options.holdsDeadLetters ?? false)
+    const policy = new JobPolicy(rules, options.groupId, options.holdsDeadLetters ?? false, options.topicName)
     const open = new OpenJobs(options.epoch, rules.isByKey)
     const staged = new StagedJobs(open.ledgers, afterSave)
     const keyed = rules.isByKey ? new KeyedJobs(open, staged, hasPriorities) : null

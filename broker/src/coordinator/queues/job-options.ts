@@ -21,8 +21,8 @@ const OPTION_HEADERS: ReadonlySet<string> = new Set(
   Object.values(JOB_HEADERS).filter((key) => key !== JOB_HEADERS.putId),
 )
 
-/** Null for a job without options. */
-export function optionsOf({ headers }: JobContent): JobOptions | null {
+/** Null for a job without options. @param topic that holds the job; null = unknown. */
+export function optionsOf({ headers }: JobContent, topic: string | null): JobOptions | null {
   let options: JobOptions | null = null
   for (const { key, value } of headers) {
     if (!OPTION_HEADERS.has(key)) continue
@@ -36,6 +36,11 @@ export function optionsOf({ headers }: JobContent): JobOptions | null {
       isRedriven: false,
     }
     setOption(options, key, value?.toString() ?? '')
+  }
+  if (options?.isRedriven && topic !== null) {
+    // A job that was copied to another queue is an ordinary job there: its group may not exist, and all others would skip it.
+    const redrivenIn = headers.findLast(({ key }) => key === JOB_HEADERS.redriven)?.value?.toString()
+    if (redrivenIn !== topic) options.onlyGroup = null
   }
   return options
 }

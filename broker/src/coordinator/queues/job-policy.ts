@@ -8,12 +8,14 @@ const JITTER = 0.2
 
 export class JobPolicy {
   rules: QueueRules
+  readonly #topic: string | null
   readonly #groupId: string
   readonly #holdsDeadLetters: boolean
   #matches: ((content: JobContent) => boolean) | null = null
 
   /** @param holdsDeadLetters dead letters keep the headers of their jobs, which do not apply to them. */
-  constructor(rules: QueueRules, groupId: string, holdsDeadLetters: boolean) {
+  constructor(rules: QueueRules, groupId: string, holdsDeadLetters: boolean, topic: string | null = null) {
+    this.#topic = topic
     this.rules = rules
     this.#groupId = groupId
     this.#holdsDeadLetters = holdsDeadLetters
@@ -28,7 +30,7 @@ export class JobPolicy {
   }
 
   optionsOf(content: JobContent): JobOptions | null {
-    return content.headers.length === 0 || this.#holdsDeadLetters ? null : optionsOf(content)
+    return content.headers.length === 0 || this.#holdsDeadLetters ? null : optionsOf(content, this.#topic)
   }
 
   /** Whether the job is for this group. A job that is addressed to the group need not match its bindings. */

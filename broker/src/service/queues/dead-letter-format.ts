@@ -65,7 +65,11 @@ export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord)
   const lastStart = isDeadLetterQueue(queue) ? headers.findLastIndex((header) => header.key === DEAD_HEADERS.topic) : 0
   const own = headers.filter((header, index) => index < lastStart || !header.key.startsWith(PREFIX))
   const partition = Number(textOf(headers, DEAD_HEADERS.partition) ?? 0)
-  const job = withHeader({ key, value, headers: own, priority: priorityOf(own, partition) }, JOB_HEADERS.redriven, '1')
+  const job = withHeader(
+    { key, value, headers: own, priority: priorityOf(own, partition) },
+    JOB_HEADERS.redriven,
+    queue,
+  )
   const group = textOf(headers, DEAD_HEADERS.group)
   // No group has seen a job that its queue has rejected.
   if (!group || partition < 0) return job

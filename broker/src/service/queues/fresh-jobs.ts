@@ -168,7 +168,7 @@ function matcherOf({ groupId, topic, bindings }: FreshRange): (content: JobConte
   const isBound = compileBindings(bindings)
   if (isDeadLetterQueue(topic.name)) return isBound
   return (content) => {
-    const onlyGroup = optionsOf(content)?.onlyGroup ?? null
+    const onlyGroup = optionsOf(content, topic.name)?.onlyGroup ?? null
     return onlyGroup === null ? isBound(content) : onlyGroup === groupId
   }
 }

@@ -115,6 +115,7 @@ export class Queue {
       staged: active.stagedJobs.ofTopic(groupId, topic.topicId),
       isBehind: (partition) => this.#feed.isBehind(partition),
       mayExpire: isQueue,
+      topicName: topic.name,
       holdsDeadLetters: isDeadLetterQueue(topic.name),
       savesDeliveries: options.savesDeliveries ?? false,
     })

@@ -29,7 +29,8 @@ export class RedriveApi {
   /**
    * @param request a count of 0 = 1,000. Ids of letters that do not exist are skipped.
    * @returns how many letters were moved; fewer than requested if the queue became full.
-   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, QUEUE_FULL, MESSAGE_TOO_LARGE.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, QUEUE_FULL, MESSAGE_TOO_LARGE,
+   * GROUP_ID_NOT_FOUND.
    */
   async redrive(context: RequestContext, request: RedriveRound): Promise<number> {
     const { queue } = request

@@ -5,15 +5,18 @@
  * job's id derives from the letter's offset: a redrive that is repeated after a failover writes it once (see JobWriter for the limits).
  * Rounds for one queue run one at a time.
  */
+
 import * as v from '@badrap/valita'
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { Delivery, JobPlace } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { KeyedQueue } from '../../runtime/keyed-queue.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import type { TopicLookup } from '../topic-lookup.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { toRedrivenJob } from './dead-letter-format.ts'
 import { partitionOf } from './delayed-job-batch.ts'
 import { storedBytes } from './delayed-job-check.ts'
@@ -22,6 +25,7 @@ import { JobReader, type JobReaderOptions } from './job-reader.ts'
 import type { JobWriter, MovedJob } from './job-writer.ts'
 import type { Queue } from './queue.ts'
 import type { QueueHost } from './queue-host.ts'
+import { serveGroupChecks, withExistingGroups } from './redrive-groups.ts'
 import { layoutOf } from './topic-view.ts'
 
 export interface RedriveRound {
@@ -45,6 +49,8 @@ export interface RedriveHostOptions extends Pick<JobReaderOptions, 'read' | 'clo
   readonly lookup: Pick<TopicLookup, 'topic'>
   readonly host: Pick<QueueHost, 'open' | 'openToWork'>
   readonly writer: JobWriter
+  readonly coordinator: Pick<GroupCoordinator, 'read'>
+  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
   readonly topicDefaults: TopicDefaults
 }
 
@@ -74,10 +80,11 @@ export class RedriveHost {
 
   constructor(options: RedriveHostOptions) {
     this.#options = options
+    serveGroupChecks(options.requests, options.coordinator)
     options.requests.serve(REDRIVE_JOBS, (round) => this.#rounds.run(round.queue, () => this.#run(round)))
   }
 
-  /** Errors: QUEUE_FULL if no letter fits; those of {@link JobWriter} and of the coordinator. */
+  /** Errors: QUEUE_FULL if no letter fits; GROUP_ID_NOT_FOUND; those of {@link JobWriter} and of the coordinator. */
   async #run(round: RedriveRound): Promise<RedriveProgress> {
     const { lookup, host, writer } = this.#options
     const name = { queue: round.queue + DEAD_SUFFIX, groupId: round.queue + DEAD_SUFFIX }
@@ -98,7 +105,7 @@ export class RedriveHost {
       if (found.push({ id, letter: { partition, offset }, job }) === round.count) break
     }
     if (found.length === 0) return { redrivenCount: 0, bytes: 0, nextId: null }
-    const moves = await this.#fitting(topic, found)
+    const moves = await this.#fitting(topic, await withExistingGroups(this.#options.coordinators, topic, found))
     const letters = await host.openToWork(name)
     await this.#write(topic, moves)
     await letters.removeJobs(moves.map(({ letter }) => letter))

@@ -21,7 +21,7 @@ const MUTANTS: readonly PlantedBug<object>[] = [
   mutant('omits-the-stack', DEAD_LETTERS, 'dead.error?.stack || null', 'null'),
   mutant('redrives-without-the-priority', DEAD_LETTERS, 'priorityOf(own, partition) }', '0 }'),
   mutant('redrives-to-all-groups', DEAD_LETTERS, 'if (!group || partition < 0) return job', 'if (job) return job'),
-  mutant('lets-a-redriven-job-expire', DEAD_LETTERS, "JOB_HEADERS.redriven, '1'", "'unused', '1'"),
+  mutant('lets-a-redriven-job-expire', DEAD_LETTERS, 'JOB_HEADERS.redriven,', "'unused',"),
   mutant(
     'dead-letters-the-neighbours-of-a-crash',
     'coordinator/queues/crash-isolation.ts',

@@ -1,0 +1,56 @@
+/** Keeps a dead letter whose group no longer works on the queue: all other groups would skip its job, and it would then be deleted. */
+import * as v from '@badrap/valita'
+import { JOB_HEADERS, StratalogError } from '@stratalog/proto'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { JobContent } from '../../coordinator/queues/queue-types.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import { isUnknownRequest, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
+
+interface AddressedLetter {
+  readonly id: string
+  readonly job: Pick<JobContent, 'headers'>
+}
+
+const HAS_QUEUE_GROUP: PeerRequestType<{ readonly groupId: string; readonly topicId: string }, boolean> = {
+  kind: 'has-queue-group',
+  timeoutMs: 10_000,
+  request: jsonBody(v.object({ groupId: v.string(), topicId: v.string() })),
+  answer: jsonBody(v.boolean()),
+}
+
+export function serveGroupChecks(
+  requests: Pick<PeerRequests, 'serve'>,
+  coordinator: Pick<GroupCoordinator, 'read'>,
+): void {
+  requests.serve(HAS_QUEUE_GROUP, ({ groupId, topicId }) =>
+    coordinator.read(groupId, (shard) => shard.hasBegunWith(groupId, topicId)),
+  )
+}
+
+/** The letters before the first one whose group is missing. Errors: GROUP_ID_NOT_FOUND if there is none before it. */
+export async function withExistingGroups<Letter extends AddressedLetter>(
+  coordinators: Pick<CoordinatorRequests, 'ask'>,
+  { name, topicId }: TopicImage,
+  letters: readonly Letter[],
+): Promise<readonly Letter[]> {
+  // Jobs are kept for the queue's own group even before it has started.
+  const existing = new Set([name])
+  for (const [index, { id, job }] of letters.entries()) {
+    const groupId = job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name
+    if (existing.has(groupId)) continue
+    const exists = await coordinators.ask(groupId, HAS_QUEUE_GROUP, { groupId, topicId }).catch((error: unknown) => {
+      // A coordinator of release 0.2.0 cannot tell.
+      if (isUnknownRequest(error, HAS_QUEUE_GROUP)) return true
+      throw error
+    })
+    if (exists) existing.add(groupId)
+    else if (index > 0) return letters.slice(0, index)
+    else {
+      const text = `the dead letter ${id} cannot be redriven: its group ${groupId} no longer works on ${name}`
+      const hint = 'Start a worker of that group, or remove the dead letter.'
+      throw new StratalogError('GROUP_ID_NOT_FOUND', text, { topic: name, hint })
+    }
+  }
+  return letters
+}
