@@ -37,8 +37,8 @@ const MUTANTS: readonly PlantedBug<object>[] = [
   mutant(
     'runs-a-redeclared-schedule-again',
     JOB_PLAN,
-    'if (hasSameTimes && isRelative) return former.dueMs',
-    'if (hasSameTimes && isRelative) return dueMs',
+    'if (hasSameTimes || isOverdue) return former.dueMs',
+    'if (isOverdue) return former.dueMs\n  if (hasSameTimes) return dueMs',
   ),
   mutant(
     'replaces-a-schedule-by-a-plain-put',
