@@ -20,6 +20,7 @@ test('clients paused and killed as they commit, a coordinator killed: every tran
       copierCount: 1,
       sessionTimeoutMs: 2000,
       libraries: ['stratalog'],
+      committedCountMin: 101,
       durationMs: 120_000,
       faultCount: faults.length,
       faults,

@@ -29,6 +29,7 @@ import { checkHistories } from '../verify/check-histories.ts'
 import type { ClientProcess } from '../workload/client-process.ts'
 import { HistoryFile } from '../workload/history-file.ts'
 import type { CopyRecordsJob, RunPartition, SendTransactionsJob } from '../workload/job.ts'
+import { awaitCommitted } from './committed-count.ts'
 import { type TransactionFaultContext, transactionFaults } from './transaction-faults.ts'
 import { TRANSACTION_TIMEOUT_MS, TransactionLane } from './transaction-lane.ts'
 
@@ -43,6 +44,8 @@ export interface TransactionRunOptions extends FaultRunOptions {
   readonly sessionTimeoutMs: number
   /** Client libraries, which the client processes take in turn. */
   readonly libraries: readonly LibraryName[]
+  /** After the last fault, the clients continue until this many transactions are committed. */
+  readonly committedCountMin?: number
 }
 
 export interface TransactionReport extends FaultRunReport {
@@ -188,11 +191,13 @@ class TransactionRun implements AsyncDisposable {
       await member.start()
     }
     await this.#calm('the last fault')
+    const { committedCountMin, folder } = this.#options
+    if (committedCountMin !== undefined) await awaitCommitted(join(folder, 'history'), committedCountMin)
     await this.#readAll(reader)
     await run.stopCluster()
     this.#history.close()
     run.log('checking')
-    const { verdict, faults: gaps } = await checkHistories(join(this.#options.folder, 'history'), 'fsynced')
+    const { verdict, faults: gaps } = await checkHistories(join(folder, 'history'), 'fsynced')
     return { ...run.report(verdict.valid), verdict, faults: gaps }
   }
 
