@@ -43,7 +43,7 @@ export class SimCrashes {
   }
 
   checkDead(job: SimJob, { reason }: DeadJob): void {
-    const isForLoss = /disconnected|lock expired/.test(reason)
+    const isForLoss = /^the (worker disconnected|lock expired)/.test(reason)
     invariant(!isForLoss || !this.#innocent.has(job), () => `job ${nameOf(job)} is dead-lettered with its neighbours`)
   }
 
