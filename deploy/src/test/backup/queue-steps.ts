@@ -92,13 +92,14 @@ export async function addDeadLetters(history: History): Promise<void> {
   const { client } = history.site
   const queue = await someQueue(history)
   await putJobs(history, queue)
-  const failed = await work(history, queue, queue, () => ({ fail: 'the handler has failed' }))
-  await eventually(async () => {
-    const { jobs } = await client.call(QueuesService.peekJobs, { queue, count: 1000 })
-    const isOpen = ({ delivery }: stratalog.v1.JobResult.$Properties): boolean =>
-      jobs.some((job) => job.delivery?.partition === delivery?.partition && job.delivery?.offset === delivery?.offset)
-    assert.ok(!failed.some(isOpen), 'the jobs have moved to the dead letters')
-  })
+  const takenCount = async (): Promise<number> => (await client.call(QueuesService.describeQueue, { queue })).taken
+  const takenBefore = await takenCount()
+  await work(history, queue, queue, () => ({ fail: 'the handler has failed' }))
+  // A job counts as taken until its dead letter is written. A backup in between may restore that letter twice.
+  await eventually(async () =>
+    assert.ok((await takenCount()) <= takenBefore, 'the jobs have moved to the dead letters'),
+  )
+  await client.call(QueuesService.settleJobs, { queue })
   const dead = `${queue}.dead`
   if (history.chance(0.4)) await work(history, dead, dead, () => history.pick([{ done: true }, null]))
 }
