@@ -75,6 +75,8 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   readonly #committed = new Map<string, number>()
   readonly #described = new Map<string, ReadonlyMap<string, MemberDescription>>()
   #describedVersion = -1
+  /** By member id: the epoch with which it was last added. A delayed join may add a member again after its removal. */
+  readonly #joinEpochs = new Map<string, number>()
   /** End of what was processed without a gap. */
   readonly #processedEnd = new Map<string, number>()
 
@@ -131,9 +133,12 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   }
 
   heartbeat(request: HeartbeatRequest, answer: (response: HeartbeatResponse | StratalogError) => void): void {
-    this.#send(answer, (reply) =>
-      this.#coordinator.handle((shard) => shard.heartbeat(request, this.#coordinator.nowMs), reply),
-    )
+    const { groupId, memberId, memberEpoch } = request
+    this.#send(answer, (reply) => {
+      const isNew = memberEpoch === 0 && !this.#membersOf(groupId).has(memberId)
+      const response = this.#coordinator.handle((shard) => shard.heartbeat(request, this.#coordinator.nowMs), reply)
+      if (isNew && !(response instanceof StratalogError)) this.#joinEpochs.set(memberId, response.memberEpoch)
+    })
   }
 
   commit(
@@ -363,9 +368,11 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     const { groupId, memberId } = holder
     const member = this.#membersOf(groupId).get(memberId)
     if (member === undefined || member.away) return true
-    return holder instanceof SimClassicMember
-      ? holder.generation !== member.memberEpoch || holder.hasMissedGeneration
-      : holder.memberEpoch > member.memberEpoch
+    if (holder instanceof SimClassicMember)
+      return holder.generation !== member.memberEpoch || holder.hasMissedGeneration
+    const joinEpoch = this.#joinEpochs.get(memberId) ?? 0
+    const isOfRemovedMember = holder.memberEpoch < joinEpoch && joinEpoch <= member.memberEpoch
+    return isOfRemovedMember || holder.memberEpoch > member.memberEpoch
   }
 
   /** Described once for each state of the coordinator. */
