@@ -43,15 +43,16 @@ export async function showStats(name: string, options: QueueOptions): Promise<vo
   const [stats, controls] = await withExistingQueue(name, options, (queue) =>
     Promise.all([queue.stats(), readControls(queue, options.group)]),
   )
+  // Scripts written for release 0.2.0 parse these labels.
   const render = (): string =>
     renderPairs([
       ['ready', String(stats.ready)],
-      ['taken', String(stats.taken)],
-      ['delayed for a retry', String(stats.delayed)],
-      ['scheduled', String(stats.scheduled)],
-      ['dead letters', String(stats.dead ?? NONE)],
-      ['oldest job', ageText(stats.oldestAt)],
-      ['idle workers', String(stats.waitingWorkers)],
+      ['worked on', String(stats.taken)],
+      ['come again later', String(stats.delayed)],
+      ['to be put later', String(stats.scheduled)],
+      ['with the dead letters', String(stats.dead ?? NONE)],
+      ['oldest', stats.oldestAt === null ? NONE : `${ageText(stats.oldestAt)} ago`],
+      ['workers that wait', String(stats.waitingWorkers)],
       ...controlPairs(controls),
     ])
   printDocument({ queue: name, ...stats, controls: controlsAsData(controls) }, render, options.output)
