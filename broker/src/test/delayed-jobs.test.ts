@@ -106,14 +106,14 @@ test('a schedule that is declared again, or whose id a plain put uses, keeps its
 
 test('a re-created queue has no job, schedule or id of the deleted one', TIMEOUT, async () => {
   for (let round = 0; round < 2; round++) {
-    await create('anew')
-    await delay('anew', [job(`now ${round}`, { id: 'order 7', unlessPut: true })])
-    assert.deepEqual(await enqueued('anew', 1), [`now ${round} order 7`])
-    await delay('anew', [job('later', { delayMs: HOUR_MS }), job('daily', { everyMs: HOUR_MS, delayMs: HOUR_MS })])
-    assert.equal((await anyBroker().call(QueuesService.describeQueue, { queue: 'anew' })).scheduled, 2)
-    assert.ok((await http('DELETE', '/topics/anew')).status < 300)
+    await create('recreated')
+    await delay('recreated', [job(`now ${round}`, { id: 'order 7', unlessPut: true })])
+    assert.deepEqual(await enqueued('recreated', 1), [`now ${round} order 7`])
+    await delay('recreated', [job('later', { delayMs: HOUR_MS }), job('daily', { everyMs: HOUR_MS, delayMs: HOUR_MS })])
+    assert.equal((await anyBroker().call(QueuesService.describeQueue, { queue: 'recreated' })).scheduled, 2)
+    assert.ok((await http('DELETE', '/topics/recreated')).status < 300)
     for (const _ of clients)
-      await waitFor(async () => (await http('GET', '/topics/anew')).status === 404, 'the deletion')
+      await waitFor(async () => (await http('GET', '/topics/recreated')).status === 404, 'the deletion')
   }
 })
 

@@ -25,7 +25,7 @@ export class SimControls {
     if (this.current.rateLimit === null) this.#timesMs = []
   }
 
-  /** The next coordinator counts deliveries anew. */
+  /** The next coordinator starts its delivery count at zero. */
   failOver(): void {
     this.#timesMs = []
   }
