@@ -12,6 +12,7 @@ import type {
   JobStatus,
 } from '../../coordinator/queues/queue-types.ts'
 import { countedAttempts, isCondemned, type Job } from '../../coordinator/queues/stored-job.ts'
+import { positionOf } from './job-messages.ts'
 import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
 
 export interface JobListingOptions {
@@ -90,9 +91,9 @@ export class JobListing {
    * Errors: REQUEST_TIMED_OUT if the backlog is too long to search; those of partitions that cannot be read.
    */
   async find(id: string): Promise<JobStatus | null> {
-    const [, partition, offset] = /^(\d{1,9})@(\d{1,15})$/.exec(id) ?? []
-    if (offset === undefined) return await this.#search(Buffer.from(id))
-    return await this.#at({ partition: Number(partition), offset: Number(offset) })
+    const position = positionOf(id)
+    if (position === null) return await this.#search(Buffer.from(id))
+    return await this.#at(position)
   }
 
   /** Whether one of the first new jobs of a partition has expired. Errors: those of partitions that cannot be read. */

@@ -21,7 +21,8 @@ import { toRedrivenJob } from './dead-letter-format.ts'
 import { partitionOf } from './delayed-job-batch.ts'
 import { storedBytes } from './delayed-job-check.ts'
 import { redriveId } from './delayed-job-ids.ts'
-import { JobReader, type JobReaderOptions } from './job-reader.ts'
+import { positionId } from './job-messages.ts'
+import { JobReader, type JobReaderOptions, READ_COUNT_MAX } from './job-reader.ts'
 import type { JobWriter, MovedJob } from './job-writer.ts'
 import type { Queue } from './queue.ts'
 import type { QueueHost } from './queue-host.ts'
@@ -72,7 +73,6 @@ export const REDRIVE_JOBS: PeerRequestType<RedriveRound, RedriveProgress> = {
 const ROUND_BYTES_MAX = 1024 * 1024
 /** For the headers that the broker adds to a job that its queue had accepted: two of a redrive, the priority and the id. */
 const ADDED_BYTES_MAX = 2048
-const READ_COUNT_MAX = 1000
 
 export class RedriveHost {
   readonly #options: RedriveHostOptions
@@ -94,7 +94,7 @@ export class RedriveHost {
     let bytes = 0
     let nextId: string | null = null
     for await (const { partition, offset, content } of lettersOf(await host.open(name), round)) {
-      const id = `${partition}@${offset}`
+      const id = positionId({ partition, offset })
       const job = { ...toRedrivenJob(topic.name, content), jobId: redriveId(`${topicId}/${id}`) }
       // An oversized job has a round of its own.
       bytes += writer.isOversized(topic, job) ? Number.POSITIVE_INFINITY : storedBytes(job)
