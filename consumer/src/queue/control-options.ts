@@ -64,7 +64,7 @@ function bindingMessage(binding: Binding, index: number): stratalog.v1.Binding.$
   const { key, headers = {} } = binding
   return {
     keyPattern: key === undefined ? '' : checkedName(`${name}.key`, key),
-    headers: headerMessages(checkedHeaders(`${name}.headers`, headers, { allowsNull: true })),
+    headers: headerMessages(checkedHeaders(`${name}.headers`, headers)),
   }
 }
 

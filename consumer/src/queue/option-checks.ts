@@ -61,16 +61,11 @@ export function isBytes(value: unknown): value is string | Uint8Array | null {
   return typeof value === 'string' || value === null || types.isUint8Array(value)
 }
 
-export function checkedHeaders<Headers extends object>(
-  name: string,
-  headers: Headers,
-  { allowsNull = false }: { readonly allowsNull?: boolean } = {},
-): Headers {
+export function checkedHeaders<Headers extends object>(name: string, headers: Headers): Headers {
   if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers) {
     throw invalidValue(name, headers, 'an object of strings or Uint8Arrays')
   }
   for (const [key, value] of Object.entries(headers)) {
-    if (value === null && allowsNull) continue
     if (!isBytes(value)) throw invalidValue(`${name}.${key}`, value, 'a string or a Uint8Array')
   }
   return headers
