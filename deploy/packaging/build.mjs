@@ -26,8 +26,20 @@ const packages = PACKAGES.map((folder) => ({ folder, manifest: readJson(join(roo
 /** What a package offers, such as `@stratalog/proto/records`, to its source below the root. */
 const sources = new Map(packages.flatMap(sourcesOf))
 
-const state = stateOfSources()
-if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== state) {
+if (!isNpxInBuiltCheckout()) await buildIfOutdated()
+
+/**
+ * `npx stratalog` in a checkout links the checkout into npm's cache, which runs `prepare`. The CLI then starts from the workspace's own
+ * build, so building the package would only delay it, and interrupting that leaves a cache entry that fails every later `npx stratalog`.
+ */
+function isNpxInBuiltCheckout() {
+  const { npm_command: command, npm_config_user_agent: agent = '' } = process.env
+  return command === 'exec' && agent.startsWith('npm/') && existsSync(join(root, 'deploy', 'dist', 'main.js'))
+}
+
+async function buildIfOutdated() {
+  const state = stateOfSources()
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === state) return
   if (!existsSync(compiler)) runNode([join('deploy', 'bootstrap.mjs'), 'install'])
   rmSync(out, { recursive: true, force: true })
   compile()
