@@ -1,11 +1,13 @@
 /** The subcommands of `stratalog queue` that pause a group, and change its rate limit and bindings. */
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { QueueAdminService } from '@stratalog/proto'
+import { shellWord } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { counted } from '../output/quantity.ts'
+import { printWarning } from '../output/warning.ts'
 import { type Binding, bindingText, controlsAsData, rateLimitText, readControls } from './group-controls.ts'
 import { probe, type QueueOptions, withExistingQueue, withQueue } from './open-queue.ts'
 
@@ -17,6 +19,7 @@ interface BindingOptions extends QueueOptions {
 
 export async function pauseQueue(name: string, options: QueueOptions): Promise<void> {
   await withExistingQueue(name, options, async (queue) => {
+    await warnOfNewGroup(queue, options)
     await queue.pause()
     await printChange(queue, options, 'is paused')
   })
@@ -24,6 +27,7 @@ export async function pauseQueue(name: string, options: QueueOptions): Promise<v
 
 export async function resumeQueue(name: string, options: QueueOptions): Promise<void> {
   await withExistingQueue(name, options, async (queue) => {
+    await warnOfNewGroup(queue, options)
     await queue.resume()
     await printChange(queue, options, 'is resumed')
   })
@@ -31,6 +35,7 @@ export async function resumeQueue(name: string, options: QueueOptions): Promise<
 
 export async function setRateLimit(name: string, limit: RateLimit | 'none', options: QueueOptions): Promise<void> {
   await withExistingQueue(name, options, async (queue) => {
+    await warnOfNewGroup(queue, options)
     await queue.setRateLimit(limit === 'none' ? null : limit)
     await printChange(queue, options, limit === 'none' ? 'has no rate limit' : `is limited to ${rateLimitText(limit)}`)
   })
@@ -61,6 +66,17 @@ export async function removeBinding(name: string, options: BindingOptions & { re
     if (rest.length > 0) await confirmNarrowing(queue, options)
     await setBindings(queue, options, rest)
   })
+}
+
+/** A group can be paused or limited before its first worker starts, so a misspelt name would otherwise look like a success. */
+async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, output }: QueueOptions): Promise<void> {
+  if (group === name) return
+  const { queues, errors } = await client.call(QueueAdminService.listQueues, {})
+  const known = queues.find(({ queue }) => queue === name)?.groups?.map((each) => each.group) ?? []
+  if (errors.length > 0 || known.includes(group)) return
+  const message = `group ${group} has not used ${name} yet, so no running worker is affected`
+  const hint = `\`stratalog queue list\` shows the groups; \`stratalog group delete ${shellWord(group)}\` removes a new one`
+  printWarning({ code: 'NEW_GROUP', message, hint }, output)
 }
 
 /** Waiting jobs that no longer match are finished for the group, and do not return when the bindings change again. */

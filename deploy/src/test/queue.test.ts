@@ -126,7 +126,8 @@ test('a group is bound, paused and rate-limited, and stats shows it', LIMITED, a
   assert.equal(await cli.text('bind orders --group eu --key orders.eu.#'), 'group eu of orders has 2 bindings\n')
   await cli.text('put orders --key-separator :', 'orders.us.1:skipped\norders.eu.1:by key\n')
   await cli.text('put orders by-header --header urgent=yes')
-  await cli.text('pause orders --group eu')
+  assert.match((await cli.run('pause orders --group ue')).stderr, /NEW_GROUP: group ue has not used orders/)
+  assert.doesNotMatch((await cli.run('pause orders --group eu')).stderr, /NEW_GROUP/)
   await cli.text('rate-limit orders 100/5m --group eu')
   assert.deepEqual((await cli.json<{ controls: object }>('stats orders --group eu')).controls, {
     paused: true,
