@@ -1,5 +1,5 @@
 /** What clients may write: whole record batches, or plain records that become batches here. */
-import type { StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import type { ControllerClient, ProducerIdentity } from '../controller/controller-client.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -22,7 +22,7 @@ export interface ProduceApiOptions
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
-/** Who may write somewhere gets an id for it. */
+/** Either permission allows a client to obtain a producer id. */
 export const PRODUCER_RIGHTS: readonly Right[] = [
   { operation: 'write', type: 'topic', name: null },
   { operation: 'idempotent-write', type: 'cluster', name: CLUSTER },
@@ -59,7 +59,12 @@ export class ProduceApi {
   /** A new producer id, or the next epoch of one that the client had. Errors: CLUSTER_AUTHORIZATION_FAILED. */
   async initProducerId(context: RequestContext, known: ProducerIdentity | null): Promise<ProducerIdentity> {
     const refusal = this.#options.access.refusalOfAll(context, PRODUCER_RIGHTS)
-    if (refusal !== null) throw refusal
+    if (refusal !== null) {
+      throw new StratalogError(
+        refusal.code,
+        `${refusal.message}, nor to write any topic: a producer needs Write on its topics`,
+      )
+    }
     const controller = this.#options.controller()
     if (known === null) return await controller.allocateProducerId()
     return await controller.nextProducerEpoch(known.producerId, known.producerEpoch)

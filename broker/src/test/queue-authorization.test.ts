@@ -12,7 +12,7 @@ import {
   ShareAcknowledge,
   ShareFetch,
 } from '@stratalog/kafka'
-import { BackupService, GroupsService, QueuesService } from '@stratalog/proto'
+import { BackupService, GroupsService, ProduceService, QueuesService } from '@stratalog/proto'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import { basicLogin, type HttpAnswer, requestHttp } from '../testing/http-request.ts'
 import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
@@ -335,3 +335,14 @@ test('a worker with Read neither configures nor creates a topic, and is warned',
   const refused = await alice('POST', '/queues/absent/take?group=mine', '')
   assert.match(refused.text, /UNKNOWN_TOPIC_OR_PARTITION.*not authorized to create it/)
 })
+
+test(
+  'a client without Write on any topic is refused a producer id with the permission that it lacks',
+  TIMEOUT,
+  async () => {
+    await admin('PUT', '/users/reader', { password: PASSWORD })
+    using client = new WireClient(addressOf(1))
+    const request = client.call(ProduceService.initProducerId, {}, basicLogin('reader', PASSWORD))
+    await assert.rejects(request, { code: 'CLUSTER_AUTHORIZATION_FAILED', message: /needs Write on its topics/ })
+  },
+)
