@@ -146,3 +146,40 @@ test('behind the nginx recipe, one login serves all brokers and WebSockets pass'
   await page.getByLabel('Password').waitFor()
   assert.deepEqual(await statuses(), [401, 401, 401])
 })
+
+test('the queue pages show and change only what the ACLs of the user allow', options, async () => {
+  await using brokers = await BrokerProcesses.start({
+    count: 1,
+    settings: { ...secured, rights: 'on' },
+    smallDiskOf: null,
+  })
+  const admin = async (method: string, path: string, body: unknown): Promise<void> => {
+    const { status, text } = await requestHttp(brokers.address(1), `/v1/${path}`, { method, body, headers: ADMIN })
+    assert.ok(status < 300, text)
+  }
+  const allow = (operation: string, resourceType: string): Promise<void> => {
+    const rule = { principal: 'User:alice', host: '*', permission: 'allow', pattern: 'literal' }
+    return admin('POST', 'acls', { acls: [{ ...rule, operation, resourceType, resourceName: 'visible' }] })
+  }
+  await admin('PUT', 'users/alice', { password: 'secret' })
+  for (const queue of ['visible', 'hidden']) await admin('POST', `queues/${queue}`, 'confidential')
+  for (const resourceType of ['topic', 'group']) await allow('describe', resourceType)
+
+  const page = await open(`http://${brokers.address(1)}/queues`)
+  await page.getByLabel('User').fill('alice')
+  await page.getByLabel('Password').fill('secret')
+  await page.getByRole('button', { name: 'Log in' }).click()
+  await page.getByRole('link', { name: 'visible', exact: true }).waitFor()
+  assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), /hidden/)
+  await page.getByRole('link', { name: 'visible', exact: true }).click()
+  await page.getByText('no right to read').first().waitFor()
+  assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), /confidential/)
+  assert.equal(await page.getByRole('button', { name: 'Pause…' }).count(), 0)
+
+  for (const resourceType of ['topic', 'group']) await allow('read', resourceType)
+  await page.reload()
+  await page.getByText('confidential').first().waitFor()
+  await page.getByRole('button', { name: 'Pause…' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Pause', exact: true }).click()
+  await page.getByRole('button', { name: 'Resume…' }).waitFor()
+})

@@ -42,6 +42,33 @@ test('a renamed queue keeps its progress, its delayed jobs and its dead letters'
   assert.deepEqual(await waiting(target, 'post'), ['3'])
   assert.deepEqual(await waiting(target, 'post.dead'), ['2'])
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'post' })).scheduled, 1)
+  await using post = createQueue<number>(target.client, 'post', { group: 'post' })
+  await post.dead.retry()
+  assert.deepEqual([(await post.take()).value, (await post.take()).value].sort(), [2, 3])
+})
+
+test('a topic that became a queue keeps its unfinished jobs beyond its retention after a restore', async () => {
+  using directory = new TemporaryFolder()
+  await source.client.admin.createTopic({
+    name: 'adopted',
+    partitionCount: 1,
+    configs: { 'retention.ms': String(HOUR_MS) },
+  })
+  await using adopted = createQueue<number>(source.client, 'adopted')
+  await adopted.putMany([1, 2])
+  await (await adopted.take()).done()
+  await source.run('backup', directory.path, '--topic', 'adopted')
+  await using later = await Site.start()
+  await later.run('restore', directory.path)
+  await later.client.admin.createTopic({
+    name: 'witness',
+    partitionCount: 1,
+    configs: { 'retention.ms': String(HOUR_MS) },
+  })
+  await later.producer.send({ topic: 'witness', value: 'expires' })
+  later.passTime(2 * HOUR_MS)
+  await eventually(async () => assert.deepEqual(await later.records('witness'), []))
+  assert.deepEqual(await waiting(later, 'adopted'), ['2'])
 })
 
 test('the schedule of the backup replaces one that the deleted queue has left', async () => {

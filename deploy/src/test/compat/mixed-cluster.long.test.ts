@@ -9,6 +9,7 @@ import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
+import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { missingTool } from '@stratalog/test-support'
 import { BrokerProcess, type BrokerProcessOptions } from '../../cluster/broker-process.ts'
@@ -94,6 +95,26 @@ async function produceDuring(bootstrap: string, acknowledged: string[], step: ()
   ])
 }
 
+/** Puts plain, delayed and failing jobs through the library of this checkout, and expects each to end as it should. */
+async function verifyQueue(bootstrap: string, what: string): Promise<void> {
+  await using queue = createQueue<string>({ bootstrap }, 'jobs')
+  await queue.put('plain')
+  await queue.put('delayed', { delayMs: 10, id: what })
+  await queue.put('fails')
+  const finished: string[] = []
+  for (let count = 0; count < 3; count++) {
+    const job = await queue.take()
+    await (job.value === 'fails' ? job.fail(new Error(what)) : job.done())
+    finished.push(job.value)
+  }
+  assert.deepEqual(finished.sort(), ['delayed', 'fails', 'plain'], `jobs after ${what}`)
+  while ((await queue.dead.count()) === 0) await delay(PACE_MS)
+  await queue.dead.retry()
+  const redriven = await queue.take()
+  assert.equal(redriven.value, 'fails', `the redriven job after ${what}`)
+  await redriven.done()
+}
+
 const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS.commit], { cwd: ROOT }).status === 0
 const skip = !hasHistory && missingTool(`git with the commit ${PREVIOUS.commit}`)
 
@@ -119,11 +140,13 @@ test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without los
     const count = ['--count', String(RECORDS_PER_STEP)]
     const read = await cli.run(['consume', 'work', '--group', 'workers', ...count, '--format', '%v\\n', '--quiet'])
     assert.deepEqual(linesOf(read), work.splice(0, RECORDS_PER_STEP), `the group's position after ${what}`)
+    await verifyQueue(cluster.bootstrap, what)
   }
   const roll = async (what: string, release: Release): Promise<void> => {
     for (const brokerId of [1, 2, 3])
       await verify(`${what} of broker ${brokerId}`, () => cluster.deploy(brokerId, release))
   }
+  await verifyQueue(cluster.bootstrap, 'the first start')
   await roll('the upgrade', BrokerProcess)
   await roll('the rollback', previous)
   await roll('the second upgrade', BrokerProcess)
