@@ -35,6 +35,7 @@ export type Feature =
   | 'console-logouts'
   | 'unfinished-jobs'
   | 'queue-controls'
+  | 'kafka-settings'
 
 /** Level, and a description for people. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly what: string }>> = {
@@ -58,6 +59,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'job-sequences': { level: 3, what: 'the order of delayed jobs with ids that are due at the same time' },
   'revoked-certificates': { level: 3, what: 'revoking a certificate' },
   'console-logouts': { level: 3, what: 'ending a console session at all brokers on logout' },
+  'kafka-settings': { level: 3, what: 'a Kafka setting or value that release 0.2.0 does not know' },
   'queue-controls': {
     level: 3,
     what: 'pausing, rate limits and bindings of queues, and the management of single jobs',

@@ -16,7 +16,6 @@ export interface FixedTopicConfig {
 }
 
 const INT64_MAX = '9223372036854775807'
-const KEPT_AS_SENT = 'batches are kept as the producer compressed them'
 const ALWAYS_LOCAL = 'all of a log is on the disks of the brokers'
 const NO_TOPIC_THROTTLE =
   'what replication may read is limited by the broker setting replication.catch.up.bytes.per.second'
@@ -26,10 +25,6 @@ function fixed(key: string, type: SettingType, value: string, reason: string): F
 }
 
 export const FIXED_TOPIC_CONFIGS: readonly FixedTopicConfig[] = [
-  fixed('compression.gzip.level', 'int', '-1', KEPT_AS_SENT),
-  fixed('compression.lz4.level', 'int', '9', KEPT_AS_SENT),
-  fixed('compression.type', 'string', 'producer', KEPT_AS_SENT),
-  fixed('compression.zstd.level', 'int', '3', KEPT_AS_SENT),
   fixed('errors.deadletterqueue.group.enable', 'boolean', 'false', 'no group moves records to another topic'),
   fixed('file.delete.delay.ms', 'long', '60000', 'files are deleted once nobody reads them'),
   fixed('flush.messages', 'long', INT64_MAX, 'flush.policy says when records are on disk'),
@@ -38,10 +33,6 @@ export const FIXED_TOPIC_CONFIGS: readonly FixedTopicConfig[] = [
   fixed('leader.replication.throttled.replicas', 'list', '', NO_TOPIC_THROTTLE),
   fixed('local.retention.bytes', 'long', '-2', ALWAYS_LOCAL),
   fixed('local.retention.ms', 'long', '-2', ALWAYS_LOCAL),
-  fixed('max.compaction.lag.ms', 'long', INT64_MAX, 'min.cleanable.dirty.ratio alone says when a log is compacted'),
-  fixed('max.decompressed.message.bytes', 'int', '2147483639', 'max.message.bytes limits batches as they are sent'),
-  fixed('message.timestamp.after.max.ms', 'long', INT64_MAX, 'records are taken whatever their time'),
-  fixed('message.timestamp.before.max.ms', 'long', INT64_MAX, 'records are taken whatever their time'),
   fixed('preallocate', 'boolean', 'false', 'segment files grow as they are written'),
   fixed('remote.copy.lag.bytes', 'long', '-1', ALWAYS_LOCAL),
   fixed('remote.copy.lag.ms', 'long', '0', ALWAYS_LOCAL),

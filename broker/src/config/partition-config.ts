@@ -6,6 +6,9 @@ export type FlushPolicy = 'fsync' | 'replicated'
 /** Delete old segments, keep the last record of each key, or both. */
 export type CleanupPolicy = 'delete' | 'compact' | 'compact,delete' | 'delete,compact'
 
+/** `producer` keeps each batch as its producer compressed it. */
+export type CompressionType = 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
+
 /** May change while the partition is open. */
 export interface PartitionConfig {
   /** ms; -1 = keep for ever. */
@@ -22,10 +25,26 @@ export interface PartitionConfig {
   readonly maxMessageBytes: number
   /** Whether records keep the producer's time or get the broker's. */
   readonly timestampType: 'CreateTime' | 'LogAppendTime'
+  /** ms that a producer's timestamp may lie before the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
+  readonly timestampBeforeMaxMs: number
+  /** ms that a producer's timestamp may lie after the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
+  readonly timestampAfterMaxMs: number
+  /** The codec of stored batches. */
+  readonly compressionType: CompressionType
+  /** 1 to 9; -1 = the codec's default. */
+  readonly gzipLevel: number
+  /** 1 to 17. */
+  readonly lz4Level: number
+  /** -131072 to 22. */
+  readonly zstdLevel: number
+  /** Bytes; the value of `max.decompressed.message.bytes`, whose default 2147483639 is no limit in practice. */
+  readonly maxDecompressedBytes: number
   readonly flushPolicy: FlushPolicy
   readonly cleanupPolicy: CleanupPolicy
   /** ms before a record may be compacted. */
   readonly minCompactionLagMs: number
+  /** ms after which a record makes its log due for compaction, whatever the dirty ratio; `Number.MAX_SAFE_INTEGER` = never. */
+  readonly maxCompactionLagMs: number
   /** ms that a tombstone stays after the first compaction. */
   readonly deleteRetentionMs: number
   /** Smallest share of the log, 0 to 1, that is not compacted yet when a compaction begins. */

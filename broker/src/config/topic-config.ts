@@ -29,6 +29,7 @@ export interface TopicConfigKey {
 }
 
 const MEBIBYTE = 1024 * 1024
+const INT64_MAX = '9223372036854775807'
 const DAY_MS = 24 * 3600 * 1000
 const integer = (min: number, max = Number.MAX_SAFE_INTEGER): ConfigType => ({ type: 'integer', min, max })
 const decimal = (min: number, max: number): ConfigType => ({ type: 'decimal', min, max })
@@ -89,6 +90,37 @@ export const TOPIC_CONFIG_KEYS: readonly TopicConfigKey[] = [
   config('flush.policy', 'flushPolicy', choice('fsync', 'replicated'), 'fsync').describe(
     'What acks=all waits for: fsync = a majority of the replicas has the batch on disk; replicated = in memory, and on disk about 100 ms later (docs/operations.md says what can be lost).',
   ),
+  ...[
+    config('max.compaction.lag.ms', 'maxCompactionLagMs', integer(1), INT64_MAX).describe(
+      'A record older than this many milliseconds makes its partition due for compaction, whatever min.cleanable.dirty.ratio says.',
+    ),
+    config('message.timestamp.before.max.ms', 'timestampBeforeMaxMs', integer(0), INT64_MAX).describe(
+      "Records whose timestamp is more than this many milliseconds before the broker's time are rejected. Applies with CreateTime.",
+    ),
+    config('message.timestamp.after.max.ms', 'timestampAfterMaxMs', integer(0), INT64_MAX).describe(
+      "Records whose timestamp is more than this many milliseconds after the broker's time are rejected. Applies with CreateTime.",
+    ),
+    config(
+      'compression.type',
+      'compressionType',
+      choice('producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'),
+      'producer',
+    ).describe(
+      'Codec of stored batches. The broker recompresses batches that use another one; producer keeps them as sent.',
+    ),
+    config('compression.gzip.level', 'gzipLevel', integer(-1, 9), '-1').describe(
+      'Level at which the broker compresses if compression.type is gzip; -1 is the default of the codec.',
+    ),
+    config('compression.lz4.level', 'lz4Level', integer(1, 17), '9').describe(
+      'Level at which the broker compresses if compression.type is lz4.',
+    ),
+    config('compression.zstd.level', 'zstdLevel', integer(-131_072, 22), '3').describe(
+      'Level at which the broker compresses if compression.type is zstd.',
+    ),
+    config('max.decompressed.message.bytes', 'maxDecompressedBytes', integer(1, 2_147_483_639), '2147483639').describe(
+      'Largest size of a record after decompression, in bytes.',
+    ),
+  ].map((entry): TopicConfigKey => ({ ...entry, feature: 'kafka-settings' })),
   ofQueues(
     config('queue.max.records', 'recordCountMax', integer(-1), '-1').describe(
       'Records that a partition holds before producers have to wait for room, as in a queue of limited length; -1 is no limit. With queue.done.jobs=delete room is made as jobs are done.',
@@ -189,6 +221,7 @@ export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerD
 
 function parseValue(entry: TopicConfigKey, value: string): string | number | null {
   if (entry.type.type === 'choice') return entry.type.choices.includes(value) ? value : null
+  if (value === INT64_MAX && entry.type.max === Number.MAX_SAFE_INTEGER) return entry.type.max
   if (!PATTERNS[entry.type.type].test(value)) return null
   const number = Number(value)
   const isExact = entry.type.type === 'decimal' || Number.isSafeInteger(number)
