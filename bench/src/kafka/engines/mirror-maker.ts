@@ -1,4 +1,4 @@
-/** MirrorMaker 2, configured as docs/kafka.md says, copies a topic and the offsets of groups from Apache Kafka and back. */
+/** MirrorMaker 2, configured as docs/kafka-migration.md says, copies a topic and the offsets of groups from Apache Kafka and back. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -117,7 +117,7 @@ async function movesBack(setup: Setup, records: readonly string[]): Promise<void
  */
 async function mirror(setup: Setup, target: string, change: (text: string) => string): Promise<void> {
   const { folder, jars, kafka, stratalog } = setup
-  const text = (await pageExample('kafka.md', 'properties', '# mirror.properties'))
+  const text = (await pageExample('kafka-migration.md', 'properties', '# mirror.properties'))
     .replace('kafka.example:9092', kafka)
     .replace('127.0.0.1:9400', stratalog)
   await writeFile(join(folder, 'mirror.properties'), change(text))
