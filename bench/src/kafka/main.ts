@@ -1,10 +1,11 @@
 /**
  * `npm run kafka`: Kafka's clients and tools with Stratalog, and the answers to single requests beside those of Apache Kafka.
  *
- * Arguments choose: `clients`, `secured`, `sessions`, `suites`, `tools`, `requests`, `rights`, `engines`, and after them parts of the names of checks.
+ * Arguments choose: `clients`, `secured`, `sessions`, `suites`, `tools`, `requests`, `differential`, `rights`, `engines`, and after them parts of the names of checks.
  * `record` writes the messages that the tests of proto/kafka read.
  */
 import { checkClients } from './clients.ts'
+import { compareRandomRequests } from './differential/compare.ts'
 import { checkEngines } from './engines/index.ts'
 import { recordMessages } from './record-messages.ts'
 import { Report } from './report.ts'
@@ -31,6 +32,11 @@ const PARTS: Readonly<Record<string, Part>> = {
     await using reference = await startReference()
     await using stratalog = await startStratalog(1)
     await compareRequests([reference.brokers, stratalog.brokers], report, isChosen)
+  },
+  differential: async (report, isChosen) => {
+    await using reference = await startReference()
+    await using stratalog = await startStratalog(1)
+    await compareRandomRequests([reference.brokers, stratalog.brokers], report, isChosen)
   },
   rights: async (report, isChosen) => {
     await using reference = await startReference({ users: USERS })

@@ -1,0 +1,88 @@
+/** Trials that change the settings of a topic, a group or a broker, and read them back. */
+import { AlterConfigs, CreateTopics, DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
+import { type KnownSetting, type Resource, randomSetting } from './config-values.ts'
+import { passBarrier } from './metadata-barrier.ts'
+import type { Choices, Step, Trial } from './trial.ts'
+
+export const RESOURCE_TYPES = { topic: 2, broker: 4, group: 32 } as const
+/** The sources of DescribeConfigs that mean "set for this topic" and "set for this group". */
+const OWN_SOURCES = [1, 8]
+const OPERATIONS = { set: 0, delete: 1, append: 2, subtract: 3 } as const
+
+export function topicConfigTrial(known: readonly KnownSetting[]): Trial {
+  return (choices) => {
+    const resource = { resourceType: RESOURCE_TYPES.topic, resourceName: choices.name }
+    const configs = choices.several(0, 2, () => randomSetting(choices, known))
+    const create: Step = {
+      api: 'CreateTopics',
+      input: { configs },
+      run: async (target) => {
+        const topic = { name: choices.name, numPartitions: 1, replicationFactor: 1 }
+        const send = async (topics: object[]): Promise<number | undefined> =>
+          (await target.connection.ask(CreateTopics, 7, { topics, timeoutMs: 10_000 })).topics[0]?.errorCode
+        const errorCode = await send([{ ...topic, configs }])
+        if (errorCode !== 0) await send([topic])
+        await passBarrier(target)
+        return errorCode
+      },
+    }
+    return [create, readBack(resource), ...changes(choices, known, resource)]
+  }
+}
+
+export function groupConfigTrial(known: readonly KnownSetting[]): Trial {
+  return (choices) => changes(choices, known, { resourceType: RESOURCE_TYPES.group, resourceName: choices.name })
+}
+
+/** Only validates, because a value such as `max.connections=0` would end the test. */
+export function brokerConfigTrial(known: readonly KnownSetting[]): Trial {
+  return (choices) => {
+    const resource = { resourceType: RESOURCE_TYPES.broker, resourceName: choices.oneOf(['', '1']) }
+    const configs = [{ ...randomSetting(choices, known), configOperation: OPERATIONS.set }]
+    return [alterIncrementally(resource, configs, true)]
+  }
+}
+
+function changes(choices: Choices, known: readonly KnownSetting[], resource: Resource): Step[] {
+  const change = (): Step => {
+    const settings = choices.several(1, choices.mostly(1, [3]), () => randomSetting(choices, known))
+    const validateOnly = choices.mostly(false, [false, true])
+    if (choices.mostly(false, [true])) return alter(resource, settings, validateOnly)
+    const operation = (): number => choices.mostly<number>(OPERATIONS.set, Object.values(OPERATIONS))
+    const configs = settings.map((setting) => ({ ...setting, configOperation: operation() }))
+    return alterIncrementally(resource, configs, validateOnly)
+  }
+  return choices.several(3, 5, () => [change(), readBack(resource)]).flat()
+}
+
+function alter(resource: Resource, configs: object[], validateOnly: boolean): Step {
+  const request = { resources: [{ ...resource, configs }], validateOnly }
+  return {
+    api: 'AlterConfigs',
+    input: { ...resource, configs, validateOnly },
+    run: async ({ connection }) => (await connection.ask(AlterConfigs, 2, request)).responses[0]?.errorCode,
+  }
+}
+
+function alterIncrementally(resource: Resource, configs: object[], validateOnly: boolean): Step {
+  const request = { resources: [{ ...resource, configs }], validateOnly }
+  return {
+    api: 'IncrementalAlterConfigs',
+    input: { ...resource, configs, validateOnly },
+    run: async ({ connection }) => (await connection.ask(IncrementalAlterConfigs, 1, request)).responses[0]?.errorCode,
+  }
+}
+
+function readBack(resource: Resource): Step {
+  return {
+    api: 'DescribeConfigs',
+    input: resource,
+    run: async (target) => {
+      await passBarrier(target)
+      const resources = [{ ...resource, configurationKeys: null }]
+      const [result] = (await target.connection.ask(DescribeConfigs, 4, { resources })).results
+      const own = (result?.configs ?? []).filter(({ configSource }) => OWN_SOURCES.includes(configSource))
+      return [result?.errorCode, ...own.map(({ name, value }) => `${name}=${value}`).sort()]
+    },
+  }
+}

@@ -1,0 +1,44 @@
+/** The parts of a differential test: seeded choices, and the steps that both brokers receive. */
+import { seededRandom } from '@stratalog/broker/testing'
+import type { RequestTarget } from '../requests/request-case.ts'
+
+export interface Step {
+  /** The name of the request. */
+  readonly api: string
+  /** What was chosen at random. It is printed with a difference, and known differences are recognized by it. */
+  readonly input: object
+  /** Returns what must be equal on both brokers: no ids, times or error messages. */
+  readonly run: (target: RequestTarget) => Promise<unknown>
+}
+
+/** Creates the steps of one trial. Trials share no topic or group, so one difference does not cause others. */
+export type Trial = (choices: Choices) => Step[]
+
+export class Choices {
+  /** A name that no other trial uses. */
+  readonly name: string
+  readonly #random: () => number
+
+  constructor(family: string, seed: number) {
+    this.name = `${family}-${seed}`
+    this.#random = seededRandom(seed)
+  }
+
+  oneOf<Item>(items: readonly Item[]): Item {
+    return items[Math.floor(this.#random() * items.length)]!
+  }
+
+  /** `usual` four times out of five, so that most requests have at most one unusual field. */
+  mostly<Item>(usual: Item, unusual: readonly Item[]): Item {
+    return this.#random() < 0.8 ? usual : this.oneOf(unusual)
+  }
+
+  /** An integer from `min` to `max`, inclusive. */
+  between(min: number, max: number): number {
+    return min + Math.floor(this.#random() * (max - min + 1))
+  }
+
+  several<Item>(min: number, max: number, create: () => Item): Item[] {
+    return Array.from({ length: this.between(min, max) }, create)
+  }
+}
