@@ -12,8 +12,8 @@ function opened(sessions: ShareSessions, memberId = 'm'): ShareSession {
   return session
 }
 
-function add(session: ShareSession, firstOffset: number, lastOffset: number, attempt = 1, lockedUntilMs = 100): void {
-  session.add(topicId, { partition: 0, firstOffset, lastOffset, attempt }, 7, lockedUntilMs)
+function add(session: ShareSession, firstOffset: number, lastOffset: number, lockedUntilMs = 100): void {
+  for (let offset = firstOffset; offset <= lastOffset; offset++) session.add(PLACE, offset, { epoch: 7, attempt: 1, lockedUntilMs })
 }
 
 test('requests continue a session one by one, until it is closed', () => {
@@ -31,7 +31,7 @@ test('with its connection, or a successor, a session ends and gives back what it
   const sessions = new ShareSessions()
   const released: number[] = []
   sessions.onEnd((session) => {
-    for (const { deliveries } of session.release()) released.push(...deliveries.map(({ offset }) => offset))
+    released.push(...session.release().map(({ offset }) => offset))
   })
   add(opened(sessions), 0, 1)
   add(opened(sessions), 2, 3)
@@ -47,26 +47,26 @@ test('a connection has a bounded number of sessions', () => {
   assert.equal(sessions.open('g', 'one more'), KAFKA_ERRORS.SHARE_SESSION_LIMIT_REACHED)
 })
 
-test('records are sent once, in runs that were delivered equally often', () => {
+test('a session acquires about twice as many records as fit into its responses', () => {
   const session = opened(new ShareSessions())
-  add(session, 5, 7)
-  add(session, 2, 2, 3)
-  add(session, 3, 4)
-  const runs = session.sent(PLACE, 6).map(({ firstOffset, lastOffset, attempt }) => [firstOffset, lastOffset, attempt])
-  assert.deepEqual(runs, [
-    [2, 2, 3],
-    [3, 5, 1],
-  ])
-  assert.deepEqual(session.unsent(), [{ ...PLACE, offsets: [6, 7] }])
+  const respond = (capacity: number): number => {
+    const count = Math.min(500, session.countMax)
+    session.noteResponse(count, Math.min(count, capacity))
+    return count
+  }
+  assert.deepEqual([30, 30, 30, 30, 30, 30].map(respond), [500, 250, 125, 63, 60, 60])
+  assert.deepEqual([999, 999, 999, 999, 999].map(respond), [60, 120, 240, 480, 500])
+  for (let i = 0; i < 20; i++) respond(0)
+  assert.equal(session.countMax, 1)
 })
 
 test('a record is forgotten when its lock is over, unless that was extended', () => {
   const session = opened(new ShareSessions())
-  add(session, 0, 1, 1, 100)
-  add(session, 2, 2, 1, 150)
+  add(session, 0, 1, 100)
+  add(session, 2, 2, 150)
   session.extend(PLACE, 0, 200)
   session.expire(100)
   assert.deepEqual([session.find(PLACE, 1), session.heldCount(PLACE)], [null, 2])
   session.expire(150)
-  assert.deepEqual([session.heldCount(PLACE), session.unsent()[0]!.offsets], [1, [0]])
+  assert.deepEqual([session.heldCount(PLACE), session.find(PLACE, 0)?.lockedUntilMs], [1, 200])
 })

@@ -1,11 +1,11 @@
 /**
- * The share sessions of a connection (KIP-932): which partitions a member reads from this broker, and which of their records it has.
+ * The share sessions of a connection (KIP-932): which partitions a member reads from this broker, and which records it was sent.
  *
  * Sessions end with their connection, and then others get the records at once. Without I/O: whoever opens a session is told what it still
  * held when it ends.
  */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
-import type { DeliveryId, JobRun } from '../../service/share-groups/share-api.ts'
+import type { ShareRecord } from './share-settlement.ts'
 
 export interface SharePlace {
   /** 32 hexadecimal digits. */
@@ -21,18 +21,11 @@ export interface HeldRecord {
   readonly lockedUntilMs: number
 }
 
-export interface ReleasedRecords {
-  readonly topicId: string
-  readonly deliveries: readonly DeliveryId[]
-}
-
 interface SessionPartition extends SharePlace {
   /** Whether its records are wanted; else only those that it has left are acknowledged. */
   isRead: boolean
   /** By offset, those whose locks end first at the beginning. */
   readonly held: Map<number, HeldRecord>
-  /** Those of `held` that are still to be sent, ascending. */
-  unsent: readonly number[]
 }
 
 export const CLOSING_EPOCH = -1
@@ -48,6 +41,12 @@ export class ShareSession {
   isClosed = false
   /** How long records are the member's own, as the coordinator said last. */
   lockMs = 30_000
+  /** The most records to acquire for one response. It follows what fits, because records that do not fit must be given back. */
+  countMax = Number.POSITIVE_INFINITY
+  /** Resolves when the coordinator has the records that the last response gave back, so that newer ones do not overtake them. */
+  givingBack: Promise<unknown> = Promise.resolve()
+  /** Counts responses: the partitions take turns at being the first. */
+  turn = 0
   readonly #partitions = new Map<string, SessionPartition>()
 
   constructor(groupId: string, memberId: string) {
@@ -71,37 +70,17 @@ export class ShareSession {
     if (partition.held.size === 0) this.#partitions.delete(keyOf(place))
   }
 
-  /** The member is to get these records. */
-  add(topicId: string, run: JobRun, epoch: number, lockedUntilMs: number): void {
-    const { partition, firstOffset, lastOffset, attempt } = run
-    const place = this.#partition({ topicId, partition })
-    const added: number[] = []
-    for (let offset = firstOffset; offset <= lastOffset; offset++) {
-      place.held.delete(offset)
-      place.held.set(offset, { epoch, attempt, lockedUntilMs })
-      added.push(offset)
-    }
-    place.unsent = [...place.unsent, ...added].sort((a, b) => a - b)
+  /** The record is being sent. */
+  add(place: SharePlace, offset: number, record: HeldRecord): void {
+    const { held } = this.#partition(place)
+    held.delete(offset)
+    held.set(offset, record)
   }
 
-  /** Partitions with records that are still to be sent. */
-  unsent(): readonly (SharePlace & { readonly offsets: readonly number[] })[] {
-    const waiting = [...this.#partitions.values()].filter(({ unsent }) => unsent.length > 0)
-    return waiting.map(({ topicId, partition, unsent }) => ({ topicId, partition, offsets: unsent }))
-  }
-
-  /** Records below `endOffset` are being sent. @returns them. */
-  sent(place: SharePlace, endOffset: number): readonly JobRun[] {
-    const partition = this.#partition(place)
-    const runs: { -readonly [Field in keyof JobRun]: JobRun[Field] }[] = []
-    for (const offset of partition.unsent.filter((each) => each < endOffset)) {
-      const { attempt } = partition.held.get(offset)!
-      const last = runs.at(-1)
-      if (last?.lastOffset === offset - 1 && last.attempt === attempt) last.lastOffset = offset
-      else runs.push({ partition: place.partition, firstOffset: offset, lastOffset: offset, attempt })
-    }
-    partition.unsent = partition.unsent.filter((offset) => offset >= endOffset)
-    return runs
+  /** Adapts {@link countMax} to a response that had capacity for `sentCount` of `acquiredCount` records. */
+  noteResponse(acquiredCount: number, sentCount: number): void {
+    if (sentCount === acquiredCount) this.countMax *= 2
+    else this.countMax = Math.max(2 * sentCount, Math.ceil(acquiredCount / 2))
   }
 
   /** Null for a record that the member does not have. */
@@ -125,9 +104,7 @@ export class ShareSession {
   drop(place: SharePlace, offsets: Iterable<number>): void {
     const partition = this.#partitions.get(keyOf(place))
     if (partition === undefined) return
-    const dropped = new Set(offsets)
-    for (const offset of dropped) partition.held.delete(offset)
-    if (partition.unsent.length > 0) partition.unsent = partition.unsent.filter((offset) => !dropped.has(offset))
+    for (const offset of offsets) partition.held.delete(offset)
     if (!partition.isRead && partition.held.size === 0) this.#partitions.delete(keyOf(place))
   }
 
@@ -144,14 +121,12 @@ export class ShareSession {
   }
 
   /** Forgets all records. @returns them. */
-  release(): readonly ReleasedRecords[] {
-    const released = [...this.#partitions.values()].filter(({ held }) => held.size > 0)
-    const answer = released.map(({ topicId, partition, held }) => ({
-      topicId,
-      deliveries: [...held].map(([offset, { epoch, attempt }]) => ({ partition, offset, epoch, attempt })),
-    }))
+  release(): readonly ShareRecord[] {
+    const released = [...this.#partitions.values()].flatMap(({ topicId, partition, held }) => {
+      return [...held].map(([offset, { epoch, attempt }]) => ({ topicId, partition, offset, epoch, attempt }))
+    })
     this.#partitions.clear()
-    return answer
+    return released
   }
 
   #partition(place: SharePlace): SessionPartition {
@@ -159,7 +134,7 @@ export class ShareSession {
     const known = this.#partitions.get(key)
     if (known !== undefined) return known
     const { topicId, partition } = place
-    const added: SessionPartition = { topicId, partition, isRead: false, held: new Map(), unsent: [] }
+    const added: SessionPartition = { topicId, partition, isRead: false, held: new Map() }
     this.#partitions.set(key, added)
     return added
   }

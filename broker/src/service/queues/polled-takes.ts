@@ -43,7 +43,7 @@ export async function pollJobs(
 }
 
 /** A write to a socket succeeds although its peer has closed it, unless that close has been read. The second turn follows a poll phase. */
-async function pollSockets(): Promise<void> {
+export async function pollSockets(): Promise<void> {
   await nextTurn()
   await nextTurn()
 }

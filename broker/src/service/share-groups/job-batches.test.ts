@@ -11,8 +11,11 @@ import { readJobBatches } from './job-batches.ts'
 const BATCHES = [0, 10, 20, 40].map((baseOffset) => dataBatch({ baseOffset, recordCount: 10 }))
 const BATCH_BYTES = BATCHES[0]!.length
 
+let logStart = 0
+
 /** At most two batches a read. */
 const records = {
+  range: () => ({ start: logStart }),
   read: async (offset: number, maxBytes: number): Promise<PartitionRead> => {
     const from = BATCHES.findIndex((batch) => baseOffsetOf(batch, 0) + 10 > offset)
     const found = from < 0 ? [] : BATCHES.slice(from, from + (maxBytes < 2 * BATCH_BYTES ? 1 : 2))
@@ -24,12 +27,12 @@ const records = {
   },
 } as unknown as Parameters<typeof readJobBatches>[0]
 
-async function read(offsets: readonly number[], maxBytes = 1_000_000): Promise<[number[], number]> {
+async function read(offsets: readonly number[], maxBytes = 1_000_000, isFirst = true): Promise<[number[], number, ...number[]]> {
   const reservation = new FetchAccount(new FetchMemory(1_000_000)).open()
   const newCharge = (): ReadCharge => new ReadCharge(reservation, true, socketCost(false))
-  const { chunks, sizeBytes, endOffset } = await readJobBatches(records, offsets, maxBytes, newCharge)
+  const { chunks, sizeBytes, endOffset, removed } = await readJobBatches(records, offsets, { maxBytes, isFirst }, newCharge)
   assert.equal(sizeBytes, Buffer.concat([...chunks]).length)
-  return [chunks.map((chunk) => baseOffsetOf(chunk, 0)), endOffset]
+  return [chunks.map((chunk) => baseOffsetOf(chunk, 0)), endOffset, ...removed]
 }
 
 test('the batches of the records are read, each once, and no others', async () => {
@@ -37,12 +40,20 @@ test('the batches of the records are read, each once, and no others', async () =
   assert.deepEqual(await read([0, 10, 20, 40]), [[0, 10, 20, 40], Number.POSITIVE_INFINITY])
 })
 
-test('records that were removed since are passed over', async () => {
-  assert.deepEqual(await read([29, 33, 41]), [[20, 40], Number.POSITIVE_INFINITY])
-  assert.deepEqual(await read([33, 77]), [[], Number.POSITIVE_INFINITY])
+test('records that were removed since are reported', async (t) => {
+  assert.deepEqual(await read([29, 33, 41]), [[20, 40], Number.POSITIVE_INFINITY, 33])
+  assert.deepEqual(await read([33, 77]), [[], Number.POSITIVE_INFINITY, 33, 77])
+  logStart = 15
+  t.after(() => {
+ logStart = 0
+ })
+  assert.deepEqual(await read([3, 14, 15]), [[10], Number.POSITIVE_INFINITY, 3, 14])
 })
 
-test('what does not fit is left for the next answer, but for the first batch', async () => {
+test('only the first batch of a response may exceed the limit', async () => {
   assert.deepEqual(await read([1, 11, 21], 1), [[0], 11])
-  assert.deepEqual(await read([1, 11, 21], BATCH_BYTES + 1), [[0, 10], 21])
+  assert.deepEqual(await read([1, 11, 21], 0), [[0], 11])
+  assert.deepEqual(await read([1, 11, 21], 2 * BATCH_BYTES - 1), [[0], 11])
+  assert.deepEqual(await read([1, 11, 21], 2 * BATCH_BYTES), [[0, 10], 21])
+  assert.deepEqual(await read([1, 11, 21], BATCH_BYTES - 1, false), [[], 1])
 })

@@ -7,44 +7,63 @@ export interface JobBatches {
   /** Whole batches, ascending. */
   readonly chunks: readonly Buffer[]
   readonly sizeBytes: number
-  /** Records from here on were not looked for, as the bytes or the memory were used up. */
+  /** Records from here on were not read, because the bytes or the memory were used up. */
   readonly endOffset: number
+  /** Offsets below `endOffset` that are in no batch, because retention or compaction has removed them. */
+  readonly removed: readonly number[]
+}
+
+export interface BatchLimit {
+  readonly maxBytes: number
+  /** Whether the response has no batch yet. Only its first batch may exceed `maxBytes`. */
+  readonly isFirst: boolean
 }
 
 /** From a file: most batches are smaller. */
 const READ_BYTES = 256 * 1024
 
 /**
- * @param offsets ascending. @param maxBytes exceeded by the last batch.
+ * @param offsets ascending.
  * @param newCharge accounts for one read: the batches that are kept hold its whole buffer. Errors: those of {@link RecordReads.read}.
  */
 export async function readJobBatches(
-  records: Pick<RecordReads, 'read'>,
+  records: Pick<RecordReads, 'read' | 'range'>,
   offsets: readonly number[],
-  maxBytes: number,
+  { maxBytes, isFirst }: BatchLimit,
   newCharge: () => ReadCharge,
 ): Promise<JobBatches> {
   const chunks: Buffer[] = []
+  const removed: number[] = []
   let sizeBytes = 0
-  let place = 0
-  while (place < offsets.length && sizeBytes < maxBytes) {
+  let next = 0
+  const fits = (bytes: number): boolean => sizeBytes + bytes <= maxBytes || (isFirst && sizeBytes === 0)
+  const skipRemoved = (endOffset: number): void => {
+    while (next < offsets.length && offsets[next]! < endOffset) removed.push(offsets[next++]!)
+  }
+  /** @returns false if a batch did not fit. */
+  const keepBatchesOf = (chunk: Buffer): boolean => {
+    for (let at = 0; at < chunk.length; at += sizeOf(chunk, at)) {
+      const lastOffset = lastOffsetOf(chunk, at)
+      skipRemoved(baseOffsetOf(chunk, at))
+      if (next === offsets.length || offsets[next]! > lastOffset) continue
+      if (!fits(sizeOf(chunk, at))) return false
+      chunks.push(chunk.subarray(at, at + sizeOf(chunk, at)))
+      sizeBytes += sizeOf(chunk, at)
+      while (next < offsets.length && offsets[next]! <= lastOffset) next++
+    }
+    return true
+  }
+  skipRemoved(records.range().start)
+  while (next < offsets.length && fits(1)) {
     const admission = newCharge()
     const keptBytes = sizeBytes
-    const read = await records.read(offsets[place]!, Math.min(READ_BYTES, maxBytes - sizeBytes), { admission })
-    for (const chunk of read.chunks) {
-      for (let at = 0; at < chunk.length; at += sizeOf(chunk, at)) {
-        const lastOffset = lastOffsetOf(chunk, at)
-        // Records that compaction or retention has removed since are in no batch.
-        while (place < offsets.length && offsets[place]! < baseOffsetOf(chunk, at)) place++
-        if (place === offsets.length || offsets[place]! > lastOffset) continue
-        chunks.push(chunk.subarray(at, at + sizeOf(chunk, at)))
-        sizeBytes += sizeOf(chunk, at)
-        while (place < offsets.length && offsets[place]! <= lastOffset) place++
-      }
-    }
+    const readBytes = Math.max(1, Math.min(READ_BYTES, maxBytes - sizeBytes))
+    const read = await records.read(offsets[next]!, readBytes, { admission })
+    const isFull = !read.chunks.every(keepBatchesOf)
     if (sizeBytes === keptBytes) admission.reduceTo(0)
-    while (place < offsets.length && offsets[place]! < read.nextOffset) place++
+    if (isFull) break
+    skipRemoved(read.nextOffset)
     if (read.chunks.length === 0) break
   }
-  return { chunks, sizeBytes, endOffset: offsets[place] ?? Number.POSITIVE_INFINITY }
+  return { chunks, sizeBytes, endOffset: offsets[next] ?? Number.POSITIVE_INFINITY, removed }
 }

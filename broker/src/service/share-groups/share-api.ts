@@ -21,14 +21,14 @@ import { type JobResult, SETTLE_JOBS } from '../queues/queue-messages.ts'
 import { cancellableTake, type TakeSender } from '../queues/take-cancellation.ts'
 import type { Quotas } from '../quotas.ts'
 import type { RequestContext } from '../request-context.ts'
-import { type JobBatches, readJobBatches } from './job-batches.ts'
+import { type BatchLimit, type JobBatches, readJobBatches } from './job-batches.ts'
 import type { DescribedShareGroup, ShareHost, TopicProgress } from './share-host.ts'
 import { type SharedJobs, TAKE_SHARED, type TakeShared } from './share-messages.ts'
 
 export type { DeliveryId } from '../../coordinator/queues/queue-types.ts'
 export type { ShareMember } from '../../coordinator/share-groups/share-members.ts'
 export type { JobResult } from '../queues/queue-messages.ts'
-export type { JobRun } from './share-messages.ts'
+export type { SharedJobs } from './share-messages.ts'
 
 export interface ShareApiOptions extends TakeSender {
   readonly access: AccessControl
@@ -53,14 +53,11 @@ const COUNT_MAX = 1000
 const WAIT_MS_MAX = 300_000
 
 /** Records of one partition that a member has acquired. */
-export interface ShareRead {
+export interface ShareRead extends BatchLimit {
   readonly topic: NamedTopic
   readonly partition: number
   /** Ascending. */
   readonly offsets: readonly number[]
-  readonly maxBytes: number
-  /** The deadline of the request, on the clock of {@link ShareApi.nowMs}. */
-  readonly untilMs: number
 }
 
 export class ShareApi {
@@ -208,34 +205,35 @@ export class ShareApi {
     return await coordinators.ask(groupId, SETTLE_JOBS, { queue, groupId, results, mayDeadLetter })
   }
 
-  /**
-   * The batches with these records, as far as memory is admitted for them. The first read of a response waits for it until `untilMs`.
-   * Errors: those of the partition, with its leader.
-   */
+  /** The batches with these records, as far as memory is admitted for them without waiting. Errors: those of the partition, with its leader. */
   async read(
-    context: RequestContext,
-    { topic, partition, offsets, maxBytes, untilMs }: ShareRead,
+    { connection }: RequestContext,
+    { topic, partition, offsets, ...limit }: ShareRead,
     reservation: Reservation,
   ): Promise<JobBatches> {
-    const { connection, signal } = context
-    const bytesMax = Math.min(maxBytes, Math.ceil(this.#options.quotas.read.freeMax(context)))
     const found = this.#partition(topic.name, topic.topicId, partition)
     const costOf = socketCost(connection.isEncrypted)
     const newCharge = (): ReadCharge => new ReadCharge(reservation, reservation.usedBytes === 0, costOf)
     const heldBytes = reservation.usedBytes
     try {
       if (isStratalogError(found)) throw found
-      for (;;) {
-        const batches = await readJobBatches(found.records, offsets, bytesMax, newCharge)
-        found.traffic.read(batches.sizeBytes)
-        if (!reservation.isRefused || reservation.usedBytes > 0) return batches
-        const timeoutMs = Math.max(MEMORY_WAIT_MS_MIN, untilMs - this.nowMs())
-        if (!(await reservation.wait(timeoutMs, signal))) return batches
-      }
+      const batches = await readJobBatches(found.records, offsets, limit, newCharge)
+      found.traffic.read(batches.sizeBytes)
+      return batches
     } catch (error) {
       reservation.remove(reservation.usedBytes - heldBytes)
       throw isStratalogError(error) ? this.#options.errors.of(error) : error
     }
+  }
+
+  /** Waits for the memory that a {@link read} was refused. @param untilMs on the clock of {@link nowMs}. @returns whether it was admitted. */
+  async waitForMemory({ signal }: RequestContext, reservation: Reservation, untilMs: number): Promise<boolean> {
+    return await reservation.wait(Math.max(MEMORY_WAIT_MS_MIN, untilMs - this.nowMs()), signal)
+  }
+
+  /** The bytes that the client's quota allows in one response. */
+  quotaBytes(context: RequestContext): number {
+    return Math.ceil(this.#options.quotas.read.freeMax(context))
   }
 
   /** Whether the client must wait, as it has read more than its quota allows; it is told for how long. */

@@ -53,6 +53,8 @@ interface ShareGroup {
 
 const SWEEP_MS = 1000
 const AWAITED_COUNT_MAX = 1000
+/** How long the first records of a take, whose locks are running, wait for those of further topics. */
+const GATHER_MS = 20
 
 export class ShareHost {
   readonly #options: ShareHostOptions
@@ -202,10 +204,10 @@ export class ShareHost {
     }
   }
 
-  /** @param found is aborted by the first records, or by a cancellation. */
+  /** May return more than `count` records if several topics receive some at the same time. @param end ends the wait of all queues. */
   async #take(
     { groupId, topics: asked, deadLettersDenied = [], count, waitMs }: TakeShared,
-    found: AbortController,
+    end: AbortController,
   ): Promise<SharedJobs> {
     const topics = asked.map(({ queue, partitions }) => {
       const mayDeadLetter = this.#options.queues.deadLetterCheck({
@@ -221,18 +223,33 @@ export class ShareHost {
     }
     const queues = await Promise.all(topics.map(open))
     const taken = topics.map((): readonly Delivery[] => [])
+    const errors: unknown[] = []
     let left = count
+    const takeAt = async (index: number, timeoutMs: number): Promise<void> => {
+      try {
+        const take = { ...topics[index]!, lockMs, count: left, waitMs: timeoutMs }
+        taken[index] = await takeFrom(queues[index]!, take, end)
+        left -= taken[index].length
+      } catch (error) {
+        errors.push(error)
+      }
+    }
+    let cancelGathering: (() => void) | null = null
     // The topics take turns, so that one with many records does not hide the others.
     for (let step = 0, first = this.#turn++; step < queues.length && left > 0 && queues.length > 1; step++) {
-      if (found.signal.aborted) break
-      const place = (first + step) % queues.length
-      taken[place] = await takeFrom(queues[place]!, { ...topics[place]!, lockMs, count: left, waitMs: 0 })
-      left -= taken[place].length
+      await takeAt((first + step) % queues.length, 0)
+      if (left < count) cancelGathering ??= this.#options.clock.schedule(GATHER_MS, () => end.abort())
     }
-    if (left === count && !found.signal.aborted) {
-      const waits = queues.map((queue, i) => takeFrom(queue, { ...topics[i]!, lockMs, count, waitMs }, found))
-      for (const [i, deliveries] of (await Promise.all(waits)).entries()) taken[i] = deliveries
+    cancelGathering?.()
+    if (left === count) {
+      const wait = async (index: number): Promise<void> => {
+        await takeAt(index, waitMs)
+        if (left < count) end.abort()
+      }
+      await Promise.all(queues.map((_, index) => wait(index)))
     }
+    // Records that were taken must reach the leader even if another queue has failed, or their locks would expire.
+    if (left === count && errors.length > 0) throw errors[0]
     return {
       lockMs,
       topics: taken.map((deliveries) => ({ epoch: deliveries[0]?.epoch ?? 0, runs: runsOf(deliveries) })),
@@ -246,12 +263,13 @@ interface TakeOfQueue extends Pick<TakeShared, 'count' | 'waitMs'> {
   readonly mayDeadLetter: () => boolean
 }
 
-/** @param found ends the wait of all queues with the first records. Errors: that with which the queue ends. */
+/** @param end ends the wait, and is aborted when the queue ends. Errors: that with which the queue ends. */
 async function takeFrom(
   queue: Queue,
   { partitions, lockMs, count, waitMs, mayDeadLetter }: TakeOfQueue,
-  found: AbortController = new AbortController(),
+  end: AbortController,
 ): Promise<readonly Delivery[]> {
+  if (end.signal.aborted) return []
   let ended: StratalogError | null = null
   const worker = queue.join({
     // The leader gives them back when the member's connection ends.
@@ -259,13 +277,12 @@ async function takeFrom(
     mayDeadLetter,
     end: (error) => {
       ended = error
-      found.abort()
+      end.abort()
     },
   })
   try {
-    const deliveries = await queue.take(worker, count, waitMs, found.signal, new Set(partitions))
-    if (deliveries.length > 0) found.abort()
-    else if (ended !== null) throw ended
+    const deliveries = await queue.take(worker, count, waitMs, end.signal, new Set(partitions))
+    if (deliveries.length === 0 && ended !== null) throw ended
     return deliveries
   } finally {
     queue.leave(worker)
@@ -274,10 +291,11 @@ async function takeFrom(
 
 function runsOf(deliveries: readonly Delivery[]): readonly JobRun[] {
   const runs: { -readonly [Field in keyof JobRun]: JobRun[Field] }[] = []
-  for (const { partition, offset, attempt } of [...deliveries].sort(byPlace)) {
+  for (const { partition, offset, attempt, countedAttempts: deliveryCount } of [...deliveries].sort(byPlace)) {
     const last = runs.at(-1)
-    if (last?.partition === partition && last.lastOffset + 1 === offset && last.attempt === attempt) last.lastOffset++
-    else runs.push({ partition, firstOffset: offset, lastOffset: offset, attempt })
+    const isNext = last?.partition === partition && last.lastOffset + 1 === offset
+    if (isNext && last.attempt === attempt && last.deliveryCount === deliveryCount) last.lastOffset++
+    else runs.push({ partition, firstOffset: offset, lastOffset: offset, attempt, deliveryCount })
   }
   return runs
 }

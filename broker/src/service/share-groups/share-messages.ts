@@ -20,8 +20,10 @@ export interface JobRun {
   readonly firstOffset: number
   /** Inclusive. */
   readonly lastOffset: number
-  /** 1 for the first. */
+  /** Identifies the delivery; 1 for the first. */
   readonly attempt: number
+  /** `attempt` without the times that the jobs were given back unsent. Release 0.2.0 neither sends nor reads it. */
+  readonly deliveryCount?: number | undefined
 }
 
 export interface SharedJobs {
@@ -36,7 +38,7 @@ export interface SharedJobs {
   }[]
 }
 
-const run = v.object({ partition: v.number(), firstOffset: v.number(), lastOffset: v.number(), attempt: v.number() })
+const run = v.object({ partition: v.number(), firstOffset: v.number(), lastOffset: v.number(), attempt: v.number(), deliveryCount: v.number().optional() })
 
 export const TAKE_SHARED: PeerRequestType<TakeShared, SharedJobs> = {
   kind: 'take-shared-records',

@@ -1,0 +1,244 @@
+/**
+ * The records of one ShareFetch response: acquires them at the coordinator and reads their batches from this broker's log.
+ *
+ * Invariant: no acquired record waits in the broker. It is either in this response or given back, which uses no delivery attempt.
+ */
+import type { ShareFetchRequest } from '@stratalog/kafka'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { Reservation } from '../../runtime/fetch-memory.ts'
+import type { ClientServices } from '../../service/client-services.ts'
+import { pollSockets } from '../../service/queues/polled-takes.ts'
+import { interruptionOf, revocationOf, unlessInterrupted } from '../../service/request-context.ts'
+import type { JobResult, NamedTopic, SharedJobs } from '../../service/share-groups/share-api.ts'
+import type { KafkaContext } from './handler.ts'
+import type { SharePlace, ShareSession } from './share-sessions.ts'
+import { groupedBy, type ShareRecord, settleRecords } from './share-settlement.ts'
+
+export interface AcquiredRange {
+  readonly firstOffset: number
+  /** Inclusive. */
+  lastOffset: number
+  readonly deliveryCount: number
+}
+
+/** Receives the partitions of the response. */
+export interface ShareResponseSink {
+  deliver(place: SharePlace, batches: readonly Buffer[], acquired: readonly AcquiredRange[]): void
+  refuse(place: SharePlace, error: StratalogError): void
+}
+
+type Services = Pick<ClientServices, 'shares' | 'topicNames'>
+
+interface ReadableTopic extends NamedTopic {
+  readonly partitions: number[]
+}
+
+interface AcquiredRecord extends ShareRecord {
+  readonly deliveryCount: number
+}
+
+interface ReadPartition extends SharePlace {
+  readonly batches: readonly Buffer[]
+  readonly sizeBytes: number
+  /** Those in the batches, ascending. */
+  readonly records: readonly AcquiredRecord[]
+}
+
+/** Locks of which more than this fraction has passed during the read are renewed before the records are sent. */
+const RENEWAL_FRACTION = 0.1
+
+export class ShareDelivery {
+  readonly #services: Services
+  readonly #context: KafkaContext
+  readonly #session: ShareSession
+  readonly #sink: ShareResponseSink
+  readonly #reservation: Reservation
+  /** Acquired, and neither sent nor settled. */
+  readonly #pending = new Set<AcquiredRecord>()
+
+  constructor(services: Services, context: KafkaContext, session: ShareSession, sink: ShareResponseSink) {
+    this.#services = services
+    this.#context = context
+    this.#session = session
+    this.#sink = sink
+    this.#reservation = context.connection.fetchAccount.open()
+    context.onSent(() => this.#reservation.release())
+  }
+
+  /** @param mayWait called after partitions were refused: false if the response has something to report. Errors: those of the coordinator. */
+  async run(request: ShareFetchRequest, mayWait: () => boolean): Promise<void> {
+    const { shares } = this.#services
+    const untilMs = shares.nowMs() + request.maxWaitMs
+    try {
+      for (let isFirstTry = true; ; isFirstTry = false) {
+        await this.#session.givingBack
+        const topics = this.#readableTopics()
+        if (topics.length === 0 || this.#session.isClosed) return
+        const waitMs = isFirstTry && mayWait() ? Math.max(0, request.maxWaitMs) : 0
+        await this.#deliver(topics, request, waitMs)
+        const lacksMemory = this.#reservation.isRefused && this.#reservation.usedBytes === 0
+        if (!lacksMemory || (!isFirstTry && shares.nowMs() >= untilMs)) return
+        if (!(await shares.waitForMemory(this.#context, this.#reservation, untilMs))) return
+      }
+    } finally {
+      this.#reservation.markSending()
+    }
+  }
+
+  async #deliver(topics: readonly ReadableTopic[], request: ShareFetchRequest, waitMs: number): Promise<void> {
+    const { shares } = this.#services
+    const session = this.#session
+    const count = Math.min(request.maxRecords, session.countMax)
+    const acquired = await this.#acquire(topics, count, waitMs)
+    if (acquired.length === 0) return
+    for (const record of acquired) this.#pending.add(record)
+    try {
+      const acquiredMs = shares.nowMs()
+      let read = await this.#read(topics, acquired.slice(0, count), request.maxBytes)
+      if (shares.nowMs() - acquiredMs > session.lockMs * RENEWAL_FRACTION) read = await this.#renew(read)
+      await pollSockets()
+      const wantedCount = this.#pending.size
+      if (!session.isClosed) this.#send(read)
+      session.noteResponse(wantedCount, wantedCount - this.#pending.size)
+    } finally {
+      session.givingBack = this.#settle([...this.#pending], { kind: 'give-back' })
+      // The next request reports an unexpected error, if there is one.
+      session.givingBack.catch(() => undefined)
+      this.#pending.clear()
+    }
+  }
+
+  /** Waits for records. If the member loses its access first, any that still arrive are given back. */
+  async #acquire(topics: readonly ReadableTopic[], count: number, waitMs: number): Promise<readonly AcquiredRecord[]> {
+    const { groupId } = this.#session
+    const wanted = topics.map(({ name, partitions }) => ({ queue: name, partitions }))
+    const hasLostTopic = (): boolean => topics.some(({ topicId }) => this.#denialOf(topicId) !== null)
+    const interruption = interruptionOf(this.#context, hasLostTopic)
+    const taking = this.#services.shares.take(this.#context, { groupId, topics: wanted, count, waitMs }, interruption)
+    const taken = await unlessInterrupted(interruption, taking)
+    if (taken !== null) {
+      this.#session.lockMs = taken.lockMs
+      return recordsOf(topics, taken)
+    }
+    // Adds the errors of the lost topics to the response.
+    this.#readableTopics()
+    taking.then((late) => this.#settle(recordsOf(topics, late), { kind: 'give-back' })).catch(() => undefined)
+    return []
+  }
+
+  /** Reads as many batches as the request's limit, the quota and the memory allow. */
+  async #read(
+    topics: readonly ReadableTopic[],
+    acquired: readonly AcquiredRecord[],
+    requestedBytes: number,
+  ): Promise<readonly ReadPartition[]> {
+    const { shares } = this.#services
+    const partitions = groupedBy(acquired, ({ topicId, partition }) => `${topicId}/${partition}`)
+    const first = this.#session.turn++ % partitions.length
+    const found: ReadPartition[] = []
+    const removed: AcquiredRecord[] = []
+    let maxBytes = Math.min(requestedBytes, shares.quotaBytes(this.#context))
+    for (const records of [...partitions.slice(first), ...partitions.slice(0, first)]) {
+      const { topicId, partition } = records[0]!
+      const topic = topics.find((each) => each.topicId === topicId)!
+      const offsets = records.map(({ offset }) => offset)
+      try {
+        const wanted = { topic, partition, offsets, maxBytes, isFirst: found.length === 0 }
+        const { chunks, sizeBytes, endOffset, ...read } = await shares.read(this.#context, wanted, this.#reservation)
+        const gone = new Set(read.removed)
+        removed.push(...records.filter(({ offset }) => gone.has(offset)))
+        const present = records.filter(({ offset }) => offset < endOffset && !gone.has(offset))
+        if (present.length > 0) found.push({ topicId, partition, batches: chunks, sizeBytes, records: present })
+        maxBytes -= sizeBytes
+        if (endOffset <= offsets.at(-1)!) break
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        this.#sink.refuse({ topicId, partition }, error)
+      }
+    }
+    // The coordinator read these before they were removed, and would offer them again.
+    for (const record of removed) this.#pending.delete(record)
+    await this.#settle(removed, { kind: 'done' })
+    return found
+  }
+
+  /** @returns the records whose locks have begun again. */
+  async #renew(read: readonly ReadPartition[]): Promise<readonly ReadPartition[]> {
+    const all = read.flatMap(({ records }) => records)
+    const renewed = await this.#settle(all, { kind: 'extend' })
+    return read
+      .map((partition) => ({ ...partition, records: partition.records.filter((record) => renewed.has(record)) }))
+      .filter(({ records }) => records.length > 0)
+  }
+
+  /** Synchronous, so that the check of the member's access still holds when the response is sent. */
+  #send(read: readonly ReadPartition[]): void {
+    const { shares } = this.#services
+    const lockedUntilMs = shares.nowMs() + this.#session.lockMs
+    let sentBytes = 0
+    for (const { batches, sizeBytes, records, ...place } of read) {
+      const denial = this.#denialOf(place.topicId)
+      if (denial?.code === 'TOPIC_AUTHORIZATION_FAILED') this.#sink.refuse(place, denial)
+      if (denial !== null) continue
+      for (const record of records) {
+        this.#pending.delete(record)
+        this.#session.add(place, record.offset, { epoch: record.epoch, attempt: record.attempt, lockedUntilMs })
+      }
+      this.#sink.deliver(place, batches, rangesOf(records))
+      sentBytes += sizeBytes
+    }
+    shares.spend(this.#context, sentBytes)
+  }
+
+  /** Topics with the partitions that this broker leads. The others are refused with the reason. */
+  #readableTopics(): readonly ReadableTopic[] {
+    const { topicNames, shares } = this.#services
+    const topics = new Map<string, ReadableTopic>()
+    for (const { topicId, partition } of this.#session.partitions()) {
+      const name = topicNames.of(this.#context, 'read', topicId)
+      const refusal = isStratalogError(name) ? name : shares.refusalOf({ name, topicId }, partition)
+      if (refusal !== null) {
+        this.#sink.refuse({ topicId, partition }, refusal)
+        continue
+      }
+      const topic = topics.get(topicId) ?? { name: name as string, topicId, partitions: [] }
+      topics.set(topicId, topic)
+      topic.partitions.push(partition)
+    }
+    return [...topics.values()]
+  }
+
+  /** Why the member must not get records of this topic now, or null. */
+  #denialOf(topicId: string): StratalogError | null {
+    const name = revocationOf(this.#context) ?? this.#services.topicNames.of(this.#context, 'read', topicId)
+    return isStratalogError(name) ? name : null
+  }
+
+  #settle(records: readonly ShareRecord[], outcome: JobResult['outcome']): Promise<ReadonlySet<ShareRecord>> {
+    return settleRecords(this.#services, this.#context, this.#session.groupId, records, outcome)
+  }
+}
+
+/** By topic, partition and offset. */
+function recordsOf(topics: readonly ReadableTopic[], taken: SharedJobs): readonly AcquiredRecord[] {
+  const records: AcquiredRecord[] = []
+  for (const [index, { epoch, runs }] of taken.topics.entries()) {
+    const { topicId } = topics[index]!
+    for (const { partition, firstOffset, lastOffset, attempt, deliveryCount = attempt } of runs) {
+      for (let offset = firstOffset; offset <= lastOffset; offset++) {
+        records.push({ topicId, partition, offset, epoch, attempt, deliveryCount })
+      }
+    }
+  }
+  return records
+}
+
+function rangesOf(records: readonly AcquiredRecord[]): readonly AcquiredRange[] {
+  const ranges: AcquiredRange[] = []
+  for (const { offset, deliveryCount } of records) {
+    const last = ranges.at(-1)
+    if (last?.lastOffset === offset - 1 && last.deliveryCount === deliveryCount) last.lastOffset = offset
+    else ranges.push({ firstOffset: offset, lastOffset: offset, deliveryCount })
+  }
+  return ranges
+}

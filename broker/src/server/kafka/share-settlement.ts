@@ -1,0 +1,47 @@
+/** Outcomes of share group records that the broker decides, not the member. */
+import { isStratalogError } from '@stratalog/proto'
+import type { ClientServices } from '../../service/client-services.ts'
+import type { RequestContext } from '../../service/request-context.ts'
+import type { DeliveryId, JobResult } from '../../service/share-groups/share-api.ts'
+
+export interface ShareRecord extends DeliveryId {
+  /** 32 hexadecimal digits. */
+  readonly topicId: string
+}
+
+/** Sends one request per topic to the coordinator. @returns the records for which it accepted the outcome; the locks of the others expire. */
+export async function settleRecords(
+  { shares, topicNames }: Pick<ClientServices, 'shares' | 'topicNames'>,
+  context: RequestContext,
+  groupId: string,
+  records: readonly ShareRecord[],
+  outcome: JobResult['outcome'],
+): Promise<ReadonlySet<ShareRecord>> {
+  const settle = async (ofTopic: readonly ShareRecord[]): Promise<readonly ShareRecord[]> => {
+    const name = topicNames.unchecked(ofTopic[0]!.topicId)
+    if (name === null) return []
+    const results = ofTopic.map(({ partition, offset, epoch, attempt }) => {
+      return { delivery: { partition, offset, epoch, attempt }, outcome }
+    })
+    try {
+      const errors = await shares.settle(context, groupId, name, results)
+      return ofTopic.filter((_, index) => errors[index] === null)
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      return []
+    }
+  }
+  const settled = await Promise.all(groupedBy(records, ({ topicId }) => topicId).map(settle))
+  return new Set(settled.flat())
+}
+
+/** The groups, and the items of each, keep their order. */
+export function groupedBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[][] {
+  const groups = new Map<string, Item[]>()
+  for (const item of items) {
+    const group = groups.get(keyOf(item))
+    if (group === undefined) groups.set(keyOf(item), [item])
+    else group.push(item)
+  }
+  return [...groups.values()]
+}
