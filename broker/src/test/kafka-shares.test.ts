@@ -121,7 +121,13 @@ class Session {
   async acknowledge(types: Readonly<Record<number, number>>, epoch = this.#epoch++): Promise<number> {
     const partitions = [{ partitionIndex: 0, acknowledgementBatches: batchesOf(types) }]
     const topics = [{ topicId: this.#topicId, partitions }]
-    const answer = await this.client.call(ShareAcknowledge, 2, { ...this.#identity, shareSessionEpoch: epoch, topics })
+    const isRenewAck = Object.values(types).includes(RENEW!)
+    const answer = await this.client.call(ShareAcknowledge, 2, {
+      ...this.#identity,
+      shareSessionEpoch: epoch,
+      isRenewAck,
+      topics,
+    })
     return answer.errorCode || answer.responses[0]!.partitions[0]!.errorCode
   }
 }

@@ -10,6 +10,7 @@ import { produceCases } from './produce-cases.ts'
 import { RawConnection } from './raw-connection.ts'
 import type { RequestCase } from './request-case.ts'
 import { securityCases } from './security-cases.ts'
+import { shareCases } from './share-cases.ts'
 import { topicCases } from './topic-cases.ts'
 import { transactionCases } from './transaction-cases.ts'
 
@@ -23,6 +24,7 @@ const CASES: Readonly<Record<string, readonly RequestCase[]>> = {
   topic: topicCases,
   group: groupCases,
   security: securityCases,
+  share: shareCases,
   transaction: transactionCases,
 }
 

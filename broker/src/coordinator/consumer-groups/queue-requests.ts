@@ -31,10 +31,8 @@ export class QueueRequests {
    * group that has members or committed offsets.
    */
   progress(groupId: string, topicId: string, partitionCount: number): Result<readonly (QueueProgress | null)[]> {
-    const group = this.#table.groups.get(groupId) ?? this.#table.findOrCreate(groupId)
+    const group = this.#findOrCreate(groupId)
     if (group instanceof StratalogError) return group
-    const refusal = refuseReaders(group)
-    if (refusal !== null) return refusal
     const response = Array.from({ length: partitionCount }, (_, partition) => group.queues.get(topicId, partition))
     return { records: [], response, wakes: [], events: [] }
   }
@@ -58,11 +56,11 @@ export class QueueRequests {
   }
 
   /**
-   * The group begins anew with some partitions of a topic. @param starts offsets by partition; null = with all, as if it had never begun.
-   * Errors: as of {@link find} and {@link save}.
+   * Discards the group's progress in some partitions of a topic. Errors: as of {@link save}; without `starts` also as of {@link find}.
+   * @param starts new start offsets by partition, negative for none; they create the group. Null = none in any partition.
    */
   restart(groupId: string, topicId: string, starts: ReadonlyMap<number, number> | null, nowMs: number): Result<null> {
-    const group = this.find(groupId)
+    const group = starts === null ? this.find(groupId) : this.#findOrCreate(groupId)
     if (group instanceof StratalogError) return group
     const isMeant = (partition: number): boolean => starts?.has(partition) ?? true
     const removals = [
@@ -71,9 +69,11 @@ export class QueueRequests {
         .removals(topicId)
         .filter((record) => ('partition' in record ? isMeant(record.partition) : starts === null)),
     ]
-    const ends = [...(starts ?? [])].map(([partition, endOffset]): QueueRecord => {
-      return { type: 'queue-end', groupId, topicId, partition, value: { endOffset } }
-    })
+    const ends = [...(starts ?? [])]
+      .filter(([, offset]) => offset >= 0)
+      .map(([partition, endOffset]): QueueRecord => {
+        return { type: 'queue-end', groupId, topicId, partition, value: { endOffset } }
+      })
     return this.save(groupId, [...removals, ...ends], nowMs)
   }
 
@@ -109,6 +109,12 @@ export class QueueRequests {
     for (const record of records) pending.put(record)
     for (const each of staged) stageJobs(pending, each)
     return this.#table.finish(pending, null)
+  }
+
+  /** Errors: as of {@link progress}. */
+  #findOrCreate(groupId: string): Group | StratalogError {
+    const group = this.#table.groups.get(groupId) ?? this.#table.findOrCreate(groupId)
+    return group instanceof StratalogError ? group : (refuseReaders(group) ?? group)
   }
 }
 

@@ -43,8 +43,18 @@ test('what a member cannot be is refused, and changes nothing', () => {
   assert.equal(codeOf(members.heartbeat(beat('m', -2), 0)), 'INVALID_REQUEST')
   assert.equal(codeOf(members.heartbeat(beat('m', 0, { topics: [] }), 0)), 'INVALID_REQUEST')
   assert.equal(codeOf(members.heartbeat(beat(''), 0)), 'INVALID_REQUEST')
+  assert.equal(codeOf(members.heartbeat(beat('m'.repeat(37)), 0)), 'INVALID_REQUEST')
+  assert.equal(codeOf(members.heartbeat(beat('', -1), 0)), 'INVALID_REQUEST')
+  assert.equal(codeOf(members.heartbeat(beat('m', 0, { groupId: ' ' }), 0)), 'INVALID_REQUEST')
+  assert.equal(codeOf(members.heartbeat(beat('m', 0, { rack: '' }), 0)), 'INVALID_REQUEST')
   assert.equal(members.size, 0)
   for (const id of ['a', 'b']) members.heartbeat(beat(id), 0)
   assert.equal(codeOf(members.heartbeat(beat('c'), 0)), 'GROUP_MAX_SIZE_REACHED')
   assert.equal(codeOf(members.heartbeat(beat('a'), 0)), null)
+  assert.equal(codeOf(members.heartbeat(beat('a', 7), 0)), 'FENCED_MEMBER_EPOCH')
+})
+
+test('names that no topic can have are ignored', () => {
+  const member = new ShareMembers(LIMITS).heartbeat(beat('m', 0, { topics: ['', 'orders', 'x'.repeat(250)] }), 0)
+  assert.deepEqual((member as ShareMember).topics, ['orders'])
 })

@@ -6,7 +6,7 @@
  * their next heartbeats, while they go on with their records.
  */
 import { StratalogError } from '@stratalog/proto'
-import { checkMemberIds, checkSubscription } from '../consumer-groups/group-limits.ts'
+import { checkMemberIds, checkSubscription, TOPIC_NAME_CHARS_MAX } from '../consumer-groups/group-limits.ts'
 import { type GroupConfig, JOIN_EPOCH, LEAVE_EPOCH } from '../consumer-groups/group-types.ts'
 
 export interface ShareHeartbeat {
@@ -48,6 +48,9 @@ interface Member extends ShareMember {
 
 type Limits = Pick<GroupConfig, 'groupSizeMax' | 'sessionTimeoutMs' | 'sessionTimeoutMinMs' | 'sessionTimeoutMaxMs'>
 
+/** As in Kafka: a UUID fits. */
+export const MEMBER_ID_CHARS_MAX = 36
+
 export class ShareMembers {
   readonly #limits: Limits
   readonly #members = new Map<string, Member>()
@@ -72,23 +75,27 @@ export class ShareMembers {
   }
 
   /**
-   * A member joins, stays or leaves. @returns it; null when it has left. Errors: UNKNOWN_MEMBER_ID, upon which clients join again;
+   * A member joins, stays or leaves. @returns it; null when it has left. Errors: UNKNOWN_MEMBER_ID and FENCED_MEMBER_EPOCH, upon which clients join again;
    * GROUP_MAX_SIZE_REACHED, INVALID_REQUEST and others of the limits.
    */
   heartbeat(request: ShareHeartbeat, nowMs: number): ShareMember | StratalogError | null {
     const { memberId, memberEpoch } = request
     const former = this.#members.get(memberId)
+    const invalid = invalidFieldOf(request)
+    if (invalid !== null) return invalid
     if (memberEpoch === LEAVE_EPOCH) {
-      this.#members.delete(memberId)
+      this.remove(memberId)
       return null
     }
-    const error = this.#refusal(request, former)
+    // A name that no topic can have is accepted, like that of a topic that does not exist.
+    const topics = request.topics?.filter((name) => name !== '' && name.length <= TOPIC_NAME_CHARS_MAX) ?? null
+    const error = this.#refusal({ ...request, topics }, former)
     if (error !== null) return error
     const known = memberEpoch === JOIN_EPOCH ? undefined : former
     const member: Member = {
       ...{ memberId, clientId: request.clientId, address: request.address },
       rack: request.rack ?? known?.rack ?? null,
-      topics: request.topics ?? known?.topics ?? [],
+      topics: topics ?? known?.topics ?? [],
       epoch: former?.epoch ?? 0,
       assigned: former?.assigned ?? [],
       deadlineMs: nowMs + this.#limits.sessionTimeoutMs,
@@ -107,6 +114,10 @@ export class ShareMembers {
     return changed
   }
 
+  remove(memberId: string): void {
+    this.#members.delete(memberId)
+  }
+
   /** Removes members that were silent for too long. */
   expire(nowMs: number): void {
     for (const [memberId, { deadlineMs }] of this.#members) if (deadlineMs <= nowMs) this.#members.delete(memberId)
@@ -114,16 +125,12 @@ export class ShareMembers {
 
   #refusal(request: ShareHeartbeat, former: Member | undefined): StratalogError | null {
     const { groupId, memberId, memberEpoch, topics, rack, clientId } = request
-    if (memberEpoch < 0) {
-      const text = `member_epoch is ${memberEpoch}; it must be -1, 0 or one that was received`
-      return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'member_epoch' } })
-    }
     if (memberEpoch !== JOIN_EPOCH && former === undefined) {
       return new StratalogError('UNKNOWN_MEMBER_ID', `member ${memberId} is not in group ${groupId}: join again`)
     }
-    if (memberEpoch === JOIN_EPOCH && (topics === null || topics.length === 0)) {
-      const text = 'a member that joins must name its topics'
-      return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'subscribed_topic_names' } })
+    if (former !== undefined && memberEpoch > former.epoch) {
+      const text = `member_epoch is ${memberEpoch}, but member ${memberId} has epoch ${former.epoch}: join again`
+      return new StratalogError('FENCED_MEMBER_EPOCH', text)
     }
     if (former === undefined && this.#members.size >= this.#limits.groupSizeMax) {
       return new StratalogError('GROUP_MAX_SIZE_REACHED', `group ${groupId} has ${this.#members.size} members already`)
@@ -132,6 +139,21 @@ export class ShareMembers {
     const subscription = { ...defaults, topics: topics ?? [], rack: rack ?? '', clientId }
     return checkMemberIds({ groupId, memberId, instanceId: '' }) ?? checkSubscription(subscription, this.#limits)
   }
+}
+
+function invalidFieldOf({ groupId, memberId, memberEpoch, topics, rack }: ShareHeartbeat): StratalogError | null {
+  const invalid = (field: string, problem: string): StratalogError =>
+    new StratalogError('INVALID_REQUEST', `${field} ${problem}`, { metadata: { field } })
+  if (memberId.trim() === '' || memberId.length > MEMBER_ID_CHARS_MAX) {
+    return invalid('member_id', `must have 1 to ${MEMBER_ID_CHARS_MAX} characters, and not only spaces`)
+  }
+  if (groupId.trim() === '') return invalid('group_id', 'must not be blank')
+  if (rack?.trim() === '') return invalid('rack_id', 'must be null or not blank')
+  if (memberEpoch < LEAVE_EPOCH) {
+    return invalid('member_epoch', `is ${memberEpoch}; it must be -1, 0 or one that was received`)
+  }
+  const lacksTopics = memberEpoch === JOIN_EPOCH && (topics === null || topics.length === 0)
+  return lacksTopics ? invalid('subscribed_topic_names', 'must name a topic when a member joins') : null
 }
 
 function isSame(left: readonly AssignedTopic[], right: readonly AssignedTopic[]): boolean {

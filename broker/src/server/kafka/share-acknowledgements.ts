@@ -50,13 +50,13 @@ interface Acknowledged extends SharePlace {
 export async function acknowledge(
   services: AcknowledgementServices,
   session: ShareSession,
-  topics: readonly AcknowledgedTopic[],
+  { topics, isRenewAck }: { readonly topics: readonly AcknowledgedTopic[]; readonly isRenewAck: boolean },
 ): Promise<readonly AcknowledgedPartition[]> {
   const answers = topics.map(async ({ topicId, partitions }) => {
     const asked = partitions.filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
     const read = asked.map(({ partitionIndex: partition, acknowledgementBatches }) => {
       const place = { topicId, partition }
-      const results = resultsOf(session, place, acknowledgementBatches)
+      const results = resultsOf(session, place, acknowledgementBatches, isRenewAck)
       return typeof results === 'number' ? refused(place, results) : { ...place, results }
     })
     const valid = read.filter((each): each is Acknowledged => 'results' in each)
@@ -71,15 +71,12 @@ function resultsOf(
   session: ShareSession,
   place: SharePlace,
   batches: readonly AcknowledgementBatch[],
+  mayRenew: boolean,
 ): readonly JobResult[] | number {
+  if (!areValid(batches, mayRenew)) return KAFKA_ERRORS.INVALID_REQUEST
   const results: JobResult[] = []
-  let next = 0
   for (const { firstOffset, lastOffset, acknowledgeTypes } of batches) {
-    const count = lastOffset - firstOffset + 1
-    const isWhole = acknowledgeTypes.length === 1 || acknowledgeTypes.length === count
-    if (firstOffset < next || count < 1 || !isWhole) return KAFKA_ERRORS.INVALID_REQUEST
-    if (acknowledgeTypes.some((type) => OUTCOMES[type] === undefined)) return KAFKA_ERRORS.INVALID_REQUEST
-    if (count > session.heldCount(place)) return KAFKA_ERRORS.INVALID_RECORD_STATE
+    if (lastOffset - firstOffset >= session.heldCount(place)) return KAFKA_ERRORS.INVALID_RECORD_STATE
     for (let offset = firstOffset; offset <= lastOffset; offset++) {
       const held = session.find(place, offset)
       if (held === null) return KAFKA_ERRORS.INVALID_RECORD_STATE
@@ -87,9 +84,19 @@ function resultsOf(
       const { epoch, attempt } = held
       results.push({ delivery: { partition: place.partition, offset, epoch, attempt }, outcome })
     }
-    next = lastOffset + 1
   }
   return results
+}
+
+/** Whether the batches ascend, and have one known type for all their records or for each. */
+function areValid(batches: readonly AcknowledgementBatch[], mayRenew: boolean): boolean {
+  const isAllowed = (type: number): boolean =>
+    OUTCOMES[type] !== undefined && (mayRenew || OUTCOMES[type].kind !== 'extend')
+  return batches.every(({ firstOffset, lastOffset, acknowledgeTypes }, index) => {
+    const count = lastOffset - firstOffset + 1
+    const isAscending = count > 0 && firstOffset > (batches[index - 1]?.lastOffset ?? -1)
+    return isAscending && [1, count].includes(acknowledgeTypes.length) && acknowledgeTypes.every(isAllowed)
+  })
 }
 
 async function settle(

@@ -13,7 +13,8 @@ function opened(sessions: ShareSessions, memberId = 'm'): ShareSession {
 }
 
 function add(session: ShareSession, firstOffset: number, lastOffset: number, lockedUntilMs = 100): void {
-  for (let offset = firstOffset; offset <= lastOffset; offset++) session.add(PLACE, offset, { epoch: 7, attempt: 1, lockedUntilMs })
+  for (let offset = firstOffset; offset <= lastOffset; offset++)
+    session.add(PLACE, offset, { epoch: 7, attempt: 1, lockedUntilMs })
 }
 
 test('requests continue a session one by one, until it is closed', () => {
@@ -54,10 +55,8 @@ test('a session acquires about twice as many records as fit into its responses',
     session.noteResponse(count, Math.min(count, capacity))
     return count
   }
-  assert.deepEqual([30, 30, 30, 30, 30, 30].map(respond), [500, 250, 125, 63, 60, 60])
-  assert.deepEqual([999, 999, 999, 999, 999].map(respond), [60, 120, 240, 480, 500])
-  for (let i = 0; i < 20; i++) respond(0)
-  assert.equal(session.countMax, 1)
+  assert.deepEqual([100, 100, 100, 100, 100, 100].map(respond), [500, 400, 300, 200, 200, 200])
+  assert.deepEqual([0, 999, 999, 999].map(respond), [200, 200, 400, 500])
 })
 
 test('a record is forgotten when its lock is over, unless that was extended', () => {

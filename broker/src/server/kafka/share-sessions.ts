@@ -42,7 +42,7 @@ export class ShareSession {
   /** How long records are the member's own, as the coordinator said last. */
   lockMs = 30_000
   /** The most records to acquire for one response. It follows what fits, because records that do not fit must be given back. */
-  countMax = Number.POSITIVE_INFINITY
+  countMax: number = Number.POSITIVE_INFINITY
   /** Resolves when the coordinator has the records that the last response gave back, so that newer ones do not overtake them. */
   givingBack: Promise<unknown> = Promise.resolve()
   /** Counts responses: the partitions take turns at being the first. */
@@ -77,10 +77,13 @@ export class ShareSession {
     held.set(offset, record)
   }
 
-  /** Adapts {@link countMax} to a response that had capacity for `sentCount` of `acquiredCount` records. */
+  /**
+   * Adapts {@link countMax} to a response that had capacity for `sentCount` of `acquiredCount` records. It covers all that were given back:
+   * the coordinator queues them behind earlier ones, so acquiring only a part would reorder them.
+   */
   noteResponse(acquiredCount: number, sentCount: number): void {
     if (sentCount === acquiredCount) this.countMax *= 2
-    else this.countMax = Math.max(2 * sentCount, Math.ceil(acquiredCount / 2))
+    else this.countMax = Math.max(2 * sentCount, acquiredCount - sentCount)
   }
 
   /** Null for a record that the member does not have. */

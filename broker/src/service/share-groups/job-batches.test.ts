@@ -10,6 +10,7 @@ import { readJobBatches } from './job-batches.ts'
 /** Batches of ten records at 0, 10, 20 and 40: those between were removed by compaction. */
 const BATCHES = [0, 10, 20, 40].map((baseOffset) => dataBatch({ baseOffset, recordCount: 10 }))
 const BATCH_BYTES = BATCHES[0]!.length
+const TWO_BATCHES_BYTES = BATCH_BYTES + BATCHES[1]!.length
 
 let logStart = 0
 
@@ -27,10 +28,19 @@ const records = {
   },
 } as unknown as Parameters<typeof readJobBatches>[0]
 
-async function read(offsets: readonly number[], maxBytes = 1_000_000, isFirst = true): Promise<[number[], number, ...number[]]> {
+async function read(
+  offsets: readonly number[],
+  maxBytes = 1_000_000,
+  isFirst = true,
+): Promise<[number[], number, ...number[]]> {
   const reservation = new FetchAccount(new FetchMemory(1_000_000)).open()
   const newCharge = (): ReadCharge => new ReadCharge(reservation, true, socketCost(false))
-  const { chunks, sizeBytes, endOffset, removed } = await readJobBatches(records, offsets, { maxBytes, isFirst }, newCharge)
+  const { chunks, sizeBytes, endOffset, removed } = await readJobBatches(
+    records,
+    offsets,
+    { maxBytes, isFirst },
+    newCharge,
+  )
   assert.equal(sizeBytes, Buffer.concat([...chunks]).length)
   return [chunks.map((chunk) => baseOffsetOf(chunk, 0)), endOffset, ...removed]
 }
@@ -45,15 +55,15 @@ test('records that were removed since are reported', async (t) => {
   assert.deepEqual(await read([33, 77]), [[], Number.POSITIVE_INFINITY, 33, 77])
   logStart = 15
   t.after(() => {
- logStart = 0
- })
+    logStart = 0
+  })
   assert.deepEqual(await read([3, 14, 15]), [[10], Number.POSITIVE_INFINITY, 3, 14])
 })
 
 test('only the first batch of a response may exceed the limit', async () => {
   assert.deepEqual(await read([1, 11, 21], 1), [[0], 11])
   assert.deepEqual(await read([1, 11, 21], 0), [[0], 11])
-  assert.deepEqual(await read([1, 11, 21], 2 * BATCH_BYTES - 1), [[0], 11])
-  assert.deepEqual(await read([1, 11, 21], 2 * BATCH_BYTES), [[0, 10], 21])
+  assert.deepEqual(await read([1, 11, 21], TWO_BATCHES_BYTES - 1), [[0], 11])
+  assert.deepEqual(await read([1, 11, 21], TWO_BATCHES_BYTES), [[0, 10], 21])
   assert.deepEqual(await read([1, 11, 21], BATCH_BYTES - 1, false), [[], 1])
 })

@@ -6,7 +6,7 @@
  * The leader therefore asks the coordinator which records the member may have, and sends the batches from its own log.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { ShareHeartbeat, ShareMember } from '../../coordinator/share-groups/share-members.ts'
+import type { AssignedTopic, ShareHeartbeat, ShareMember } from '../../coordinator/share-groups/share-members.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
@@ -26,7 +26,7 @@ import type { DescribedShareGroup, ShareHost, TopicProgress } from './share-host
 import { type SharedJobs, TAKE_SHARED, type TakeShared } from './share-messages.ts'
 
 export type { DeliveryId } from '../../coordinator/queues/queue-types.ts'
-export type { ShareMember } from '../../coordinator/share-groups/share-members.ts'
+export { MEMBER_ID_CHARS_MAX, type ShareMember } from '../../coordinator/share-groups/share-members.ts'
 export type { JobResult } from '../queues/queue-messages.ts'
 export type { SharedJobs } from './share-messages.ts'
 
@@ -48,6 +48,9 @@ export interface NamedTopic {
   /** 32 hexadecimal digits. */
   readonly topicId: string
 }
+
+/** The topic whose offsets were changed, or why they were not. */
+export type OffsetChange = AssignedTopic | StratalogError
 
 const COUNT_MAX = 1000
 const WAIT_MS_MAX = 300_000
@@ -121,17 +124,53 @@ export class ShareApi {
     ])
   }
 
-  /** On the group's coordinator. Errors: those of the rights, and of {@link ShareHost.restart}. */
-  async restart(
+  /** On the group's coordinator. One result per topic: see {@link ShareHost.alterOffsets}. Errors: those that concern the group. */
+  async alterOffsets(
     context: RequestContext,
     groupId: string,
-    topic: string,
-    starts: ReadonlyMap<number, number> | null,
-  ): Promise<void> {
+    topics: readonly { readonly name: string; readonly starts: ReadonlyMap<number, number> }[],
+  ): Promise<readonly OffsetChange[]> {
+    const { host } = this.#options
+    return await this.#changeOffsets(context, groupId, 'read', topics, ({ name, starts }) => {
+      return host.alterOffsets({ queue: name, groupId }, starts)
+    })
+  }
+
+  /** As {@link alterOffsets}: see {@link ShareHost.deleteOffsets}. */
+  async deleteOffsets(
+    context: RequestContext,
+    groupId: string,
+    topics: readonly { readonly name: string }[],
+  ): Promise<readonly OffsetChange[]> {
+    const { host } = this.#options
+    return await this.#changeOffsets(context, groupId, 'delete', topics, ({ name }) => {
+      return host.deleteOffsets({ queue: name, groupId })
+    })
+  }
+
+  async #changeOffsets<Topic extends { readonly name: string }>(
+    context: RequestContext,
+    groupId: string,
+    operation: 'read' | 'delete',
+    topics: readonly Topic[],
+    change: (topic: Topic) => Promise<AssignedTopic>,
+  ): Promise<readonly OffsetChange[]> {
     const { access, groups, host } = this.#options
-    access.assert(context, starts === null ? 'delete' : 'read', 'group', groupId)
-    access.assert(context, 'read', 'topic', topic)
-    await groups.withCoordinator(context, groupId, host.restart(groupId, topic, starts))
+    access.assert(context, operation, 'group', groupId)
+    const refusals = topics.map(({ name }) => access.refusal(context, 'read', 'topic', name))
+    if (topics.length === 0 || refusals.includes(null)) {
+      await groups.withCoordinator(context, groupId, host.assertInactive(groupId, operation === 'delete'))
+    }
+    const results: OffsetChange[] = []
+    for (const [index, topic] of topics.entries()) {
+      try {
+        results.push(refusals[index] ?? (await groups.withCoordinator(context, groupId, change(topic))))
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        results.push(error)
+      }
+    }
+    return results
   }
 
   /** Of a group that this broker coordinates. */

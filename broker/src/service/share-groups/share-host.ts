@@ -4,9 +4,11 @@
  *
  * A group works on the queues of its topics, so that share consumers, workers and HTTP clients of one group get each record once.
  */
-import { StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type GroupStart, shareGroupConfig } from '../../config/group-settings.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
+import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
+import { JOIN_EPOCH } from '../../coordinator/consumer-groups/group-types.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
 import {
@@ -39,6 +41,7 @@ export interface DescribedShareGroup {
 export interface TopicProgress {
   /** 32 hexadecimal digits. */
   readonly topicId: string
+  /** Empty if the group has not begun with the topic. */
   readonly partitions: readonly PartitionProgress[]
 }
 
@@ -86,6 +89,17 @@ export class ShareHost {
     const member = group.members.heartbeat(request, this.#options.clock.monotonicMs())
     if (member instanceof StratalogError) throw member
     if (member === null) return null
+    try {
+      if (request.memberEpoch === JOIN_EPOCH) await this.#assertNoConsumerGroup(groupId)
+      return group.members.assign(memberId, await this.#beginTopics(groupId, group, member))
+    } catch (error) {
+      if (request.memberEpoch === JOIN_EPOCH) group.members.remove(memberId)
+      throw error
+    }
+  }
+
+  /** @returns the member's topics that exist. */
+  async #beginTopics(groupId: string, group: ShareGroup, member: ShareMember): Promise<readonly AssignedTopic[]> {
     const { topics } = this.#options.coordinator
     const assigned: AssignedTopic[] = []
     for (const name of [...member.topics].sort()) {
@@ -102,45 +116,77 @@ export class ShareHost {
       group.begun.add(topic.topicId)
       assigned.push(topic)
     }
-    return group.members.assign(memberId, assigned)
+    return assigned
   }
 
   /** Errors: GROUP_ID_NOT_FOUND for one that does not work on queues; those of the coordinator. */
   async describe(groupId: string): Promise<DescribedShareGroup> {
     const { coordinator } = this.#options
     const active = coordinator.activeOf(groupId)
-    await coordinator.read(groupId, (shard) => shard.queues.find(groupId))
+    // A group whose topics do not exist yet has members, but no records.
+    if (this.memberCount(groupId) === 0) await coordinator.read(groupId, (shard) => shard.queues.find(groupId))
     const group = this.#groups.get(groupId)
     return group?.active === active
       ? { epoch: group.members.epoch, members: group.members.list() }
       : { epoch: 0, members: [] }
   }
 
-  /** Where a group is with its topics. @param names null = all that it works on. Errors: as of {@link describe}, and of {@link QueueHost.open}. */
+  /**
+   * The group's progress in existing topics; it has none unless it works on queues. @param names null = all that it works on.
+   * Errors: those of the coordinator and of {@link QueueHost.open}.
+   */
   async offsets(groupId: string, names: readonly string[] | null): Promise<ReadonlyMap<string, TopicProgress>> {
     const { coordinator, queues } = this.#options
-    const topicIds = await coordinator.read(groupId, (shard) => shard.queues.topicIds(groupId))
+    const topicIds = await this.#topicIdsOf(groupId)
     const { byId, byName } = coordinator.topics
     const topics = names === null ? topicIds.map((id) => byId.get(id)) : names.map((name) => byName.get(name))
     const found = topics.filter((topic) => topic !== undefined)
     const progress = found.map(async ({ name, topicId }) => {
-      return [name, { topicId, partitions: await (await queues.open({ queue: name, groupId })).progress() }] as const
+      const partitions = topicIds.includes(topicId)
+        ? await (await queues.open({ queue: name, groupId })).progress()
+        : []
+      return [name, { topicId, partitions }] as const
     })
     return new Map(await Promise.all(progress))
   }
 
   /**
-   * The group goes on elsewhere in a topic. @param starts offsets by partition; null = as if it had never begun. Errors: GROUP_NOT_EMPTY
-   * while it has members; those of the coordinator, and of finding the topic.
+   * Checks that the offsets of a group may be changed. Errors: INVALID_GROUP_ID; GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND for a consumer group,
+   * and with `mustExist` for an unknown one; those of the coordinator.
    */
-  async restart(groupId: string, queue: string, starts: ReadonlyMap<number, number> | null): Promise<void> {
-    const { coordinator, queues } = this.#options
+  async assertInactive(groupId: string, mustExist: boolean): Promise<void> {
+    const invalid = checkGroupId(groupId)
+    if (invalid !== null) throw invalid
+    await (mustExist ? this.describe(groupId) : this.#assertNoConsumerGroup(groupId))
     this.assertEmpty(groupId)
-    const topicId = coordinator.topics.byName.get(queue)?.topicId
-    if (topicId === undefined) throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: queue })
-    const allowed = starts === null ? null : await this.#withinTopic({ queue, groupId }, starts)
-    await queues.reopen({ queue, groupId })
-    await coordinator.run(groupId, (shard, nowMs) => shard.queues.restart(groupId, topicId, allowed, nowMs))
+  }
+
+  /**
+   * Sets where the group continues in a topic, and creates the group if necessary.
+   * @param starts offsets by partition. One beyond the end means the end, a negative one means none, and unknown partitions are ignored.
+   * Errors: GROUP_NOT_EMPTY, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator.
+   */
+  async alterOffsets(name: QueueName, starts: ReadonlyMap<number, number>): Promise<AssignedTopic> {
+    const topic = this.#topicOf(name.queue)
+    const progress = await (await this.#options.queues.open(name)).progress()
+    const allowed = new Map<number, number>()
+    for (const [partition, { endOffset }] of progress.entries()) {
+      const offset = starts.get(partition)
+      if (offset !== undefined) allowed.set(partition, Math.min(offset, endOffset))
+    }
+    await this.#restart(name, topic, allowed)
+    return { ...topic, partitionCount: progress.length }
+  }
+
+  /** Errors: as of {@link alterOffsets}; UNKNOWN_TOPIC_OR_PARTITION also for a topic in which the group has no offsets. */
+  async deleteOffsets(name: QueueName): Promise<AssignedTopic> {
+    const topic = this.#topicOf(name.queue)
+    if (!(await this.#topicIdsOf(name.groupId)).includes(topic.topicId)) {
+      const text = `group ${name.groupId} has no offsets in topic ${name.queue}`
+      throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name.queue })
+    }
+    await this.#restart(name, topic, null)
+    return topic
   }
 
   /** 0 for one that another broker coordinates. */
@@ -154,17 +200,41 @@ export class ShareHost {
     if (count > 0) throw new StratalogError('GROUP_NOT_EMPTY', `group ${groupId} has ${count} members`)
   }
 
-  /** Offsets beyond the end of a partition stand for it. Errors: INVALID_REQUEST for those that no partition can have. */
-  async #withinTopic(name: QueueName, starts: ReadonlyMap<number, number>): Promise<ReadonlyMap<number, number>> {
-    const progress = await (await this.#options.queues.open(name)).progress()
-    return new Map(
-      [...starts].map(([partition, offset]) => {
-        const found = progress[partition]
-        if (found !== undefined && offset >= 0) return [partition, Math.min(offset, found.endOffset)]
-        const text = `the group cannot begin at offset ${offset} of partition ${partition} of ${name.queue}`
-        throw new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'start_offset' } })
-      }),
-    )
+  async #restart(
+    name: QueueName,
+    { topicId }: AssignedTopic,
+    starts: ReadonlyMap<number, number> | null,
+  ): Promise<void> {
+    const { coordinator, queues } = this.#options
+    const { groupId } = name
+    this.assertEmpty(groupId)
+    await queues.reopen(name)
+    await coordinator.run(groupId, (shard, nowMs) => shard.queues.restart(groupId, topicId, starts, nowMs))
+    this.#groups.get(groupId)?.begun.delete(topicId)
+  }
+
+  #topicOf(name: string): AssignedTopic {
+    const topic = this.#options.coordinator.topics.byName.get(name)
+    if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name })
+    return topic
+  }
+
+  /** Empty for a group that does not work on queues. */
+  async #topicIdsOf(groupId: string): Promise<readonly string[]> {
+    return await this.#options.coordinator.read(groupId, (shard) => {
+      const topicIds = shard.queues.topicIds(groupId)
+      return isStratalogError(topicIds) ? [] : topicIds
+    })
+  }
+
+  /** Errors: GROUP_ID_NOT_FOUND, as in Kafka for a group of another type; those of the coordinator. */
+  async #assertNoConsumerGroup(groupId: string): Promise<void> {
+    try {
+      await this.#options.coordinator.run(groupId, (shard) => shard.queues.progress(groupId, '', 0))
+    } catch (error) {
+      if (!isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) throw error
+      throw new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} is a consumer group, not a share group`)
+    }
   }
 
   /** Where the group starts in a topic that it has not consumed yet. */

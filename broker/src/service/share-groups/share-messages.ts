@@ -38,7 +38,13 @@ export interface SharedJobs {
   }[]
 }
 
-const run = v.object({ partition: v.number(), firstOffset: v.number(), lastOffset: v.number(), attempt: v.number(), deliveryCount: v.number().optional() })
+const run = v.object({
+  partition: v.number(),
+  firstOffset: v.number(),
+  lastOffset: v.number(),
+  attempt: v.number(),
+  deliveryCount: v.number().optional(),
+})
 
 export const TAKE_SHARED: PeerRequestType<TakeShared, SharedJobs> = {
   kind: 'take-shared-records',

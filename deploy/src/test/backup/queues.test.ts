@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createQueue } from '@stratalog/consumer'
+import { AlterShareGroupOffsets, DescribeShareGroupOffsets } from '@stratalog/kafka'
 import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
@@ -45,6 +46,25 @@ test('a renamed queue keeps its progress, its delayed jobs and its dead letters'
   await using post = createQueue<number>(target.client, 'post', { group: 'post' })
   await post.dead.retry()
   assert.deepEqual([(await post.take()).value, (await post.take()).value].sort(), [2, 3])
+})
+
+test('the start offset of a share group that has had no member is restored', async () => {
+  using directory = new TemporaryFolder()
+  await source.client.admin.createTopic({ name: 'started', partitionCount: 1 })
+  await source.producer.send({ topic: 'started', value: 'skipped' })
+  const { offset } = await source.producer.send({ topic: 'started', value: 'first' })
+  const topics = [{ topicName: 'started', partitions: [{ partitionIndex: 0, startOffset: offset }] }]
+  await eventually(async () => {
+    using kafka = await source.kafkaCoordinator('starters')
+    assert.equal((await kafka.call(AlterShareGroupOffsets, 0, { groupId: 'starters', topics })).errorCode, 0)
+  })
+  await source.run('backup', directory.path)
+  await using later = await Site.start()
+  await later.run('restore', directory.path)
+  using kafka = await later.kafkaCoordinator('starters')
+  const { groups } = await kafka.call(DescribeShareGroupOffsets, 1, { groups: [{ groupId: 'starters', topics: null }] })
+  const { startOffset, lag } = groups[0]!.topics[0]!.partitions[0]!
+  assert.deepEqual([startOffset, lag], [offset, 1])
 })
 
 test('a topic that became a queue keeps its unfinished jobs beyond its retention after a restore', async () => {

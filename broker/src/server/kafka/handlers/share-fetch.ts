@@ -19,6 +19,7 @@ import {
 import { isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import { revocationOf } from '../../../service/request-context.ts'
+import { MEMBER_ID_CHARS_MAX } from '../../../service/share-groups/share-api.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { NamedLeaders } from '../named-topic.ts'
@@ -71,14 +72,14 @@ class ShareRequest {
     const isAcknowledging = topics.some(({ partitions }) => {
       return partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
     })
-    const { maxWaitMs, minBytes, maxBytes, maxRecords, batchSize } = request
-    const asksForRecords = [maxWaitMs, minBytes, maxBytes, maxRecords, batchSize].some((limit) => limit > 0)
+    const { maxWaitMs, minBytes, maxBytes, maxRecords } = request
+    const asksForRecords = [maxWaitMs, minBytes, maxBytes, maxRecords].some((limit) => limit > 0)
     if ((isRenewAck && asksForRecords) || (isAcknowledging && shareSessionEpoch === OPENING_EPOCH)) {
       return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
     }
     const session = this.#session(request, shareSessionEpoch === OPENING_EPOCH)
     if ('errorCode' in session) return session
-    for (const { partitionIndex, errorCode, errorMessage, topicId } of await this.#acknowledge(session, topics)) {
+    for (const { partitionIndex, errorCode, errorMessage, topicId } of await this.#acknowledge(session, request)) {
       this.#answer(topicId, partitionIndex, {
         acknowledgeErrorCode: errorCode,
         acknowledgeErrorMessage: errorMessage,
@@ -105,7 +106,7 @@ class ShareRequest {
   async acknowledge(request: ShareAcknowledgeRequest): Promise<Draft<ShareAcknowledgeResponse>> {
     const session = this.#session(request, false)
     if ('errorCode' in session) return session
-    const answers = await this.#acknowledge(session, request.topics)
+    const answers = await this.#acknowledge(session, request)
     if (request.shareSessionEpoch === CLOSING_EPOCH) await this.#release(session)
     return {
       ...(this.#context.apiVersion > 1 ? { acquisitionLockTimeoutMs: session.lockMs } : {}),
@@ -125,7 +126,10 @@ class ShareRequest {
   ): ShareSession | { readonly errorCode: number; readonly errorMessage?: string } {
     const { shares } = this.#services
     const { shareSessions } = this.#context
-    if (!groupId || !memberId) return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
+    if (groupId === null || !memberId || memberId.length > MEMBER_ID_CHARS_MAX) {
+      const errorMessage = `group_id must not be null, and member_id must have 1 to ${MEMBER_ID_CHARS_MAX} characters`
+      return { errorCode: KAFKA_ERRORS.INVALID_REQUEST, errorMessage }
+    }
     try {
       shares.assertMember(this.#context, groupId)
     } catch (error) {
@@ -141,11 +145,11 @@ class ShareRequest {
     return session
   }
 
-  async #acknowledge(session: ShareSession, topics: ShareAcknowledgeRequest['topics']) {
+  async #acknowledge(session: ShareSession, request: Pick<ShareAcknowledgeRequest, 'topics' | 'isRenewAck'>) {
     const { shares, topicNames } = this.#services
     const nameOf = (topicId: string): string | StratalogError => topicNames.of(this.#context, 'read', topicId)
     const services = { context: this.#context, shares, nameOf, nowMs: () => shares.nowMs() }
-    const answers: readonly AcknowledgedPartition[] = await acknowledge(services, session, topics)
+    const answers: readonly AcknowledgedPartition[] = await acknowledge(services, session, request)
     return answers.map(({ partition, ...answer }) => ({ ...answer, partitionIndex: partition }))
   }
 
@@ -154,7 +158,8 @@ class ShareRequest {
     session: ShareSession,
     request: ShareFetchRequest,
   ): Promise<{ readonly errorCode: number; readonly errorMessage: string } | null> {
-    if (request.maxRecords <= 0 || this.#services.shares.isOverQuota(this.#context)) return null
+    if (request.maxRecords <= 0 || request.maxBytes <= 0 || this.#services.shares.isOverQuota(this.#context))
+      return null
     const delivery = new ShareDelivery(this.#services, this.#context, session, {
       deliver: ({ topicId, partition }, records, acquiredRecords) => {
         this.#answer(topicId, partition, { records, acquiredRecords })

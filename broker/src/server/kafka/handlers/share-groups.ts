@@ -1,5 +1,5 @@
 /** ShareGroupHeartbeat, ShareGroupDescribe: who reads the topics of a share group (KIP-932). */
-import { KAFKA_ERRORS, ShareGroupDescribe, ShareGroupHeartbeat } from '@stratalog/kafka'
+import { ShareGroupDescribe, ShareGroupHeartbeat } from '@stratalog/kafka'
 import { messageOf } from '@stratalog/proto'
 import type { ShareApi, ShareMember } from '../../../service/share-groups/share-api.ts'
 import { type Access, authorizedOperations } from '../authorized-operations.ts'
@@ -34,8 +34,8 @@ function heartbeatHandler(shares: ShareApi): KafkaHandler {
       const topicPartitions = assigned.map(({ topicId, partitionCount }) => {
         return { topicId, partitions: partitionsOf(partitionCount) }
       })
-      // Whoever presents the epoch knows the assignment.
-      const assignment = epoch === memberEpoch ? null : { topicPartitions }
+      // A member that presents the current epoch knows its assignment, unless it repeats its subscription after an error.
+      const assignment = epoch === memberEpoch && topics === null ? null : { topicPartitions }
       return { memberId, memberEpoch: epoch, heartbeatIntervalMs, assignment }
     } catch (error) {
       return { errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
@@ -56,9 +56,7 @@ function describeHandler({ shares, access }: Services): KafkaHandler {
             : {}),
         }
       } catch (error) {
-        const errorCode = coordinatorErrorCode(error)
-        const groupState = errorCode === KAFKA_ERRORS.GROUP_ID_NOT_FOUND ? 'Dead' : ''
-        return { groupId, groupState, errorCode, errorMessage: messageOf(error) }
+        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
       }
     }
     return { groups: await Promise.all(groupIds.map(describe)) }

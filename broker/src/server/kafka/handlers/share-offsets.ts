@@ -4,18 +4,19 @@ import {
   DeleteShareGroupOffsets,
   DescribeShareGroupOffsets,
   KAFKA_ERRORS,
+  NO_UUID,
 } from '@stratalog/kafka'
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
-import type { ShareApi } from '../../../service/share-groups/share-api.ts'
-import { answerEach, NO_ERROR } from '../answer-each.ts'
+import type { OffsetChange, ShareApi } from '../../../service/share-groups/share-api.ts'
+import { NO_ERROR } from '../answer-each.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 /** From this version on clients are told how many records are not done. */
 const LAG_VERSION = 1
+const NO_PROGRESS = { startOffset: -1, openCount: -1 }
 /** Errors of these are those of the group, and not of one topic. */
 const OF_THE_GROUP: ReadonlySet<number> = new Set([
-  KAFKA_ERRORS.GROUP_AUTHORIZATION_FAILED,
   KAFKA_ERRORS.NOT_COORDINATOR,
   KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,
   KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS,
@@ -45,7 +46,7 @@ async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId,
     return {
       groupId,
       topics: all.map(({ topicName, partitions }) => {
-        const topic = found.get(topicName) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION')
+        const topic = found.get(topicName) ?? { topicId: NO_UUID, partitions: [] }
         if (isStratalogError(topic)) {
           const error = { errorCode: coordinatorErrorCode(topic), errorMessage: topic.message }
           const failed = (partitions ?? []).map((partitionIndex) => ({ partitionIndex, startOffset: -1, ...error }))
@@ -53,12 +54,10 @@ async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId,
         }
         const asked = partitions ?? [...topic.partitions.keys()]
         return {
-          ...{ topicName, topicId: topic.topicId },
+          topicName,
+          topicId: topic.topicId,
           partitions: asked.map((partitionIndex) => {
-            const progress = topic.partitions[partitionIndex]
-            if (progress === undefined) {
-              return { partitionIndex, startOffset: -1, errorCode: KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION }
-            }
+            const progress = topic.partitions[partitionIndex] ?? NO_PROGRESS
             const lag = context.apiVersion >= LAG_VERSION ? { lag: progress.openCount } : {}
             return { partitionIndex, startOffset: progress.startOffset, ...lag }
           }),
@@ -72,50 +71,54 @@ async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId,
 
 function alterHandler(shares: ShareApi): KafkaHandler {
   return kafkaHandler(AlterShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
-    const responses = await answerEach(
-      topics,
-      async ({ topicName, partitions }) => {
-        const starts = new Map(partitions.map(({ partitionIndex, startOffset }) => [partitionIndex, startOffset]))
-        await shares.restart(context, groupId, topicName, starts)
-        return { topicName, error: NO_ERROR, partitions: [...starts.keys()] }
-      },
-      ({ topicName, partitions }, error) => ({
-        topicName,
-        error: { errorCode: coordinatorErrorCode(error), errorMessage: error.message },
-        partitions: partitions.map(({ partitionIndex }) => partitionIndex),
+    const named = topics.filter(({ partitions }) => partitions.length > 0)
+    const wanted = named.map(({ topicName, partitions }) => ({
+      name: topicName,
+      starts: new Map(partitions.map(({ partitionIndex, startOffset }) => [partitionIndex, startOffset])),
+    }))
+    return await respond(shares.alterOffsets(context, groupId, wanted), (change, index) => ({
+      topicName: named[index]!.topicName,
+      ...idOf(change),
+      partitions: named[index]!.partitions.map(({ partitionIndex }) => {
+        const isUnknown = !isStratalogError(change) && (partitionIndex < 0 || partitionIndex >= change.partitionCount)
+        return { partitionIndex, ...errorOf(isUnknown ? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') : change) }
       }),
-    )
-    return {
-      ...groupError(responses.map(({ error }) => error)),
-      responses: responses.map(({ topicName, error, partitions }) => ({
-        topicName,
-        partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...error })),
-      })),
-    }
+    }))
   })
 }
 
 function deleteHandler(shares: ShareApi): KafkaHandler {
   return kafkaHandler(DeleteShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
-    const responses = await answerEach(
-      topics,
-      async ({ topicName }) => {
-        await shares.restart(context, groupId, topicName, null)
-        return { topicName, ...NO_ERROR }
-      },
-      ({ topicName }, error) => ({ topicName, errorCode: coordinatorErrorCode(error), errorMessage: error.message }),
-    )
-    return { ...groupError(responses), responses }
+    const wanted = topics.map(({ topicName }) => ({ name: topicName }))
+    return await respond(shares.deleteOffsets(context, groupId, wanted), (change, index) => {
+      return { topicName: topics[index]!.topicName, ...idOf(change), ...errorOf(change) }
+    })
   })
 }
 
-interface ErrorOfTopic {
+interface ErrorFields {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
 
-/** No fields unless the group itself was refused. */
-function groupError(errors: readonly ErrorOfTopic[]): Partial<ErrorOfTopic> {
-  const found = errors.find(({ errorCode }) => OF_THE_GROUP.has(errorCode))
-  return found === undefined ? {} : { errorCode: found.errorCode, errorMessage: found.errorMessage }
+/** The response has either an error of the group or a result for each topic. */
+async function respond<Result>(
+  changing: Promise<readonly OffsetChange[]>,
+  resultOf: (change: OffsetChange, index: number) => Result,
+): Promise<ErrorFields | { readonly responses: readonly Result[] }> {
+  try {
+    const changes = await changing
+    const groupError = changes.map(errorOf).find(({ errorCode }) => OF_THE_GROUP.has(errorCode))
+    return groupError ?? { responses: changes.map(resultOf) }
+  } catch (error) {
+    return { errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
+  }
+}
+
+function errorOf(change: OffsetChange): ErrorFields {
+  return isStratalogError(change) ? { errorCode: coordinatorErrorCode(change), errorMessage: change.message } : NO_ERROR
+}
+
+function idOf(change: OffsetChange): { readonly topicId?: string } {
+  return isStratalogError(change) ? {} : { topicId: change.topicId }
 }

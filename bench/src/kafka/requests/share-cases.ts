@@ -1,0 +1,331 @@
+/** Share groups: the validation of heartbeats, fetches, acknowledgements and the operators' requests. */
+import {
+  AlterShareGroupOffsets,
+  DeleteRecords,
+  DeleteShareGroupOffsets,
+  DescribeShareGroupOffsets,
+  type Draft,
+  ListGroups,
+  OffsetCommit,
+  type ShareFetchRequest,
+  ShareGroupDescribe,
+  type ShareGroupHeartbeatRequest,
+} from '@stratalog/kafka'
+import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
+import { type Acknowledgement, awaitCoordinator, partitionWith, ShareMember, startAtEarliest } from './share-member.ts'
+import { batchOf, createTopic, produce } from './topics.ts'
+
+const [GAP, ACCEPT, RELEASE, RENEW] = [0, 1, 2, 4] as const
+const UNKNOWN_ID = 'ab'.repeat(16)
+
+/** Offsets by partition, by topic. */
+type Starts = Readonly<Record<string, Readonly<Record<number, number>>>>
+
+/** A topic with three batches of two records in partition 0. @returns its id. */
+async function filledTopic(target: RequestTarget, name: string, partitionCount = 1): Promise<string> {
+  const topicId = await createTopic(target, name, { 'retention.ms': '-1' }, partitionCount)
+  for (let batch = 0; batch < 3; batch++) await produce(target, name, batchOf(2))
+  await awaitCoordinator(target, name)
+  return topicId
+}
+
+/** The only member of a group that reads a {@link filledTopic} of the same name from its start. */
+async function reader(target: RequestTarget, name: string): Promise<[ShareMember, string]> {
+  const topicId = await filledTopic(target, name)
+  await startAtEarliest(target, name)
+  const member = await ShareMember.open(target, name, topicId)
+  await member.join(name)
+  return [member, topicId]
+}
+
+/** Creates a consumer group by committing an offset of the topic with its name. */
+async function consumerGroup(target: RequestTarget, name: string): Promise<string> {
+  const topicId = await filledTopic(target, name)
+  const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
+  await target.connection.ask(OffsetCommit, 8, { groupId: name, generationIdOrMemberEpoch: -1, topics })
+  return topicId
+}
+
+/** Runs the steps in order. @returns their outcomes by name. */
+async function outcomes<Step>(steps: Readonly<Record<string, Step>>, run: (step: Step) => Promise<unknown>) {
+  const found: Record<string, unknown> = {}
+  for (const [name, step] of Object.entries(steps)) found[name] = await run(step)
+  return found
+}
+
+async function alter({ connection }: RequestTarget, groupId: string, starts: Starts) {
+  const topics = Object.entries(starts).map(([topicName, offsets]) => ({
+    topicName,
+    partitions: Object.entries(offsets).map(([index, startOffset]) => ({ partitionIndex: Number(index), startOffset })),
+  }))
+  const { errorCode, responses } = await connection.ask(AlterShareGroupOffsets, 0, { groupId, topics })
+  const results = responses.flatMap(({ topicName, topicId, partitions }) =>
+    partitions.map((each) => `${topicName} ${hasId(topicId)} ${each.partitionIndex}: ${each.errorCode}`),
+  )
+  return [errorCode, ...results.sort()]
+}
+
+async function offsets({ connection }: RequestTarget, groupId: string, asked: Record<string, number[]> | null) {
+  const topics = asked && Object.entries(asked).map(([topicName, partitions]) => ({ topicName, partitions }))
+  const [group] = (await connection.ask(DescribeShareGroupOffsets, 1, { groups: [{ groupId, topics }] })).groups
+  const results = group?.topics.flatMap(({ topicName, topicId, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode, startOffset }) => {
+      return `${topicName} ${hasId(topicId)} ${partitionIndex}: ${errorCode} at ${startOffset}`
+    }),
+  )
+  return [group?.errorCode, ...(results ?? []).sort()]
+}
+
+async function remove({ connection }: RequestTarget, groupId: string, names: readonly string[]) {
+  const topics = names.map((topicName) => ({ topicName }))
+  const { errorCode, responses } = await connection.ask(DeleteShareGroupOffsets, 0, { groupId, topics })
+  return [errorCode, ...responses.map((each) => `${each.topicName} ${hasId(each.topicId)}: ${each.errorCode}`).sort()]
+}
+
+async function described({ connection }: RequestTarget, groupId: string) {
+  const [group] = (await connection.ask(ShareGroupDescribe, 1, { groupIds: [groupId] })).groups
+  const members = group?.members.map(({ memberId, rackId, subscribedTopicNames }) => {
+    return [memberId, rackId, subscribedTopicNames]
+  })
+  return [group?.errorCode, group?.groupState, members]
+}
+
+function hasId(topicId: string): string {
+  return /[^0]/.test(topicId) ? 'with id' : 'without id'
+}
+
+const membership: readonly RequestCase[] = [
+  requestCase('ShareGroupHeartbeat: invalid fields', async (target) => {
+    using member = await ShareMember.open(target, 'share-invalid', await filledTopic(target, 'share-invalid'))
+    const join = { memberEpoch: 0, subscribedTopicNames: ['share-invalid'] }
+    const requests: Record<string, Draft<ShareGroupHeartbeatRequest>> = {
+      'empty group id': { ...join, groupId: '' },
+      'blank group id': { ...join, groupId: ' ' },
+      'empty member id': { ...join, memberId: '' },
+      'blank member id': { ...join, memberId: ' ' },
+      'leave without a member id': { memberEpoch: -1, memberId: '' },
+      'empty rack': { ...join, rackId: '' },
+      'no topics': { ...join, subscribedTopicNames: [] },
+      'null topics': { ...join, subscribedTopicNames: null },
+      'epoch -2': { ...join, memberEpoch: -2 },
+      'member id of 37 characters': { ...join, memberId: 'm'.repeat(37) },
+      'impossible topic names': { ...join, subscribedTopicNames: ['', 'a b', 'x'.repeat(300)] },
+      'unknown member': { memberEpoch: 1, memberId: 'other' },
+      'epoch from the future': { memberEpoch: 1000 },
+    }
+    return await outcomes(requests, async (fields) => (await member.heartbeat(fields)).errorCode)
+  }),
+  requestCase(
+    'ShareGroupHeartbeat: an unknown group',
+    async (target) => {
+      using member = await ShareMember.open(target, 'share-unknown', UNKNOWN_ID)
+      return await outcomes(
+        { stay: 3, leave: -1 },
+        async (memberEpoch) => (await member.heartbeat({ memberEpoch })).errorCode,
+      )
+    },
+    'share group members are not stored',
+  ),
+  requestCase('ShareGroupHeartbeat: a member that joins again receives its assignment', async (target) => {
+    using member = (await reader(target, 'share-rejoined'))[0]
+    const again = await member.heartbeat({ memberEpoch: 0, subscribedTopicNames: ['share-rejoined'] })
+    const unchanged = await member.heartbeat()
+    const full = await member.heartbeat({ subscribedTopicNames: ['share-rejoined'] })
+    const none = await member.heartbeat({ subscribedTopicNames: [] })
+    const left = await member.heartbeat({ memberEpoch: -1 })
+    const counts = [again, unchanged, full, left].map(({ assignment }) => assignment?.topicPartitions.length)
+    return [counts, none.errorCode, left.memberEpoch]
+  }),
+  requestCase('ShareGroupDescribe: groups in each state', async (target) => {
+    using member = (await reader(target, 'share-described'))[0]
+    await member.heartbeat({ rackId: 'east' })
+    const stable = await described(target, 'share-described')
+    await member.heartbeat({ memberEpoch: -1 })
+    using waiting = await ShareMember.open(target, 'share-waiting', UNKNOWN_ID)
+    await waiting.heartbeat({ subscribedTopicNames: ['share-absent'] })
+    const groups = { empty: 'share-described', unknown: 'share-absent', unnamed: '', 'no topic': 'share-waiting' }
+    return { stable, ...(await outcomes(groups, (groupId) => described(target, groupId))) }
+  }),
+  requestCase('share requests about a consumer group', async (target) => {
+    const name = 'share-of-consumers'
+    using member = await ShareMember.open(target, name, await consumerGroup(target, name))
+    return {
+      heartbeat: (await member.heartbeat({ subscribedTopicNames: [name] })).errorCode,
+      described: await described(target, name),
+      offsets: await offsets(target, name, { [name]: [0] }),
+      all: await offsets(target, name, null),
+      altered: await alter(target, name, { [name]: { 0: 1 } }),
+      removed: await remove(target, name, [name]),
+    }
+  }),
+]
+
+const fetching: readonly RequestCase[] = [
+  requestCase('ShareFetch: invalid fields', async (target) => {
+    const [opened, topicId] = await reader(target, 'share-fetched')
+    using member = opened
+    await member.records()
+    const renewal = { isRenewAck: true, maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0, batchSize: 0 }
+    const requests: Record<string, Draft<ShareFetchRequest>> = {
+      'null group id': { groupId: null },
+      'empty group id': { groupId: '' },
+      'null member id': { memberId: null },
+      'empty member id': { memberId: '' },
+      'member id of 37 characters': { memberId: 'm'.repeat(37), shareSessionEpoch: 0 },
+      'unknown session': { memberId: 'other' },
+      'close of an unknown session': { memberId: 'other', shareSessionEpoch: -1 },
+      'wrong epoch': { shareSessionEpoch: 1000 },
+      'epoch -2': { shareSessionEpoch: -2 },
+      renewal,
+      'renewal with a wait': { ...renewal, maxWaitMs: 1 },
+      'renewal with a batch size': { ...renewal, batchSize: 1 },
+      'no bytes': { maxBytes: 0 },
+      'negative wait': { maxWaitMs: -1 },
+      'no topics': { topics: [] },
+      'unknown partition': { shareSessionEpoch: 0, topics: [{ topicId, partitions: [partitionWith(7, [])] }] },
+      close: { shareSessionEpoch: -1, topics: [] },
+    }
+    return await outcomes(requests, (fields) => member.fetch(fields))
+  }),
+  requestCase('ShareFetch: only the first batch may exceed max_bytes', async (target) => {
+    const limits = { 'one byte': 1, 'a batch and a half': Math.floor(1.5 * batchOf(2).length) }
+    return await outcomes(limits, async (maxBytes) => {
+      using member = (await reader(target, `share-bytes-${maxBytes}`))[0]
+      return [await member.records({ maxBytes }), await member.records({ maxBytes }), await member.records()]
+    })
+  }),
+  requestCase('ShareFetch: deleted records are skipped', async (target) => {
+    using member = (await reader(target, 'share-deleted'))[0]
+    const first = await member.records({ maxRecords: 2 })
+    const topics = [{ name: 'share-deleted', partitions: [{ partitionIndex: 0, offset: 4 }] }]
+    await target.connection.ask(DeleteRecords, 2, { topics, timeoutMs: 10_000 })
+    return [first, await member.records({ maxRecords: 2 })]
+  }),
+  requestCase('ShareAcknowledge: invalid batches', async (target) => {
+    using member = (await reader(target, 'share-batches'))[0]
+    await member.records()
+    const batches: Record<string, readonly Acknowledgement[]> = {
+      none: [],
+      'no types': [[0, 0]],
+      'too few types': [[0, 2, ACCEPT, ACCEPT]],
+      'unknown type': [[0, 0, 5]],
+      reversed: [[1, 0, ACCEPT]],
+      descending: [
+        [3, 3, ACCEPT],
+        [1, 1, ACCEPT],
+      ],
+      'renewal without its flag': [[0, 0, RENEW]],
+      valid: [[1, 3, GAP, ACCEPT, RELEASE]],
+      twice: [[2, 2, ACCEPT]],
+    }
+    return await outcomes(batches, (acks) => member.acknowledge(acks))
+  }),
+  requestCase(
+    'ShareAcknowledge: records that the member does not hold',
+    async (target) => {
+      using member = (await reader(target, 'share-not-held'))[0]
+      await member.records()
+      const batches = { held: [0, 0, ACCEPT], finished: [0, 0, ACCEPT], unwritten: [50, 60, ACCEPT] } as const
+      return await outcomes(batches, (batch) => member.acknowledge([batch]))
+    },
+    'a session knows only the records that it holds',
+  ),
+  requestCase('ShareAcknowledge: invalid fields', async (target) => {
+    using member = (await reader(target, 'share-acks'))[0]
+    await member.records()
+    const acks = [[0, 0, ACCEPT]] as const
+    const requests = {
+      'null group id': { groupId: null },
+      'empty member id': { memberId: '' },
+      'unknown session': { memberId: 'other' },
+      'epoch 0': { shareSessionEpoch: 0 },
+      'wrong epoch': { shareSessionEpoch: 1000 },
+      'renewal flag': { isRenewAck: true },
+      close: { shareSessionEpoch: -1, topics: [] },
+      'after the close': { shareSessionEpoch: 1 },
+    }
+    return await outcomes(requests, (fields) => member.acknowledge(acks, fields))
+  }),
+]
+
+const operating: readonly RequestCase[] = [
+  requestCase('AlterShareGroupOffsets: creates the group', async (target) => {
+    const name = 'share-started'
+    const topicId = await filledTopic(target, name)
+    const altered = await alter(target, name, { [name]: { 0: 4 } })
+    const { groups } = await target.connection.ask(ListGroups, 5, { typesFilter: ['share'] })
+    const before = [await described(target, name), await offsets(target, name, null)]
+    using member = await ShareMember.open(target, name, topicId)
+    await member.join(name)
+    const withMember = [await alter(target, name, { [name]: { 0: 0 } }), await remove(target, name, [name])]
+    const listed = groups.find(({ groupId }) => groupId === name)?.groupState
+    return { altered, listed, before, withMember, records: await member.records() }
+  }),
+  requestCase('AlterShareGroupOffsets: other partitions start at their first record', async (target) => {
+    const name = 'share-partly'
+    using member = await ShareMember.open(target, name, await filledTopic(target, name, 2))
+    await alter(target, name, { [name]: { 1: 0 } })
+    await member.join(name)
+    const fetched = []
+    for (let count = 0; count < 5; count++) fetched.push(...(await member.fetch()).acquired)
+    return fetched
+  }),
+  requestCase('AlterShareGroupOffsets: invalid fields', async (target) => {
+    const name = 'share-altered'
+    await filledTopic(target, name)
+    const requests: Record<string, readonly [string, Starts]> = {
+      'empty group id': ['', { [name]: { 0: 1 } }],
+      'no topics': [name, {}],
+      'no partitions': [name, { [name]: {} }],
+      'unknown topic': [name, { 'share-absent': { 0: 1 }, [name]: { 0: 2 } }],
+      'unknown partition': [name, { [name]: { 0: 3, 7: 1 } }],
+      'offset -1': [name, { [name]: { 0: -1 } }],
+    }
+    return await outcomes(requests, async ([groupId, starts]) => {
+      return [await alter(target, groupId, starts), await offsets(target, name, { [name]: [0] })]
+    })
+  }),
+  requestCase(
+    'AlterShareGroupOffsets: offsets outside the log',
+    async (target) => {
+      const name = 'share-outside'
+      await filledTopic(target, name)
+      return await outcomes({ beyond: 100, negative: -5 }, async (offset) => {
+        return [await alter(target, name, { [name]: { 0: offset } }), await offsets(target, name, { [name]: [0] })]
+      })
+    },
+    'a start offset beyond the end would skip future records',
+  ),
+  requestCase('DescribeShareGroupOffsets: unknown groups and topics', async (target) => {
+    const name = 'share-positions'
+    await filledTopic(target, name)
+    await filledTopic(target, 'share-untouched')
+    await alter(target, name, { [name]: { 0: 1 } })
+    const requests: Record<string, readonly [string, Record<string, number[]> | null]> = {
+      'empty group id': ['', null],
+      'unknown group': ['share-absent', null],
+      'topic of an unknown group': ['share-absent', { [name]: [0] }],
+      'unknown topic': [name, { 'share-absent': [0] }],
+      'unread topic': [name, { 'share-untouched': [0] }],
+    }
+    return await outcomes(requests, ([groupId, topics]) => offsets(target, groupId, topics))
+  }),
+  requestCase('DeleteShareGroupOffsets: unknown groups and topics', async (target) => {
+    const name = 'share-removed'
+    await filledTopic(target, name)
+    await filledTopic(target, 'share-other')
+    await alter(target, name, { [name]: { 0: 1 } })
+    const requests: Record<string, readonly [string, readonly string[]]> = {
+      'empty group id': ['', [name]],
+      'unknown group': ['share-absent', [name]],
+      'no topics': [name, []],
+      'unknown topic': [name, ['share-absent']],
+      'unread topic': [name, ['share-other']],
+      valid: [name, [name]],
+    }
+    const removed = await outcomes(requests, ([groupId, topics]) => remove(target, groupId, topics))
+    return [removed, await offsets(target, name, null)]
+  }),
+]
+
+export const shareCases: readonly RequestCase[] = [...membership, ...fetching, ...operating]

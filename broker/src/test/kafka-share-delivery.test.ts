@@ -1,0 +1,173 @@
+/** What a ShareFetch response holds, and what becomes of records that do not fit. Topics allow one attempt, so a wrongly counted one is fatal. */
+import assert from 'node:assert/strict'
+import { after, before, type TestContext, test } from 'node:test'
+import {
+  AlterShareGroupOffsets,
+  CreateTopics,
+  DeleteRecords,
+  DeleteShareGroupOffsets,
+  type Draft,
+  Fetch,
+  FindCoordinator,
+  KAFKA_ERRORS,
+  Metadata,
+  Produce,
+  ShareFetch,
+  type ShareFetchRequest,
+  ShareGroupHeartbeat,
+} from '@stratalog/kafka'
+import { NEVER_MS } from '@stratalog/test-support'
+import { dataBatch } from '../testing/batches.ts'
+import { requestHttp } from '../testing/http-request.ts'
+import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
+import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
+import { waitFor } from '../testing/wire-client.ts'
+
+const MIB = 1024 * 1024
+const BATCH = dataBatch({ baseOffset: 0, valueBytes: 1000 })
+const OPTIONS = { timeout: 120_000 }
+
+let broker: TestBroker
+before(async () => {
+  broker = await startTestBroker({ settings: { 'limits.fetch.outstanding.bytes': 4 * MIB } })
+})
+after(() => broker?.close())
+
+async function connect(t: TestContext): Promise<KafkaWireClient> {
+  const client = await KafkaWireClient.connect(broker.bootstrap)
+  t.after(() => client[Symbol.dispose]())
+  return client
+}
+
+async function write(client: KafkaWireClient, name: string, index: number, batch = BATCH): Promise<void> {
+  const topicData = [{ name, partitionData: [{ index, records: [batch] }] }]
+  const { responses } = await client.call(Produce, 12, { acks: -1, timeoutMs: 10_000, topicData })
+  assert.equal(responses[0]!.partitionResponses[0]!.errorCode, 0)
+}
+
+/** @param counts records by partition, each in its own batch. */
+async function createTopic(client: KafkaWireClient, name: string, counts: readonly number[]): Promise<void> {
+  const configs = Object.entries({ 'queue.attempts': '1', 'retention.ms': '-1', 'max.message.bytes': `${32 * MIB}` })
+  const topic = { name, numPartitions: counts.length, replicationFactor: 1 }
+  const topics = [{ ...topic, configs: configs.map(([key, value]) => ({ name: key, value })) }]
+  assert.equal((await client.call(CreateTopics, 7, { topics, timeoutMs: 60_000 })).topics[0]!.errorCode, 0)
+  for (const [index, count] of counts.entries()) for (let i = 0; i < count; i++) await write(client, name, index)
+}
+
+/** Of the group with the topic's name. @param offsets by partition. @returns the error codes of the partitions. */
+async function startAt(client: KafkaWireClient, name: string, offsets: readonly number[]): Promise<number[]> {
+  const partitions = offsets.map((startOffset, partitionIndex) => ({ partitionIndex, startOffset }))
+  let codes: number[] | undefined
+  await waitFor(async () => {
+    await client.call(FindCoordinator, 6, { coordinatorKeys: [name] })
+    const topics = [{ topicName: name, partitions }]
+    const { responses } = await client.call(AlterShareGroupOffsets, 0, { groupId: name, topics })
+    codes = responses[0]?.partitions.map(({ errorCode }) => errorCode)
+    return codes !== undefined
+  }, 'the coordinator')
+  return codes!
+}
+
+async function queueOf(name: string): Promise<{ readonly takenCount: number; readonly waitingWorkerCount: number }> {
+  return JSON.parse((await requestHttp(broker.bootstrap, `/v1/queues/${name}`)).text)
+}
+
+/** A member of the group with the topic's name. Its fetches return `PARTITION@OFFSET#DELIVERY_COUNT` for each record. */
+async function openMember(t: TestContext, name: string) {
+  const client = await connect(t)
+  const { topicId, partitions } = (await client.call(Metadata, 12, { topics: [{ name }] })).topics[0]!
+  const topics = [{ topicId, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex })) }]
+  const fields = { groupId: name, memberId: 'm', topics, maxWaitMs: NEVER_MS, maxBytes: MIB, maxRecords: 100 }
+  let shareSessionEpoch = 0
+  const fetch = async (limits: Draft<ShareFetchRequest> = {}): Promise<string[]> => {
+    const response = await client.call(ShareFetch, 2, { ...fields, shareSessionEpoch: shareSessionEpoch++, ...limits })
+    assert.equal(response.errorCode, 0)
+    return (response.responses[0]?.partitions ?? []).flatMap(({ partitionIndex, errorCode, acquiredRecords }) => {
+      assert.equal(errorCode, 0)
+      return acquiredRecords.flatMap(({ firstOffset, lastOffset, deliveryCount }) => {
+        const length = lastOffset - firstOffset + 1
+        return Array.from({ length }, (_, index) => `${partitionIndex}@${firstOffset + index}#${deliveryCount}`)
+      })
+    })
+  }
+  return { client, fetch }
+}
+
+async function begin(t: TestContext, name: string, counts: readonly number[]) {
+  const client = await connect(t)
+  await createTopic(client, name, counts)
+  await startAt(client, name, Array(counts.length).fill(0))
+  return await openMember(t, name)
+}
+
+test('only the first batch may exceed max_bytes, over all partitions', OPTIONS, async (t) => {
+  const member = await begin(t, 'limited', [4, 4, 4])
+  const received: string[] = []
+  for (let turn = 0; received.length < 12; turn++) {
+    const [maxBytes, countMax] = turn % 2 === 0 ? [1, 1] : [3 * BATCH.length - 1, 2]
+    const records = await member.fetch({ maxBytes })
+    assert.ok(records.length >= 1 && records.length <= countMax, `${records} in ${maxBytes} bytes`)
+    received.push(...records)
+  }
+  for (const partition of [0, 1, 2]) {
+    const expected = [0, 1, 2, 3].map((offset) => `${partition}@${offset}#1`)
+    assert.deepEqual(
+      received.filter((record) => record.startsWith(`${partition}@`)),
+      expected,
+    )
+  }
+})
+
+test('records that do not fit into a response are available to other members', OPTIONS, async (t) => {
+  const slow = await begin(t, 'unsent', [3])
+  assert.deepEqual(await slow.fetch({ maxBytes: 1 }), ['0@0#1'])
+  assert.deepEqual(await (await openMember(t, 'unsent')).fetch(), ['0@1#1', '0@2#1'])
+})
+
+test('a fetch whose connection closes while it waits uses no attempt', OPTIONS, async (t) => {
+  const gone = await begin(t, 'closed', [0])
+  const other = await openMember(t, 'closed')
+  gone.fetch().catch(() => undefined)
+  await waitFor(async () => (await queueOf('closed')).waitingWorkerCount === 1, 'the wait')
+  gone.client[Symbol.dispose]()
+  await write(other.client, 'closed', 0)
+  assert.deepEqual(await other.fetch(), ['0@0#1'])
+})
+
+test('no record is locked while its response waits for memory', OPTIONS, async (t) => {
+  const member = await begin(t, 'starved', [3])
+  assert.deepEqual(await member.fetch({ maxRecords: 1 }), ['0@0#1'])
+  const stalled = await connect(t)
+  await createTopic(stalled, 'large', [0])
+  await write(stalled, 'large', 0, dataBatch({ baseOffset: 0, valueBytes: 24 * MIB }))
+  stalled.socket.pause()
+  const topics = [{ topic: 'large', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: MIB }] }]
+  stalled.call(Fetch, 12, { maxBytes: MIB, topics }).catch(() => undefined)
+  await waitFor(() => broker.broker.fetchMemory.usedBytes > 4 * MIB, 'the exhaustion of the memory')
+  const fetching = member.fetch()
+  await waitFor(() => broker.broker.fetchMemory.waitingCount > 0, 'the wait for memory')
+  await waitFor(async () => (await queueOf('starved')).takenCount === 1, 'the return of the unsent records')
+  stalled[Symbol.dispose]()
+  assert.deepEqual(await fetching, ['0@1#1', '0@2#1'])
+})
+
+test('records that were deleted after the coordinator read them are skipped', OPTIONS, async (t) => {
+  const member = await begin(t, 'deleted', [4])
+  assert.deepEqual(await member.fetch({ maxRecords: 1 }), ['0@0#1'])
+  const topics = [{ name: 'deleted', partitions: [{ partitionIndex: 0, offset: 3 }] }]
+  await member.client.call(DeleteRecords, 2, { topics, timeoutMs: 10_000 })
+  assert.deepEqual(await member.fetch(), ['0@3#1'])
+})
+
+test('a start offset creates the group, and survives a restart', OPTIONS, async (t) => {
+  const client = await connect(t)
+  await createTopic(client, 'started', [3])
+  const deleted = await client.call(DeleteShareGroupOffsets, 0, { groupId: 'started', topics: [] })
+  assert.notEqual(deleted.errorCode, 0)
+  assert.deepEqual(await startAt(client, 'started', [2, 0]), [0, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION])
+  await broker.restart()
+  const again = await connect(t)
+  const join = { groupId: 'started', memberId: 'm', subscribedTopicNames: ['started'] }
+  await waitFor(async () => (await again.call(ShareGroupHeartbeat, 1, join)).errorCode === 0, 'the join')
+  assert.deepEqual(await (await openMember(t, 'started')).fetch(), ['0@2#1'])
+})
