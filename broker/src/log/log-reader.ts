@@ -37,6 +37,8 @@ import { type Query, type ReadOptions, SegmentRead } from './segment-read.ts'
 
 const REPLAY_READ_BYTES = 1024 * 1024
 const TIMESTAMP_READ_BYTES = 256 * 1024
+/** The first step of the backward search for the greatest timestamp. */
+const FIRST_STEP_MS = 1
 
 export class ReadResult {
   /** One or more whole batches each; must not be changed. The first may begin before the requested offset. */
@@ -128,18 +130,36 @@ export class LogReader {
   }
 
   /**
-   * See PartitionLog.greatestTimestamp. If records of a segment were deleted or compacted, its known timestamp is an
-   * upper bound, and it is read if that may be the greatest.
+   * See PartitionLog.greatestTimestamp. A segment's own timestamp is only an upper bound: it may be that of a control batch, or of a record
+   * that is deleted or lies beyond `endOffset`.
    */
-  async greatestTimestamp(): Promise<number> {
-    const { segments, readableFrom } = this.#core
-    const isWhole = (segment: Segment): boolean => segment.baseOffset >= readableFrom && segment.cleaned === null
-    let greatest = NO_TIMESTAMP
-    for (const segment of segments) if (isWhole(segment)) greatest = Math.max(greatest, segment.maxTimestamp)
-    for (const segment of segments) {
-      if (isWhole(segment) || segment.maxTimestamp <= greatest) continue
-      const from = toOffset(Math.max(segment.baseOffset, readableFrom))
-      greatest = Math.max(greatest, await this.#greatestBetween(from, segment.endOffset))
+  async greatestTimestamp(endOffset: Offset): Promise<number> {
+    const { segments, activeSegment, readableFrom } = this.#core
+    // The other replicas may commit batches before this one has written them.
+    const unwrittenFrom = toOffset(Math.max(activeSegment.endOffset, readableFrom))
+    let greatest = await this.#greatestBetween(unwrittenFrom, endOffset, Number.POSITIVE_INFINITY)
+    for (const segment of segments.toSorted((a, b) => b.maxTimestamp - a.maxTimestamp)) {
+      if (segment.maxTimestamp <= greatest) break
+      greatest = await this.#greatestInSegment(segment, endOffset, greatest)
+    }
+    return greatest
+  }
+
+  /** Searches backwards in growing steps, until the time index shows that no earlier record can exceed the result, or `known`. */
+  async #greatestInSegment(segment: Segment, endOffset: Offset, known: number): Promise<number> {
+    let greatest = known
+    let end = toOffset(Math.min(segment.endOffset, endOffset))
+    // No record below `end` has a greater timestamp.
+    let bound = segment.maxTimestamp
+    for (let stepMs = FIRST_STEP_MS; greatest < bound; stepMs *= 4) {
+      const threshold = Math.max(greatest, bound - stepMs)
+      const indexed = await this.#timestampStart(segment, threshold, end)
+      const start = Math.max(segment.baseOffset, this.#core.readableFrom)
+      const from = toOffset(Math.max(indexed, start))
+      greatest = Math.max(greatest, await this.#greatestBetween(from, end, bound))
+      if (from === start) break
+      end = toOffset(from + 1)
+      bound = threshold
     }
     return greatest
   }
@@ -274,13 +294,15 @@ export class LogReader {
     return null
   }
 
-  async #greatestBetween(from: Offset, endOffset: Offset): Promise<number> {
+  /** @param bound no record has a greater timestamp, so the search ends at one that has it. */
+  async #greatestBetween(from: Offset, endOffset: Offset, bound: number): Promise<number> {
     let greatest = NO_TIMESTAMP
     for await (const { bytes } of this.#reads(from, endOffset, TIMESTAMP_READ_BYTES)) {
       for (const { position, header } of iterateBatches(bytes)) {
-        if (header.control) continue
+        if (header.control || header.maxTimestamp <= greatest) continue
         const inBatch = await withDecompressionLimit(header, () => greatestIn(bytes, position, header, from))
         greatest = Math.max(greatest, inBatch)
+        if (greatest >= bound) return greatest
       }
     }
     return greatest

@@ -239,9 +239,9 @@ export class PartitionLog {
     return this.#reader.offsetForTimestamp(timestampMs, endOffset)
   }
 
-  /** Greatest timestamp of the readable data records, committed or not; -1 if none. Errors: as {@link read}. */
-  greatestTimestamp(): Promise<number> {
-    return this.#reader.greatestTimestamp()
+  /** Greatest timestamp of the readable data records below `endOffset`; -1 if none. Errors: as {@link read}. */
+  greatestTimestamp(endOffset: Offset): Promise<number> {
+    return this.#reader.greatestTimestamp(endOffset)
   }
 
   /** Base offset of the batch with `offset`; at the log end the offset itself. Errors: as {@link read}. */
@@ -405,9 +405,12 @@ export class PartitionLog {
     this.#compaction?.round.abort()
   }
 
-  /** Begins a new segment unless the active one is empty. */
+  /** Begins a new segment unless the active one is empty. Errors: LOG_DISK_FULL, LOG_IO_FAILED, LOG_CLOSED. */
   roll(): Promise<void> {
-    return this.#core.steps.run(() => this.#writer.roll())
+    return this.#core.steps.run(() => {
+      this.#core.assertReadable()
+      return this.#writer.roll()
+    })
   }
 
   /** Flushes, then moves the checkpoint to the log end. */

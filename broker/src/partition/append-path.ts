@@ -9,24 +9,26 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
-import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
+import type { PartitionConfig } from '../config/partition-config.ts'
 import { canAcceptRecords } from '../replication/room.ts'
 import { InOrder } from '../runtime/in-order.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
-import { type BatchRules, type CheckedBatch, checkClientBatch } from './batch-check.ts'
+import { type BatchCheck, type CheckedBatch, checkClientBatch } from './batch-check.ts'
+import { type BatchRules, batchRulesOf, rulesFor } from './batch-rules.ts'
 import { ELECTION_WAIT_MS, ElectionWait } from './election-wait.ts'
 import { NO_TIMEOUT, OffsetWaiters, type ProduceCallback } from './offset-waiters.ts'
 import { refusalError } from './partition-errors.ts'
-import type { PartitionContext, ReplicaParts } from './partition-types.ts'
+import type { ReplicaParts } from './partition-types.ts'
 import type { Durability, ProduceOptions, ProduceSuccess } from './produce-outcome.ts'
 import type { ProducerBatch } from './producer-state.ts'
+import { RecompressedBatch } from './recompression.ts'
 
 const NO_ROOM = 'the disks of this partition are nearly full: it takes no records until there is room'
 
 interface WaitingBatch {
   readonly batch: Buffer
-  readonly checked: CheckedBatch | Promise<CheckedBatch>
+  readonly checked: BatchCheck
   readonly options: ProduceOptions
   readonly done: ProduceCallback
 }
@@ -45,6 +47,8 @@ export class AppendPath implements Tickable {
    */
   readonly #checked = { trusted: new InOrder(), foreign: new InOrder() }
   readonly #election: ElectionWait<WaitingBatch>
+  /** End of the last batch with `acks=leader`. */
+  #leaderAcksEnd = 0
 
   /** @param changes of the replica. */
   constructor(parts: ReplicaParts, changes: Listeners, config: PartitionConfig) {
@@ -53,7 +57,7 @@ export class AppendPath implements Tickable {
       this.#pass(batch, checked, options, done)
     })
     this.#config = config
-    this.#rules = rulesOf(config, parts.context)
+    this.#rules = batchRulesOf(config, parts.context.features, parts.context.ticks.clock)
     const { ticks, traffic } = parts.context
     this.#commitWaiters = new OffsetWaiters(ticks.clock, traffic.acknowledgements)
     this.#writeWaiters = new OffsetWaiters(ticks.clock, traffic.acknowledgements)
@@ -63,9 +67,14 @@ export class AppendPath implements Tickable {
     return this.#commitWaiters.count + this.#writeWaiters.count
   }
 
+  /** No offset at or above it was acknowledged with `acks=leader`. It may not be committed yet. */
+  get leaderAcknowledgedEnd(): number {
+    return Math.min(this.#leaderAcksEnd, this.#parts.log.writtenEndOffset)
+  }
+
   updateConfig(config: PartitionConfig): void {
     this.#config = config
-    this.#rules = rulesOf(config, this.#parts.context)
+    this.#rules = batchRulesOf(config, this.#rules.features, this.#rules.clock)
   }
 
   /**
@@ -78,11 +87,10 @@ export class AppendPath implements Tickable {
    * REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.
    */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
-    const { isEncoderTrusted = false, awaitsElection = false, extraBytes = 0, timeoutMs } = options
+    const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
     const waits = this.#election.holds(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
     const unavailable = waits ? null : this.#parts.errors.current()
-    const rules =
-      extraBytes === 0 ? this.#rules : { ...this.#rules, maxBatchBytes: this.#rules.maxBatchBytes + extraBytes }
+    const rules = rulesFor(this.#rules, options)
     const checked = unavailable ?? checkClientBatch(batch, rules, this.#parts, isEncoderTrusted)
     if (waits) this.#election.add({ batch, checked, options, done })
     else this.#pass(batch, checked, options, done)
@@ -106,11 +114,22 @@ export class AppendPath implements Tickable {
     })
   }
 
-  #pass(batch: Buffer, checked: WaitingBatch['checked'], options: ProduceOptions, done: ProduceCallback): void {
-    this.#checked[options.isEncoderTrusted === true ? 'trusted' : 'foreign'].pass(checked, (header) => {
-      const refusal = this.#append(batch, header, options, done)
-      if (refusal !== null) this.#refuse(refusal, options, done)
+  #pass(batch: Buffer, checked: BatchCheck, options: ProduceOptions, done: ProduceCallback): void {
+    const order = this.#checked[options.isEncoderTrusted === true ? 'trusted' : 'foreign']
+    order.pass<CheckedBatch | RecompressedBatch>(checked, (result) => {
+      if (!(result instanceof RecompressedBatch)) this.#appendOrRefuse(batch, result, options, done)
+      else {
+        this.#appendOrRefuse(result.batch, result.header, options, (outcome) => {
+          result.release()
+          done(outcome)
+        })
+      }
     })
+  }
+
+  #appendOrRefuse(batch: Buffer, checked: CheckedBatch, options: ProduceOptions, done: ProduceCallback): void {
+    const refusal = this.#append(batch, checked, options, done)
+    if (refusal !== null) this.#refuse(refusal, options, done)
   }
 
   #refuse(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
@@ -263,6 +282,7 @@ export class AppendPath implements Tickable {
       done(outcome)
       return
     }
+    if (options.acks === 'leader' && endOffset > this.#leaderAcksEnd) this.#leaderAcksEnd = endOffset
     const waiters = options.acks === 'all' ? this.#commitWaiters : this.#writeWaiters
     waiters.add(endOffset, context.ticks.clock.monotonicMs(), options.timeoutMs, outcome, done)
     if (waiters.count === 1) context.ticks.add(this)
@@ -298,8 +318,4 @@ export function producerOf(header: BatchHeader): ProducerBatch | null {
   const { producerId, producerEpoch, baseSequence, lastOffsetDelta, transactional } = header
   if (producerId === null || producerEpoch === null || baseSequence === null) return null
   return { producerId, producerEpoch, baseSequence, recordCount: lastOffsetDelta + 1, isTransactional: transactional }
-}
-
-function rulesOf(config: PartitionConfig, { features }: PartitionContext): BatchRules {
-  return { maxBatchBytes: config.maxMessageBytes, needsKeys: isCompacted(config), features }
 }

@@ -2,8 +2,8 @@
  * Checks a producer's batch once, for every protocol; later code trusts it.
  *
  * ```
- *  header, size, CRC ──> records, if their encoder is not known or they need keys ──> header | error
- *     all batches             uncompressed: at once; compressed: decompressed in the thread pool
+ *  header, size, CRC ──> records, if the encoder is unknown or a setting needs them ──> recompression, if the ──> header | new batch | error
+ *     all batches             uncompressed: immediately; compressed: in the thread pool     topic has another codec
  * ```
  * A CRC proves that the bytes arrived as they were encoded, not that they are records. This project's own encoder is
  * tested and names itself (`RecordEncoder` in produce.proto), so its batches cost nothing per record here. Those of all
@@ -15,134 +15,142 @@ import {
   CorruptMessageError,
   decodeBatchSync,
   decodeClientBatch,
+  RECORD_BATCH_OVERHEAD_BYTES,
   RecordCheck,
-  type RecordFault,
+  type RecordCheckOptions,
   skimRecords,
   stampMaxTimestamp,
   TRANSACTION_EPOCH_MAX,
-  validateBatch,
+  validateClientHeader,
 } from '@stratalog/proto/records'
-import { type FeatureGate, featureRefusal } from '../config/feature-levels.ts'
+import { featureRefusal } from '../config/feature-levels.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
+import type { BatchRules } from './batch-rules.ts'
+import { INVALID_RECORDS_MAX, InvalidRecordsError } from './invalid-records-error.ts'
 import type { PartitionName } from './partition-errors.ts'
-
-export interface BatchRules {
-  readonly maxBatchBytes: number
-  /** True for compacted topics. */
-  readonly needsKeys: boolean
-  readonly features: FeatureGate
-}
+import { type RecompressedBatch, recompress } from './recompression.ts'
 
 export type CheckedBatch = BatchHeader | StratalogError
+export type BatchCheck = CheckedBatch | Promise<CheckedBatch | RecompressedBatch>
+
+/** A batch whose header is valid. */
+interface Candidate {
+  readonly batch: Buffer
+  readonly header: BatchHeader
+  readonly limits: Required<RecordCheckOptions>
+  readonly target: PartitionName
+}
 
 /** Records checked before other events are handled, about 4 ms. */
 const RECORDS_AT_ONCE_MAX = 50_000
+const NO_LIMIT = Number.POSITIVE_INFINITY
 
 /** One batch at a time in the whole process: its records may take 256 MiB, the most that a consumer accepts. */
 const decompression = new Semaphore(1)
 
 /**
- * The header of a batch that a client may append, or why it may not. Returns a promise only if the records are
- * compressed or many.
+ * The header of a batch that a client may append, the batch that replaces it, or why it may not be appended. Returns a promise only if the
+ * records are compressed or many, or are recompressed.
  *
- * @param batch not to be changed until the answer. Its header gets the greatest timestamp of the records if it lacks
- * it.
+ * @param batch not to be changed until the answer. Its header gets the greatest timestamp of the records if it lacks it.
  * @param isEncoderTrusted the records were encoded by this project's own code.
- * Errors: MESSAGE_TOO_LARGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; INVALID_REQUEST for transactions below the feature level;
- * INVALID_PRODUCER_EPOCH for one that no marker could end; INVALID_RECORD for control batches, and
- * for the first record that cannot be read or lacks the key that it needs (metadata `recordIndex`, `reason`).
+ * Errors: those of `validateClientHeader` and `recompress`; {@link InvalidRecordsError}; INVALID_REQUEST for transactions below the feature
+ * level; INVALID_PRODUCER_EPOCH for one that no marker could end.
  */
 export function checkClientBatch(
   batch: Buffer,
-  { maxBatchBytes, needsKeys, features }: BatchRules,
+  rules: BatchRules,
   target: PartitionName,
   isEncoderTrusted: boolean,
-): CheckedBatch | Promise<CheckedBatch> {
+): BatchCheck {
+  const { maxBatchBytes, features, compression } = rules
   let header: BatchHeader
   try {
-    header = validateBatch(batch, { maxBatchBytes })
+    header = validateClientHeader(batch, maxBatchBytes)
   } catch (error) {
-    return refusal(error, batch, maxBatchBytes, target)
+    return refusal(error, target)
   }
   if (header.transactional && !features.allows('transactions')) return featureRefusal('transactions', target)
   if (header.transactional && header.producerEpoch! > TRANSACTION_EPOCH_MAX) {
     const text = `the batch has producer epoch ${header.producerEpoch}; in transactions the highest is ${TRANSACTION_EPOCH_MAX}`
     return new StratalogError('INVALID_PRODUCER_EPOCH', text, target)
   }
-  if (isEncoderTrusted && !needsKeys) return header
-  return checkRecords(batch, header, needsKeys, target)
+  const keepsCodec = compression === null || compression.codec === header.codec
+  if (keepsCodec && isEncoderTrusted && isHeaderSufficient(header, rules)) return header
+  const candidate: Candidate = { batch, header, limits: limitsOf(header, rules), target }
+  if (keepsCodec) return checkRecords(candidate)
+  const readRecords = (): Promise<Buffer | StratalogError> => readChecked(candidate)
+  return recompress({ batch, header, rule: compression, maxBatchBytes, target, readRecords })
 }
 
-function checkRecords(
-  batch: Buffer,
-  header: BatchHeader,
-  needsKeys: boolean,
-  target: PartitionName,
-): CheckedBatch | Promise<CheckedBatch> {
-  const outcomeOf = (check: RecordCheck): CheckedBatch => {
-    if (check.fault !== null) return recordError(check.fault, header.recordCount, target)
-    // Some encoders leave it out, but search by time and retention use it. Kafka corrects it too.
-    if (header.maxTimestamp !== check.maxTimestamp) stampMaxTimestamp(batch, 0, check.maxTimestamp)
-    return header
+/** Whether a header that can be trusted shows that all records are valid. */
+function isHeaderSufficient({ codec, maxTimestamp }: BatchHeader, rules: BatchRules): boolean {
+  if (rules.needsKeys || rules.timestampBeforeMaxMs !== NO_LIMIT) return false
+  if (codec !== 'none' && rules.decompressedRecordBytesMax !== NO_LIMIT) return false
+  return rules.timestampAfterMaxMs === NO_LIMIT || maxTimestamp <= rules.clock.nowMs() + rules.timestampAfterMaxMs
+}
+
+function limitsOf({ codec }: BatchHeader, rules: BatchRules): Candidate['limits'] {
+  const nowMs = rules.clock.nowMs()
+  return {
+    needsKeys: rules.needsKeys,
+    earliestMs: nowMs - rules.timestampBeforeMaxMs,
+    latestMs: nowMs + rules.timestampAfterMaxMs,
+    recordBytesMax: codec === 'none' ? NO_LIMIT : rules.decompressedRecordBytesMax,
+    faultCountMax: INVALID_RECORDS_MAX,
   }
-  if (header.codec !== 'none') return decompression.run(() => checkCompressed(batch, needsKeys, target, outcomeOf))
-  const isQuick = header.recordCount <= RECORDS_AT_ONCE_MAX
-  if (isQuick && skimRecords(batch, header, needsKeys) === header.maxTimestamp) return header
-  const check = new RecordCheck(decodeBatchSync(batch), { needsKeys })
-  return check.run(RECORDS_AT_ONCE_MAX) ? outcomeOf(check) : finish(check).then(outcomeOf)
 }
 
-async function checkCompressed(
-  batch: Buffer,
-  needsKeys: boolean,
-  target: PartitionName,
-  outcomeOf: (check: RecordCheck) => CheckedBatch,
-): Promise<CheckedBatch> {
+function checkRecords(candidate: Candidate): CheckedBatch | Promise<CheckedBatch> {
+  const { batch, header, limits } = candidate
+  if (header.codec !== 'none') {
+    return decompression.run(async () => {
+      const records = await readChecked(candidate)
+      return isStratalogError(records) ? records : header
+    })
+  }
+  if (passesSkim(candidate)) return header
+  const check = new RecordCheck(decodeBatchSync(batch), limits)
+  if (check.run(RECORDS_AT_ONCE_MAX)) return conclude(candidate, check) ?? header
+  return finish(check).then(() => conclude(candidate, check) ?? header)
+}
+
+function passesSkim({ batch, header, limits }: Candidate): boolean {
+  const { recordCount, maxTimestamp } = header
+  if (recordCount > RECORDS_AT_ONCE_MAX || limits.earliestMs > 0 || maxTimestamp > limits.latestMs) return false
+  return skimRecords(batch, header, limits.needsKeys) === maxTimestamp
+}
+
+/** The uncompressed records, if all are valid. */
+async function readChecked(candidate: Candidate): Promise<Buffer | StratalogError> {
+  const { batch, header, limits, target } = candidate
+  const isCompressed = header.codec !== 'none'
   try {
-    return outcomeOf(await finish(new RecordCheck(await decodeClientBatch(batch), { needsKeys })))
+    const reader = isCompressed ? await decodeClientBatch(batch) : decodeBatchSync(batch)
+    const check = new RecordCheck(reader, limits)
+    await finish(check)
+    return conclude(candidate, check) ?? (isCompressed ? reader.section : batch.subarray(RECORD_BATCH_OVERHEAD_BYTES))
   } catch (error) {
-    if (!(error instanceof CorruptMessageError)) throw error
+    if (!(error instanceof CorruptMessageError)) return refusal(error, target)
     const text = `the records of the batch cannot be read: ${error.reason}`
     return new StratalogError('INVALID_RECORD', text, { ...target, metadata: { reason: error.reason }, cause: error })
   }
 }
 
 /** Checks the remaining records, and lets other events be handled in between. */
-async function finish(check: RecordCheck): Promise<RecordCheck> {
+async function finish(check: RecordCheck): Promise<void> {
   while (!check.run(RECORDS_AT_ONCE_MAX)) await new Promise((resolve) => setImmediate(resolve))
-  return check
 }
 
-function recordError(
-  { kind, recordIndex, reason }: RecordFault,
-  recordCount: number,
-  target: PartitionName,
-): StratalogError {
-  const which = recordIndex < recordCount ? `record ${recordIndex} of the batch` : 'the end of the batch'
-  const text =
-    kind === 'keyless'
-      ? `${which} has no key, which ${target.topic} needs: of each key it keeps the last record (cleanup.policy)`
-      : `${which} cannot be read: ${reason}`
-  return new StratalogError('INVALID_RECORD', text, {
-    ...target,
-    metadata: { recordIndex: String(recordIndex), reason },
-  })
+/** The error for the faults of a finished check. Without faults it completes the header and returns null. */
+function conclude({ batch, header, limits, target }: Candidate, check: RecordCheck): StratalogError | null {
+  if (check.fault !== null) return new InvalidRecordsError(check.faults, header.recordCount, limits, target)
+  // Some encoders leave it out, but search by time and retention use it. Kafka corrects it too.
+  if (header.maxTimestamp !== check.maxTimestamp) stampMaxTimestamp(batch, 0, check.maxTimestamp)
+  return null
 }
 
-function refusal(error: unknown, batch: Buffer, maxBatchBytes: number, target: PartitionName): StratalogError {
+function refusal(error: unknown, target: PartitionName): StratalogError {
   if (!isStratalogError(error)) throw error
-  if (isStratalogError(error, 'CORRUPT_MESSAGE') && isSoundControlBatch(batch, maxBatchBytes)) {
-    return new StratalogError('INVALID_RECORD', 'control batches are written by brokers only', target)
-  }
   return new StratalogError(error.code, error.message, { ...target, metadata: error.metadata, cause: error })
-}
-
-/** Whether the batch is well-formed, and refused only because it is a control batch. */
-function isSoundControlBatch(batch: Buffer, maxBatchBytes: number): boolean {
-  try {
-    return validateBatch(batch, { maxBatchBytes, source: 'log' }).control
-  } catch (error) {
-    if (isStratalogError(error)) return false
-    throw error
-  }
 }

@@ -3,9 +3,16 @@ import type { StratalogError } from '@stratalog/proto'
 import { readBatchHeader } from '@stratalog/proto/records'
 import type { LogRead, PendingAppend, ReplicatedLog } from '../replication/replicated-log.ts'
 import type { Partition } from './partition.ts'
+import type { ProduceOptions } from './produce-outcome.ts'
 
 /** Effectively never: callers have deadlines of their own and must learn what became of their batch. */
 const NEVER_MS = 1e15
+const APPEND_OPTIONS: ProduceOptions = {
+  acks: 'all',
+  timeoutMs: NEVER_MS,
+  isEncoderTrusted: true,
+  origin: 'coordinator',
+}
 
 /** Errors after which the partition may still recover. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(['NOT_LEADER_OR_FOLLOWER', 'LEADER_NOT_AVAILABLE', 'DISK_FULL'])
@@ -48,7 +55,7 @@ export class PartitionReplicatedLog implements ReplicatedLog {
 
   append(batch: Buffer): PendingAppend {
     const committed = new Promise<void>((resolve, reject) => {
-      this.#partition.produce(batch, { acks: 'all', timeoutMs: NEVER_MS, isEncoderTrusted: true }, (outcome) => {
+      this.#partition.produce(batch, APPEND_OPTIONS, (outcome) => {
         if (outcome.kind === 'ok') resolve()
         else reject(outcome.error)
       })

@@ -20,6 +20,7 @@ import type { RaftGroupState } from '../replication/raft-group-state.ts'
 import type { RaftGroupListener } from '../replication/raft-group-types.ts'
 import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { Listeners } from '../runtime/listeners.ts'
+import { awaitAcknowledged } from './acknowledged-writes.ts'
 import { AppendPath } from './append-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
 import { LogSettings } from './log-settings.ts'
@@ -122,7 +123,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     const [group, errors, traffic] = [this.#group, this.#errors, this.traffic]
     this.#parts = { topic, partition, log, group, producers: producers.state, errors, traffic, context }
     this.inspection = new ReplicaInspection(this.#parts)
-    this.#readPath = new ReadPath(this.#parts, this.#listeners)
+    this.#readPath = new ReadPath(this.#parts)
     this.records = new RecordPath(this.#parts, this.#listeners)
     this.transactions = new TransactionPath(this.#parts, this.#listeners)
     this.compaction = new PartitionCompaction(this.#parts, this.#readPath, config, this)
@@ -156,6 +157,11 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
     this.#appendPath ??= new AppendPath(this.#parts, this.#listeners, this.#config)
     this.#appendPath.produce(batch, options, done)
+  }
+
+  /** To be awaited before the end offset is reported, see acknowledged-writes.ts. */
+  awaitAcknowledged(): Promise<void> | null {
+    return awaitAcknowledged(this.#parts, this.#listeners, this.#appendPath?.leaderAcknowledgedEnd ?? 0)
   }
 
   /** See RestorePath.restore. */
@@ -287,7 +293,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   deleteRecords(beforeOffset: number | null, validateOnly = false): Promise<DeletionOutcome> {
-    return this.#deletion.delete(beforeOffset, validateOnly)
+    const run = (): Promise<DeletionOutcome> => this.#deletion.delete(beforeOffset, validateOnly)
+    return this.awaitAcknowledged()?.then(run) ?? run()
   }
 
   checkEpoch(lastEpoch: number, offset: number): StratalogError | null {

@@ -13,7 +13,12 @@ export interface ProduceOptions {
   readonly timeoutMs: number
   /** The records were encoded by this project's own code and need not be read; see batch-check.ts. Default false. */
   readonly isEncoderTrusted?: boolean
-  /** Bytes by which the batch may exceed `max.message.bytes`, because the broker has added to a record that it had accepted. Default 0. */
+  /**
+   * Who built the batch; default `client`. The others are exempt from the limits on timestamps and decompressed size. `queue`: jobs that
+   * the broker moves. `coordinator`: records of internal topics, which are never recompressed, because their writer reads the stamped offset.
+   */
+  readonly origin?: 'client' | 'queue' | 'coordinator'
+  /** For origin `queue`: bytes by which the batch may exceed `max.message.bytes`, because the broker has added to a record that it had accepted. Default 0. */
   readonly extraBytes?: number
   /**
    * Whether the batch may wait for a leader, see election-wait.ts. Not for one that holds only under the leadership in which it was

@@ -11,7 +11,6 @@ import type { TimestampHit } from '../log/log-reader.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ReadOptions } from '../log/segment-read.ts'
 import type { LogSplit } from '../log/split-points.ts'
-import type { Listeners } from '../runtime/listeners.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
 import type { Isolation, PartitionBounds, ReplicaParts } from './partition-types.ts'
 
@@ -26,11 +25,9 @@ export interface PartitionReadOptions extends ReadOptions {
 /** Errors of all reads: OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, and those of {@link ServingErrors}. */
 export class ReadPath {
   readonly #parts: ReplicaParts
-  readonly #changes: Listeners
 
-  constructor(parts: ReplicaParts, changes: Listeners) {
+  constructor(parts: ReplicaParts) {
     this.#parts = parts
-    this.#changes = changes
   }
 
   /** Exclusive end of the records that this replica knows to be committed and has on disk; never below the log start. */
@@ -101,13 +98,17 @@ export class ReadPath {
   }
 
   /** The first committed record with the greatest timestamp, or null. */
-  async maxTimestamp(): Promise<TimestampHit | null> {
-    for (;;) {
-      const hit = await this.offsetForTimestamp(await this.#search(() => this.#parts.log.greatestTimestamp()))
-      if (hit !== null || this.bounds().highWatermark === this.#parts.log.logEndOffset) return hit
-      // The record is not committed yet. A replica that stops serving notifies its listeners too.
-      await this.#changes.next()
-    }
+  maxTimestamp(): Promise<TimestampHit | null> {
+    const { log } = this.#parts
+    return this.#search(async () => {
+      for (;;) {
+        const { replacementCount, readableFrom } = log
+        const end = toOffset(this.bounds().highWatermark)
+        const hit = await log.offsetForTimestamp(await log.greatestTimestamp(end), end)
+        // Compaction or deletion may have removed the record between the two searches.
+        if (hit !== null || (log.replacementCount === replacementCount && log.readableFrom === readableFrom)) return hit
+      }
+    })
   }
 
   /** `[start, end)` in pieces of about `targetBytes`, see PartitionLog.splits. */

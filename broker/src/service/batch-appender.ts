@@ -18,6 +18,7 @@ import type { Quotas } from './quotas.ts'
 import type { RequestContext } from './request-context.ts'
 import { TopicRights } from './topic-rights.ts'
 
+export { INVALID_RECORDS_MAX, InvalidRecordsError } from '../partition/invalid-records-error.ts'
 export type { Acks, Durability, ProduceOptions, ProduceOutcome, ProduceSuccess } from '../partition/produce-outcome.ts'
 
 /** A partition as clients name it. */

@@ -8,7 +8,7 @@ import { invalidField } from './invalid-field.ts'
 
 export type SearchablePartition = Pick<
   Partition,
-  'bounds' | 'state' | 'offsetForTimestamp' | 'maxTimestamp' | 'splits' | 'topicId'
+  'awaitAcknowledged' | 'bounds' | 'state' | 'offsetForTimestamp' | 'maxTimestamp' | 'splits' | 'topicId'
 >
 
 /** A partition, and `anchor` or `timestampMs`: the first record of this time or later. */
@@ -95,6 +95,7 @@ export class OffsetQueries {
     const { topic, partition } = query
     try {
       const found = this.#serving(topic, partition)
+      await found.awaitAcknowledged()
       const bounds = found.bounds()
       return { topic, partition, ...bounds, ...(await search(found, bounds, query)) }
     } catch (error) {
@@ -106,6 +107,7 @@ export class OffsetQueries {
     const { topic, partition, topicId, targetBytes } = query
     try {
       const found = this.#serving(topic, partition, topicId)
+      await found.awaitAcknowledged()
       const bounds = found.bounds()
       const { start, end } = rangeOf(query, bounds)
       return {

@@ -6,7 +6,7 @@ import type { EpochEnd, RecordReads } from '../partition/record-path.ts'
 import { runBounded } from '../runtime/run-bounded.ts'
 import type { NamedPartition } from './batch-appender.ts'
 
-export interface DatedPartition extends Pick<Partition, 'offsetForTimestamp' | 'maxTimestamp'> {
+export interface DatedPartition extends Pick<Partition, 'awaitAcknowledged' | 'offsetForTimestamp' | 'maxTimestamp'> {
   readonly records: RecordReads
 }
 
@@ -16,9 +16,9 @@ interface EpochAwareQuery extends NamedPartition {
 }
 
 export interface RecordOffsetQuery extends EpochAwareQuery {
-  /** A number is a time in ms since 1970: the first record of then or later. */
-  readonly position: 'earliest' | 'latest' | 'max-timestamp' | number
-  /** `latest` ends before undecided transactions for readers of committed records. */
+  /** A number is a time in ms since 1970: the first record of then or later. `tiered` is any position in tiered storage, which has none. */
+  readonly position: 'earliest' | 'latest' | 'max-timestamp' | 'tiered' | number
+  /** Readers of committed records find nothing at or after the first undecided transaction. */
   readonly isolation: Isolation
 }
 
@@ -83,11 +83,14 @@ export class RecordOffsets {
 
 async function offsetAt(partition: DatedPartition, { position, isolation }: RecordOffsetQuery): Promise<RecordOffset> {
   const { records } = partition
+  if (position === 'tiered') return NOT_FOUND
+  if (position !== 'earliest') await partition.awaitAcknowledged()
   const { start, end, stableEnd, leaderEpoch } = records.range()
   const latest = isolation === 'committed' ? stableEnd : end
   if (position === 'latest') return { offset: latest, timestampMs: -1, leaderEpoch }
   if (position === 'earliest') return { offset: start, timestampMs: -1, leaderEpoch: records.epochAt(start) }
   const isMax = position === 'max-timestamp'
   const hit = isMax ? await partition.maxTimestamp() : await partition.offsetForTimestamp(position)
-  return hit === null ? NOT_FOUND : { offset: hit.offset, timestampMs: hit.timestamp, leaderEpoch: hit.leaderEpoch }
+  if (hit === null || (isolation === 'committed' && hit.offset >= records.range().stableEnd)) return NOT_FOUND
+  return { offset: hit.offset, timestampMs: hit.timestamp, leaderEpoch: hit.leaderEpoch }
 }

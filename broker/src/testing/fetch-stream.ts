@@ -104,6 +104,10 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     return null
   }
 
+  awaitAcknowledged(): null {
+    return null
+  }
+
   async maxTimestamp(): Promise<null> {
     return null
   }

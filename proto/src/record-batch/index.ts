@@ -1,5 +1,6 @@
 /** `@stratalog/proto/records`: the RecordBatch v2 codec. Bytes are described in docs/log-format.md. */
 export { AbortedBatches } from './aborted-batches.ts'
+export { validateClientHeader } from './client-header.ts'
 export { Compression, type CompressionName, UnsupportedCompressionError } from './codec.ts'
 export * from './compression.ts'
 export {
@@ -30,6 +31,7 @@ export {
   RECORD_BATCH_OVERHEAD_BYTES,
 } from './layout.ts'
 export { MessageTooLargeError } from './message-too-large-error.ts'
+export { type RecompressOptions, recompressBatch } from './recompress.ts'
 export {
   copyRecord,
   type LogRecord,

@@ -55,3 +55,14 @@ test('the check can be interrupted between records', () => {
   assert.deepEqual([check.run(2), check.fault], [false, null])
   assert.deepEqual([check.run(2), check.fault?.recordIndex], [true, 2])
 })
+
+test('invalid records are collected up to a limit, with one fault for each', () => {
+  const faultsOf = (faultCountMax: number): string[] => {
+    const options = { needsKeys: true, earliestMs: 998, latestMs: 999, faultCountMax }
+    const check = new RecordCheck(decodeBatchSync(batchOf(['a', 'b', 'c', 'd', null])), options)
+    check.run()
+    return check.faults.map(({ kind, recordIndex }) => `${recordIndex} ${kind}`)
+  }
+  assert.deepEqual(faultsOf(10), ['0 timestamp', '3 timestamp', '4 keyless'])
+  assert.deepEqual(faultsOf(2), ['0 timestamp', '3 timestamp'])
+})

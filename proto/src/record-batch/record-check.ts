@@ -1,11 +1,13 @@
-/** Checks that every record can be read, for batches of unknown encoders. In steps, so as not to block the event loop. */
+/** Validates the records of a batch, in steps, so as not to block the event loop. */
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { NO_TIMESTAMP } from './layout.ts'
+import type { RecordView } from './record.ts'
 import type { RecordReader } from './record-reader.ts'
+import { varintSizeBytes } from './varint.ts'
 
-/** Describes the first record that cannot be read, or lacks a required key. */
+/** An invalid record. The check ends at an `unreadable` one, because the start of the next record is unknown. */
 export interface RecordFault {
-  readonly kind: 'unreadable' | 'keyless'
+  readonly kind: 'unreadable' | 'keyless' | 'timestamp' | 'oversized'
   /** Index of the record; the number of records when the fault is after the last one. */
   readonly recordIndex: number
   readonly reason: string
@@ -14,24 +16,48 @@ export interface RecordFault {
 export interface RecordCheckOptions {
   /** Require a key in every record, as compacted topics do. Default false. */
   readonly needsKeys?: boolean
+  /** Earliest valid timestamp, ms (inclusive). Records without a timestamp are valid. Default: no limit. */
+  readonly earliestMs?: number
+  /** Latest valid timestamp, ms (inclusive). Default: no limit. */
+  readonly latestMs?: number
+  /** Largest uncompressed record, without its length prefix (inclusive). Default: no limit. */
+  readonly recordBytesMax?: number
+  /** The check ends after this many invalid records. Default 1. */
+  readonly faultCountMax?: number
 }
 
 export class RecordCheck {
   readonly #records: RecordReader
   readonly #needsKeys: boolean
+  readonly #earliestMs: number
+  readonly #latestMs: number
+  /** With the length prefix. */
+  readonly #encodedBytesMax: number
+  readonly #faultCountMax: number
+  readonly #faults: RecordFault[] = []
   #recordIndex = 0
   #maxTimestamp = NO_TIMESTAMP
-  #fault: RecordFault | null = null
+  #isFinished = false
 
   /** @param records an unused reader, for the check alone. */
   constructor(records: RecordReader, options: RecordCheckOptions = {}) {
+    const { recordBytesMax = Number.POSITIVE_INFINITY } = options
     this.#records = records
     this.#needsKeys = options.needsKeys ?? false
+    this.#earliestMs = options.earliestMs ?? Number.NEGATIVE_INFINITY
+    this.#latestMs = options.latestMs ?? Number.POSITIVE_INFINITY
+    this.#encodedBytesMax = recordBytesMax + varintSizeBytes(Math.min(recordBytesMax, 2 ** 31 - 1))
+    this.#faultCountMax = options.faultCountMax ?? 1
   }
 
-  /** Null when there is none. Final once {@link run} has returned true. */
+  /** The first of {@link faults}, or null. */
   get fault(): RecordFault | null {
-    return this.#fault
+    return this.#faults[0] ?? null
+  }
+
+  /** In the order of the records, at most one for each. Final once {@link run} has returned true. */
+  get faults(): readonly RecordFault[] {
+    return this.#faults
   }
 
   /** ms or -1. Final once {@link run} has returned true. */
@@ -41,23 +67,35 @@ export class RecordCheck {
 
   /** Checks at most `recordCountMax` further records. @returns whether the check is finished. */
   run(recordCountMax: number = Number.POSITIVE_INFINITY): boolean {
+    const records = this.#records
     try {
-      for (let count = 0; count < recordCountMax && this.#fault === null; count++) {
-        const record = this.#records.next()
-        if (record === null) return true
-        record.verifyHeaders()
-        if (this.#needsKeys && !record.hasKey) this.#fail('keyless', 'it has no key')
-        if (record.timestamp > this.#maxTimestamp) this.#maxTimestamp = record.timestamp
-        this.#recordIndex++
+      for (let count = 0; count < recordCountMax && !this.#isFinished; count++) {
+        const start = records.position
+        const record = records.next()
+        if (record === null) this.#isFinished = true
+        else this.#check(record, records.position - start)
       }
     } catch (error) {
       if (!(error instanceof CorruptMessageError)) throw error
       this.#fail('unreadable', error.reason)
     }
-    return this.#fault !== null
+    return this.#isFinished
+  }
+
+  #check(record: RecordView, encodedBytes: number): void {
+    const { timestamp } = record
+    record.verifyHeaders()
+    if (this.#needsKeys && !record.hasKey) this.#fail('keyless', 'it has no key')
+    else if (timestamp > this.#latestMs) this.#fail('timestamp', 'its timestamp is too late')
+    else if (timestamp < this.#earliestMs && timestamp !== NO_TIMESTAMP) {
+      this.#fail('timestamp', 'its timestamp is too early')
+    } else if (encodedBytes > this.#encodedBytesMax) this.#fail('oversized', 'it is too large when decompressed')
+    if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
+    this.#recordIndex++
   }
 
   #fail(kind: RecordFault['kind'], reason: string): void {
-    this.#fault = { kind, recordIndex: this.#recordIndex, reason }
+    this.#faults.push({ kind, recordIndex: this.#recordIndex, reason })
+    this.#isFinished = kind === 'unreadable' || this.#faults.length >= this.#faultCountMax
   }
 }

@@ -8,6 +8,7 @@ import { fetchCases } from './fetch-cases.ts'
 import { groupCases } from './group-cases.ts'
 import { produceCases } from './produce-cases.ts'
 import { RawConnection } from './raw-connection.ts'
+import { recordCases } from './record-cases.ts'
 import type { RequestCase } from './request-case.ts'
 import { securityCases } from './security-cases.ts'
 import { shareCases } from './share-cases.ts'
@@ -20,6 +21,7 @@ const PAGE = fileURLToPath(new URL('../../../../docs/kafka.md', import.meta.url)
 const CASES: Readonly<Record<string, readonly RequestCase[]>> = {
   connect: connectCases,
   produce: produceCases,
+  record: recordCases,
   fetch: fetchCases,
   topic: topicCases,
   group: groupCases,

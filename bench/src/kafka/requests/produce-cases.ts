@@ -1,5 +1,5 @@
 /** Writing: what is accepted, and what is said of the rest. */
-import { Fetch, InitProducerId, Metadata, Produce } from '@stratalog/kafka'
+import { Fetch, InitProducerId, ListOffsets, Metadata, Produce } from '@stratalog/kafka'
 import { encodeLeaderChange } from '@stratalog/proto/records'
 import { retried } from '../../retried.ts'
 import { RawConnection } from './raw-connection.ts'
@@ -81,19 +81,15 @@ const refusedCases: readonly RequestCase[] = [
   requestCase('a batch that is too large', async (target) =>
     codesOf(target, batchOf(1, { recordOf: () => ({ key: 'a', value: Buffer.alloc(LARGE_BYTES) }) })),
   ),
-  requestCase(
-    'records without a key in a compacted topic',
-    async (target) => {
-      await createTopic(target, 'compacted', { 'cleanup.policy': 'compact' })
-      const { errorCode, recordErrors } = await produce(
-        target,
-        'compacted',
-        batchOf(2, { recordOf: () => ({ value: 'a' }) }),
-      )
-      return { errorCode, refusedRecords: recordErrors.map(({ batchIndex }) => batchIndex) }
-    },
-    'only the first record that is refused is named',
-  ),
+  requestCase('records without a key in a compacted topic', async (target) => {
+    await createTopic(target, 'compacted', { 'cleanup.policy': 'compact' })
+    const { errorCode, recordErrors } = await produce(
+      target,
+      'compacted',
+      batchOf(2, { recordOf: () => ({ value: 'a' }) }),
+    )
+    return { errorCode, refusedRecords: recordErrors.map(({ batchIndex }) => batchIndex) }
+  }),
   requestCase('zstd before version 7, and from it on', async (target) => [
     await codesOf(target, batchOf(1, { codec: 'zstd' }), 6),
     await codesOf(target, batchOf(1, { codec: 'zstd' }), 7),
@@ -112,8 +108,66 @@ const refusedCases: readonly RequestCase[] = [
   }),
 ]
 
+const offsetCases: readonly RequestCase[] = [
+  requestCase('ListOffsets: the end counts a record that was acknowledged with acks=1', async (target) => {
+    await createTopic(target, 'acks-1')
+    let behindCount = 0
+    for (let round = 0; round < 50; round++) {
+      const { baseOffset } = await produce(target, 'acks-1', batchOf(1), 9, 1)
+      const topics = [{ name: 'acks-1', partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
+      const response = await target.connection.ask(ListOffsets, 7, { replicaId: -1, topics })
+      if (response.topics[0]!.partitions[0]!.offset <= baseOffset) behindCount++
+    }
+    return behindCount
+  }),
+  ...[1, 6, 7, 8, 9, 10, 11].map((version) =>
+    requestCase(`ListOffsets ${version}: every position, of records and of an unknown topic`, async (target) => {
+      const name = `positions-${version}`
+      await createTopic(target, name, {}, 2)
+      await produce(target, name, batchOf(3))
+      const results = []
+      for (const [topic, partitionIndex] of [
+        [name, 0],
+        [name, 1],
+        [name, 2],
+        ['no-such-topic', 0],
+      ] as const) {
+        for (const timestamp of [0, -1, -2, -3, -4, -5, -6, -7]) {
+          const topics = [{ name: topic, partitions: [{ partitionIndex, timestamp }] }]
+          const response = await target.connection.ask(ListOffsets, version, { replicaId: -1, topics })
+          const found = response.topics[0]!.partitions[0]!
+          results.push(`${partitionIndex} ${timestamp}: ${found.errorCode} ${found.offset >= 0} ${found.timestamp}`)
+        }
+      }
+      return results
+    }),
+  ),
+  requestCase('ListOffsets: a partition that is named twice', async (target) => {
+    await createTopic(target, 'twice', {}, 2)
+    const partitions = [0, 1, 0].map((partitionIndex) => ({ partitionIndex, timestamp: -1 }))
+    const { topics } = await target.connection.ask(ListOffsets, 7, {
+      replicaId: -1,
+      topics: [{ name: 'twice', partitions }],
+    })
+    return topics[0]!.partitions.map(({ partitionIndex, errorCode }) => [partitionIndex, errorCode])
+  }),
+]
+
 export const produceCases: readonly RequestCase[] = [
   ...refusedCases,
+  ...offsetCases,
+  requestCase('InitProducerId: a producer id without an epoch, and the reverse', async ({ connection }) => {
+    const codes = []
+    for (const [producerId, producerEpoch] of [
+      [5, -1],
+      [-1, 5],
+    ] as const) {
+      codes.push(
+        (await connection.ask(InitProducerId, 4, { transactionalId: null, producerId, producerEpoch })).errorCode,
+      )
+    }
+    return codes
+  }),
   sequenceCase('repeated batches', 'repeated', [
     ...[0, 1, 2, 3, 4, 5].map((at) => [0, at] as const),
     [0, 5],

@@ -85,7 +85,7 @@ export class BatchAppend {
     const { registry, errors } = this.#options
     const found = registry.get(topic, partition, Buffer.from(topicId, 'hex'))
     if (isStratalogError(found)) throw errors.of(found)
-    const options = { acks: 'all', timeoutMs: TIMEOUT_MS, isEncoderTrusted: true, extraBytes } as const
+    const options = { acks: 'all', timeoutMs: TIMEOUT_MS, isEncoderTrusted: true, origin: 'queue', extraBytes } as const
     const outcome = await new Promise<ProduceOutcome>((resolve) => found.produce(batch, options, resolve))
     if (outcome.kind === 'error') throw errors.of(outcome.error)
     return { baseOffset: outcome.baseOffset }

@@ -25,17 +25,19 @@ import { ANY_TOPIC_ID } from '../named-topic.ts'
 
 export type OffsetServices = Pick<ClientServices, 'fetch' | 'cluster'>
 
-/** Timestamps of ListOffsets that are positions. */
-const POSITIONS: ReadonlyMap<number, RecordOffsetQuery['position']> = new Map([
-  [-1, 'latest'],
-  [-2, 'earliest'],
-  [-3, 'max-timestamp'],
+type Position = RecordOffsetQuery['position']
+
+/** Timestamps of ListOffsets that are positions, and the first version that has each. */
+const POSITIONS: ReadonlyMap<number, readonly [Position, number]> = new Map([
+  [-1, ['latest', 1]],
+  [-2, ['earliest', 1]],
+  [-3, ['max-timestamp', 7]],
   // The earliest on the broker's own disk, which is all that there is.
-  [-4, 'earliest'],
+  [-4, ['earliest', 8]],
+  // The latest offset in tiered storage, and the first that still has to go there.
+  [-5, ['tiered', 9]],
+  [-6, ['tiered', 11]],
 ])
-/** The latest offset in tiered storage, and the first that still has to go there: there is none. */
-const TIERED_POSITIONS: ReadonlySet<number> = new Set([-5, -6])
-const NOT_FOUND: RecordOffset = { offset: -1, timestampMs: -1, leaderEpoch: -1 }
 /** Older clients do not know OFFSET_NOT_AVAILABLE. */
 const NOT_AVAILABLE_SINCE = 5
 
@@ -54,45 +56,48 @@ async function listOffsets(
 ): Promise<Draft<ListOffsetsResponse>> {
   const topics = []
   const isolation = isolationOf(request)
+  const { apiVersion } = context
   for (const { name, partitions } of request.topics) {
-    const known = partitions.filter(({ timestamp }) => positionOf(timestamp) !== null)
-    const offsets = await fetch.recordOffsets(
-      context,
-      known.map(({ partitionIndex, currentLeaderEpoch, timestamp }) => ({
-        topic: name,
-        partition: partitionIndex,
-        topicId: ANY_TOPIC_ID,
-        leaderEpoch: currentLeaderEpoch,
-        position: positionOf(timestamp)!,
-        isolation,
-      })),
-    )
-    const found = new Map(known.map((partition, index) => [partition, offsets[index]!]))
-    topics.push({
-      name,
-      partitions: partitions.map((partition) => {
-        const { partitionIndex, timestamp } = partition
-        const isTiered = TIERED_POSITIONS.has(timestamp)
-        const offset = found.get(partition) ?? (isTiered ? NOT_FOUND : null)
-        return offsetAnswer(partitionIndex, offset, context.apiVersion)
-      }),
-    })
+    const queries: RecordOffsetQuery[] = []
+    const rejected = []
+    for (const [partition, asked] of byPartition(partitions)) {
+      const position = asked === null ? null : positionOf(asked.timestamp, apiVersion)
+      if (asked === null) rejected.push({ partitionIndex: partition, errorCode: KAFKA_ERRORS.INVALID_REQUEST })
+      else if (position === null)
+        rejected.push({ partitionIndex: partition, errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION })
+      else {
+        const leaderEpoch = asked.currentLeaderEpoch
+        queries.push({ topic: name, partition, topicId: ANY_TOPIC_ID, leaderEpoch, position, isolation })
+      }
+    }
+    const offsets = await fetch.recordOffsets(context, queries)
+    const found = queries.map(({ partition }, index) => offsetAnswer(partition, offsets[index]!, apiVersion))
+    topics.push({ name, partitions: [...found, ...rejected] })
   }
   return { topics }
 }
 
-/** Null for one that is not looked up. */
-function positionOf(timestamp: number): RecordOffsetQuery['position'] | null {
-  return timestamp >= 0 ? timestamp : (POSITIONS.get(timestamp) ?? null)
+/** Null for a partition that is named more than once: a client could not tell the results apart. */
+function byPartition<Query extends { readonly partitionIndex: number }>(
+  queries: readonly Query[],
+): Map<number, Query | null> {
+  const distinct = new Map<number, Query | null>()
+  for (const query of queries) distinct.set(query.partitionIndex, distinct.has(query.partitionIndex) ? null : query)
+  return distinct
 }
 
-/** @param found null for a position that the protocol does not have. */
+/** Null for one that this version of the request does not have. */
+function positionOf(timestamp: number, apiVersion: number): Position | null {
+  if (timestamp >= 0) return timestamp
+  const known = POSITIONS.get(timestamp)
+  return known !== undefined && apiVersion >= known[1] ? known[0] : null
+}
+
 function offsetAnswer(
   partitionIndex: number,
-  found: RecordOffset | StratalogError | null,
+  found: RecordOffset | StratalogError,
   apiVersion: number,
 ): Draft<ListOffsetsResponse['topics'][number]['partitions'][number]> {
-  if (found === null) return { partitionIndex, errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION }
   if (!isStratalogError(found)) {
     const { offset, timestampMs: timestamp, leaderEpoch } = found
     return { partitionIndex, offset, timestamp, ...(apiVersion >= 4 ? { leaderEpoch } : {}) }

@@ -17,7 +17,13 @@ import {
 } from '@stratalog/kafka'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { isTransactional } from '@stratalog/proto/records'
-import type { Acks, BatchAppender, ProduceOutcome } from '../../../service/batch-appender.ts'
+import {
+  type Acks,
+  type BatchAppender,
+  INVALID_RECORDS_MAX,
+  InvalidRecordsError,
+  type ProduceOutcome,
+} from '../../../service/batch-appender.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { TransactionalBatch } from '../../../service/transactions/batch-gate.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
@@ -179,15 +185,26 @@ function responseTo(
 ): Draft<ProduceResponse> {
   const leaders = context.apiVersion >= 10 ? new NamedLeaders(addresses, context) : null
   let place = 0
+  // One limit for the whole response, whose size must not depend on the number of partitions in the request.
+  let recordErrorsLeft = INVALID_RECORDS_MAX
   const responses = request.topicData.map(({ name, topicId, partitionData }) => ({
     name,
     topicId,
-    partitionResponses: partitionData.map(({ index }) => answerOf(index, outcomes[place++]!, leaders)),
+    partitionResponses: partitionData.map(({ index }) => {
+      const response = answerOf(index, outcomes[place++]!, leaders, recordErrorsLeft)
+      recordErrorsLeft -= response.recordErrors?.length ?? 0
+      return response
+    }),
   }))
   return { responses, nodeEndpoints: leaders?.nodeEndpoints ?? [] }
 }
 
-function answerOf(index: number, outcome: Outcome, leaders: NamedLeaders | null): PartitionAnswer {
+function answerOf(
+  index: number,
+  outcome: Outcome,
+  leaders: NamedLeaders | null,
+  recordErrorsMax: number,
+): PartitionAnswer {
   if (outcome.kind === 'ok') {
     const { baseOffset, logAppendTimeMs, logStartOffset } = outcome
     return { index, baseOffset, logAppendTimeMs, logStartOffset }
@@ -196,14 +213,16 @@ function answerOf(index: number, outcome: Outcome, leaders: NamedLeaders | null)
     return { index, errorCode: outcome.errorCode, baseOffset: -1, errorMessage: outcome.message }
   }
   const { error } = outcome
-  const recordIndex = error.metadata['recordIndex']
+  const invalid = error instanceof InvalidRecordsError ? error.records(recordErrorsMax) : []
   return {
     index,
     errorCode: errorCodeOf(error),
     baseOffset: -1,
     errorMessage: error.message,
-    recordErrors:
-      recordIndex === undefined ? [] : [{ batchIndex: Number(recordIndex), batchIndexErrorMessage: error.message }],
+    recordErrors: invalid.map(({ recordIndex, message }) => ({
+      batchIndex: recordIndex,
+      batchIndexErrorMessage: message,
+    })),
     ...leaders?.fieldsOf(error),
   }
 }
@@ -218,6 +237,9 @@ async function initProducerId(
   context: KafkaContext,
   request: InitProducerIdRequest,
 ): Promise<Draft<InitProducerIdResponse>> {
+  if ((request.producerId === -1) !== (request.producerEpoch === -1)) {
+    return { errorCode: KAFKA_ERRORS.INVALID_REQUEST, producerId: -1, producerEpoch: -1 }
+  }
   if (request.transactionalId !== null) return await registerProducer(transactions.registered, context, request)
   try {
     return await api.initProducerId(context, null)

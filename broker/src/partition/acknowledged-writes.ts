@@ -1,0 +1,29 @@
+/**
+ * Read-your-writes for `acks=leader` on a partition with one replica.
+ *
+ * Such a batch is acknowledged when it is written and committed when it is synced, whereas Kafka commits it immediately. Readers must not
+ * see what a crash can take back, so requests that depend on the end offset wait for the sync. Producers do not.
+ */
+import { StratalogError } from '@stratalog/proto'
+import type { Listeners } from '../runtime/listeners.ts'
+import type { ReplicaParts } from './partition-types.ts'
+import { awaitProposal } from './proposal-wait.ts'
+
+/** A slow disk delays a request for at most this long, then it sees the committed end. */
+const WAIT_MS_MAX = 5000
+
+/** Resolves when `acknowledgedEnd` is committed; null if there is nothing to wait for. Errors: those of ServingErrors. */
+export function awaitAcknowledged(
+  parts: ReplicaParts,
+  changes: Listeners,
+  acknowledgedEnd: number,
+): Promise<void> | null {
+  const { group } = parts
+  const isDone = (): boolean => group.highWatermark >= acknowledgedEnd
+  if (!group.isAlone || isDone()) return null
+  const timeoutError = (): StratalogError => new StratalogError('REQUEST_TIMED_OUT')
+  const wait = { leaderEpoch: group.leaderEpoch, isDone, timeoutMs: WAIT_MS_MAX, timeoutError }
+  return awaitProposal(parts, changes, wait).catch((error: StratalogError) => {
+    if (error.code !== 'REQUEST_TIMED_OUT') throw error
+  })
+}

@@ -1,0 +1,69 @@
+/** The rules that a topic's settings impose on produced batches. */
+import { type CompressionName, DECOMPRESSED_BYTES_MAX } from '@stratalog/proto/records'
+import type { FeatureGate } from '../config/feature-levels.ts'
+import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
+import type { Clock } from '../runtime/clock.ts'
+import type { ProduceOptions } from './produce-outcome.ts'
+
+/** The codec of stored batches. */
+export interface CompressionRule {
+  readonly codec: CompressionName
+  /** Undefined = the codec's default. */
+  readonly level: number | undefined
+  /** Whether a batch that cannot be recompressed is stored as it is, instead of being rejected. */
+  readonly isOptional: boolean
+}
+
+/** Limits are inclusive, and infinite if the topic has none. */
+export interface BatchRules {
+  readonly maxBatchBytes: number
+  /** True for compacted topics. */
+  readonly needsKeys: boolean
+  readonly timestampBeforeMaxMs: number
+  readonly timestampAfterMaxMs: number
+  /** Applies to each record of a compressed batch. */
+  readonly decompressedRecordBytesMax: number
+  /** Null: batches keep the producer's codec. */
+  readonly compression: CompressionRule | null
+  readonly features: FeatureGate
+  readonly clock: Pick<Clock, 'nowMs'>
+}
+
+const NO_LIMIT = Number.POSITIVE_INFINITY
+
+export function batchRulesOf(config: PartitionConfig, features: FeatureGate, clock: BatchRules['clock']): BatchRules {
+  const { timestampType, maxDecompressedBytes } = config
+  const limitOf = (ms: number): number =>
+    timestampType === 'CreateTime' && ms < Number.MAX_SAFE_INTEGER ? ms : NO_LIMIT
+  return {
+    maxBatchBytes: config.maxMessageBytes,
+    needsKeys: isCompacted(config),
+    timestampBeforeMaxMs: limitOf(config.timestampBeforeMaxMs),
+    timestampAfterMaxMs: limitOf(config.timestampAfterMaxMs),
+    decompressedRecordBytesMax: maxDecompressedBytes < DECOMPRESSED_BYTES_MAX ? maxDecompressedBytes : NO_LIMIT,
+    compression: compressionOf(config),
+    features,
+    clock,
+  }
+}
+
+/** The rules for one batch. Records that the broker writes were accepted before, and no client could correct and resend them. */
+export function rulesFor(rules: BatchRules, { origin = 'client', extraBytes = 0 }: ProduceOptions): BatchRules {
+  if (origin === 'client') return rules
+  const { maxBatchBytes, compression } = rules
+  return {
+    ...rules,
+    maxBatchBytes: maxBatchBytes + extraBytes,
+    timestampBeforeMaxMs: NO_LIMIT,
+    timestampAfterMaxMs: NO_LIMIT,
+    decompressedRecordBytesMax: NO_LIMIT,
+    compression: compression === null || origin === 'coordinator' ? null : { ...compression, isOptional: true },
+  }
+}
+
+function compressionOf({ compressionType, gzipLevel, zstdLevel }: PartitionConfig): CompressionRule | null {
+  if (compressionType === 'producer') return null
+  const codec = compressionType === 'uncompressed' ? 'none' : compressionType
+  const levels: Partial<Record<CompressionName, number>> = { gzip: gzipLevel, zstd: zstdLevel }
+  return { codec, level: levels[codec], isOptional: false }
+}

@@ -1,0 +1,81 @@
+/** The error for a batch with invalid records. It names each, so that a client can send the others again. */
+import { StratalogError } from '@stratalog/proto'
+import type { RecordCheckOptions, RecordFault } from '@stratalog/proto/records'
+import type { PartitionName } from './partition-errors.ts'
+
+export interface InvalidRecord {
+  readonly recordIndex: number
+  /** Names the setting and its limit. */
+  readonly message: string
+}
+
+/** Invalid records that are named for one batch. */
+export const INVALID_RECORDS_MAX = 100_000
+/** Of those, the number in the metadata, which is sent as text. */
+const LISTED_MAX = 100
+
+/**
+ * INVALID_TIMESTAMP if any record has an invalid timestamp, else INVALID_RECORD.
+ *
+ * Metadata: `recordIndex` and `reason` of the first invalid record, `recordIndexes` (comma-separated), `invalidRecordCount`.
+ */
+export class InvalidRecordsError extends StratalogError {
+  /** Five bytes per record: a request may have thousands of such errors. */
+  readonly #indexes: Uint32Array
+  readonly #reasonIds: Uint8Array
+  readonly #messages: readonly string[]
+
+  /** @param faults at least one. */
+  constructor(faults: readonly RecordFault[], recordCount: number, limits: RecordCheckOptions, target: PartitionName) {
+    const first = faults[0]!
+    const shown = faults.find(({ kind }) => kind === 'timestamp') ?? first
+    const subject =
+      shown.recordIndex < recordCount ? `record ${shown.recordIndex} of the batch` : 'the end of the batch'
+    const total = faults.length === 1 ? '' : `; ${faults.length} of its ${recordCount} records are invalid`
+    const code = shown.kind === 'timestamp' ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD'
+    const indexes = Uint32Array.from(faults, ({ recordIndex }) => recordIndex)
+    super(code, `${subject} ${explain(shown, limits, target.topic)}${total}`, {
+      topic: target.topic,
+      partition: target.partition,
+      metadata: {
+        recordIndex: String(first.recordIndex),
+        reason: first.reason,
+        recordIndexes: indexes.subarray(0, LISTED_MAX).join(','),
+        invalidRecordCount: String(faults.length),
+      },
+    })
+    const distinct = new Map(faults.map((fault) => [fault.reason, fault]))
+    const reasons = [...distinct.keys()]
+    // Clients use the indexes to look records up, and fail on one that the batch does not have.
+    this.#indexes = faults.at(-1)!.recordIndex < recordCount ? indexes : indexes.subarray(0, -1)
+    this.#reasonIds = Uint8Array.from(faults, ({ reason }) => reasons.indexOf(reason))
+    this.#messages = [...distinct.values()].map((fault) => `the record ${explain(fault, limits, target.topic)}`)
+  }
+
+  /** The first `countMax` invalid records. */
+  records(countMax: number): InvalidRecord[] {
+    return Array.from(this.#indexes.subarray(0, countMax), (recordIndex, at) => ({
+      recordIndex,
+      message: this.#messages[this.#reasonIds[at]!]!,
+    }))
+  }
+}
+
+function explain({ kind, reason }: RecordFault, limits: RecordCheckOptions, topic: string): string {
+  switch (kind) {
+    case 'unreadable':
+      return `cannot be read: ${reason}`
+    case 'keyless':
+      return `has no key, which the compacted topic ${topic} requires (cleanup.policy)`
+    case 'oversized':
+      return `decompresses to more than ${limits.recordBytesMax} bytes (max.decompressed.message.bytes of ${topic})`
+    case 'timestamp':
+      return `is invalid: ${reason}; ${topic} accepts timestamps ${describeRange(limits)}`
+  }
+}
+
+function describeRange({ earliestMs, latestMs }: RecordCheckOptions): string {
+  const from = Number.isFinite(earliestMs) ? [`from ${earliestMs} (message.timestamp.before.max.ms)`] : []
+  const upTo = Number.isFinite(latestMs) ? [`up to ${latestMs} (message.timestamp.after.max.ms)`] : []
+  return [...from, ...upTo].join(' ')
+}

@@ -1,0 +1,76 @@
+/**
+ * Recompresses validated batches for topics whose `compression.type` differs from the producer's codec.
+ *
+ * Memory: the produce budgets count a batch as it was sent, and a small one may grow a thousandfold. So the growth of all batches that are
+ * not answered yet has a limit of its own, for the whole process.
+ */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { type BatchHeader, readBatchHeader, recompressBatch } from '@stratalog/proto/records'
+import { Semaphore } from '../runtime/semaphore.ts'
+import type { CompressionRule } from './batch-rules.ts'
+import type { PartitionName } from './partition-errors.ts'
+
+const GROWTH_BYTES_MAX = 256 * 1024 * 1024
+
+/** A compressed batch may expand to 256 MiB, so one is processed at a time. Together they leave a thread of the pool to the disk. */
+const LANES = { compressed: new Semaphore(1), uncompressed: new Semaphore(2) }
+
+let growthBytes = 0
+
+/** Replaces the producer's batch. */
+export class RecompressedBatch {
+  readonly batch: Buffer
+  readonly header: BatchHeader
+  readonly #growthBytes: number
+
+  constructor(batch: Buffer, originalBytes: number) {
+    this.batch = batch
+    this.header = readBatchHeader(batch, 0)
+    this.#growthBytes = Math.max(0, batch.length - originalBytes)
+    growthBytes += this.#growthBytes
+  }
+
+  /** Must be called once, when the producer is answered. */
+  release(): void {
+    growthBytes -= this.#growthBytes
+  }
+}
+
+export interface Recompression {
+  readonly batch: Buffer
+  readonly header: BatchHeader
+  readonly rule: CompressionRule
+  readonly maxBatchBytes: number
+  readonly target: PartitionName
+  /** Validates the records and returns them uncompressed. */
+  readonly readRecords: () => Promise<Buffer | StratalogError>
+}
+
+/**
+ * Resolves with the original header if an optional recompression is not possible.
+ * Errors, as the result: those of `readRecords`; MESSAGE_TOO_LARGE, OVERLOADED, UNSUPPORTED_COMPRESSION_TYPE.
+ */
+export function recompress(task: Recompression): Promise<RecompressedBatch | BatchHeader | StratalogError> {
+  return LANES[task.header.codec === 'none' ? 'uncompressed' : 'compressed'].run(async () => {
+    const records = await task.readRecords()
+    if (isStratalogError(records)) return records
+    const result = await rebuild(task, records)
+    return isStratalogError(result) && task.rule.isOptional ? task.header : result
+  })
+}
+
+async function rebuild(task: Recompression, records: Buffer): Promise<RecompressedBatch | StratalogError> {
+  const { batch, rule, maxBatchBytes } = task
+  const { topic, partition } = task.target
+  try {
+    const rebuilt = await recompressBatch(batch, records, { codec: rule.codec, level: rule.level, maxBatchBytes })
+    if (rebuilt.length <= batch.length || growthBytes < GROWTH_BYTES_MAX)
+      return new RecompressedBatch(rebuilt, batch.length)
+    const text = `batches in flight have grown by ${growthBytes} bytes through recompression; the limit is ${GROWTH_BYTES_MAX}`
+    return new StratalogError('OVERLOADED', text, { topic, partition })
+  } catch (error) {
+    if (!isStratalogError(error)) throw error
+    const text = `after conversion to the compression.type of ${topic}: ${error.message}`
+    return new StratalogError(error.code, text, { topic, partition, metadata: error.metadata, cause: error })
+  }
+}
