@@ -10,6 +10,7 @@ import {
   FindCoordinator,
   InitProducerId,
   KAFKA_ERRORS,
+  ListOffsets,
   OffsetFetch,
   Produce,
   TxnOffsetCommit,
@@ -269,4 +270,44 @@ test('a commit over a connection that its client has given up does not end the n
   await later.send(1, 'value-b')
   await assert.rejects(client.finish(true), /closed the connection/)
   assert.equal(await later.finish(false), 0)
+})
+
+test('a wrong producer id is INVALID_PRODUCER_ID_MAPPING, and a wrong epoch is fenced', async (t) => {
+  const { client, kafka } = await start(t)
+  const { producerId, producerEpoch } = client.identity
+  const older = new OlderClient(kafka)
+  const codesFor = async (identity: Identity): Promise<readonly number[]> => {
+    older.identity = identity
+    return [...(await older.add(0)), await older.finish(false), await older.end(false), await older.stage(1)]
+  }
+  for (const wrongId of [producerId + 1_000_000, -1]) {
+    const codes = await codesFor({ producerId: wrongId, producerEpoch })
+    assert.deepEqual(new Set(codes), new Set([KAFKA_ERRORS.INVALID_PRODUCER_ID_MAPPING]))
+  }
+  for (const wrongEpoch of [producerEpoch + 2, -1]) {
+    const codes = await codesFor({ producerId, producerEpoch: wrongEpoch })
+    assert.deepEqual(codes, [PRODUCER_FENCED, PRODUCER_FENCED, PRODUCER_FENCED, INVALID_PRODUCER_EPOCH])
+  }
+  assert.equal(await client.init({ producerId: -1, producerEpoch }), KAFKA_ERRORS.INVALID_REQUEST)
+  assert.deepEqual([await client.produce(0, 'value-a'), await client.end(true)], [0, 0])
+})
+
+test('searches by time respect the isolation level and ignore markers', async (t) => {
+  const { client, kafka } = await start(t)
+  /** The timestamps found for: the beginning of time, the greatest timestamp, a time after the record. */
+  const search = async (isolationLevel: number): Promise<readonly number[]> => {
+    const found = []
+    for (const timestamp of [0, -3, 1001]) {
+      const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp }] }]
+      const response = await kafka.call(ListOffsets, 7, { replicaId: -1, isolationLevel, topics })
+      found.push(response.topics[0]!.partitions[0]!.timestamp)
+    }
+    return found
+  }
+  await client.produce(0, 'value-a')
+  assert.deepEqual(await search(0), [1000, 1000, -1])
+  assert.deepEqual(await search(1), [-1, -1, -1])
+  await client.end(true)
+  await waitFor(async () => (await committed(kafka, 0)).length === 1, 'the marker')
+  for (const level of [0, 1]) assert.deepEqual(await search(level), [1000, 1000, -1])
 })

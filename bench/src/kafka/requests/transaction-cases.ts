@@ -6,6 +6,7 @@ import {
   FindCoordinator,
   InitProducerId,
   KAFKA_ERRORS,
+  ListOffsets,
   Produce,
   TxnOffsetCommit,
 } from '@stratalog/kafka'
@@ -109,16 +110,23 @@ class TransactionalProducer {
     return `+${next.producerEpoch - identity.producerEpoch}`
   }
 
-  async stage(version: number): Promise<number> {
+  async stage(version: number, identity = this.identity): Promise<number> {
     const topics = [{ name: this.#name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
-    const request = { transactionalId: this.#name, groupId: this.#name, ...this.identity, topics }
+    const request = { transactionalId: this.#name, groupId: this.#name, ...identity, topics }
     return await lasting(async () => {
       return (await this.#target.connection.ask(TxnOffsetCommit, version, request)).topics[0]!.partitions[0]!.errorCode
     })
   }
 
-  async addGroup(): Promise<number> {
-    const request = { transactionalId: this.#name, groupId: this.#name, ...this.identity }
+  /** The timestamp of the record that ListOffsets finds, or -1. */
+  async find(timestamp: number, isolationLevel: number): Promise<number> {
+    const topics = [{ name: this.#name, partitions: [{ partitionIndex: 0, timestamp }] }]
+    const response = await this.#target.connection.ask(ListOffsets, 7, { replicaId: -1, isolationLevel, topics })
+    return response.topics[0]!.partitions[0]!.timestamp
+  }
+
+  async addGroup(identity = this.identity): Promise<number> {
+    const request = { transactionalId: this.#name, groupId: this.#name, ...identity }
     return await lasting(async () => (await this.#target.connection.ask(AddOffsetsToTxn, 3, request)).errorCode)
   }
 }
@@ -136,7 +144,76 @@ function endCase(version: number, first: boolean): RequestCase {
   })
 }
 
+type IdentityRequest = (producer: TransactionalProducer, identity: Identity) => Promise<unknown>
+
+const IDENTITY_REQUESTS: Readonly<Record<string, IdentityRequest>> = {
+  AddPartitionsToTxn: (producer, identity) => producer.add(identity),
+  AddOffsetsToTxn: (producer, identity) => producer.addGroup(identity),
+  'Produce 9': (producer, identity) => producer.write(9, identity),
+  'Produce 12': (producer, identity) => producer.write(12, identity),
+  'TxnOffsetCommit 3': (producer, identity) => producer.stage(3, identity),
+  'TxnOffsetCommit 5': (producer, identity) => producer.stage(5, identity),
+  'EndTxn 1': (producer, identity) => producer.end(1, false, identity),
+  'EndTxn 3': (producer, identity) => producer.end(3, false, identity),
+  'EndTxn 5': (producer, identity) => producer.end(5, false, identity),
+  InitProducerId: (producer, identity) => producer.init(identity),
+}
+
+/** Sends the request with identities that are not the producer's, and under a transactional id that was never initialized. */
+function wrongIdentityCase(name: string, send: IdentityRequest): RequestCase {
+  return requestCase(`${name}: a wrong producer id or epoch`, async (target) => {
+    const id = `mistaken-${name.replace(' ', '-')}`
+    const other = await TransactionalProducer.start(target, `${id}-other`)
+    const producer = await TransactionalProducer.start(target, id)
+    for (let count = 0; count < 3; count++) await producer.init()
+    await lasting(async () => {
+      const found = await target.connection.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [id] })
+      return found.coordinators[0]!.errorCode
+    })
+    const { producerId, producerEpoch } = producer.identity
+    // The encoder builds no batch with a negative id or epoch.
+    const sendNegative = name.startsWith('Produce') ? () => null : send
+    await createTopic(target, `${id}-unused`)
+    return {
+      unknownId: await send(producer, { producerId: producerId + 987_654, producerEpoch }),
+      otherId: await send(producer, other.identity),
+      noId: await sendNegative(producer, { producerId: -1, producerEpoch }),
+      olderEpoch: await send(producer, { producerId, producerEpoch: producerEpoch - 2 }),
+      newerEpoch: await send(producer, { producerId, producerEpoch: producerEpoch + 2 }),
+      noEpoch: await sendNegative(producer, { producerId, producerEpoch: -1 }),
+      unused: await send(new TransactionalProducer(target, `${id}-unused`), { producerId, producerEpoch }),
+    }
+  })
+}
+
+function searchCase(committed: boolean): RequestCase {
+  const outcome = committed ? 'commit' : 'abort'
+  return requestCase(
+    `ListOffsets: by time, before and after the ${outcome} of a transaction`,
+    async (target) => {
+      const producer = await TransactionalProducer.start(target, `searched-${outcome}`)
+      const search = async (): Promise<number[]> => {
+        const found = []
+        for (const level of [0, 1])
+          for (const timestamp of [0, -3, 1_700_000_000_001]) found.push(await producer.find(timestamp, level))
+        return found
+      }
+      await producer.write(12)
+      const open = await search()
+      await producer.end(5, committed)
+      await retried(async () => {
+        if ((await producer.find(0, 1)) < 0) throw new Error('the transaction is still open')
+      })
+      return [open, await search()]
+    },
+    'searches by time find records, never transaction markers',
+  )
+}
+
 export const transactionCases: readonly RequestCase[] = [
+  ...Object.entries(IDENTITY_REQUESTS).map(([name, send]) => wrongIdentityCase(name, send)),
+  searchCase(true),
+  searchCase(false),
   ...[3, 5].map((version) =>
     requestCase(`EndTxn ${version}: commit and abort of nothing`, async (target) => {
       const producer = await TransactionalProducer.start(target, `nothing-${version}`)

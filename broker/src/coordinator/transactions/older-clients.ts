@@ -106,7 +106,10 @@ export class OlderClients {
     const { registration, abandonedEpoch, producerEpoch } = producer.value
     const { producerId, producerEpoch: namedEpoch } = registration.alias ?? producer.transaction
     if (transaction.producerId !== producerId || transaction.producerEpoch !== namedEpoch) {
-      return takenOver(transaction, transactionalId)
+      // The transactional id may have had that producer id before its epochs were used up.
+      const owner = this.#table.get(transaction.producerId)?.value.registration?.transactionalId
+      const isOwn = transaction.producerId === producerId || owner === transactionalId
+      return isOwn ? takenOver(transaction, transactionalId) : unknownTransaction(transaction)
     }
     const isAbandoned = registration.alias !== null && abandonedEpoch === producerEpoch - 1
     return isAbandoned ? fenced(transaction, producerEpoch) : producer

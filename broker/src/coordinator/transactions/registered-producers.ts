@@ -130,9 +130,10 @@ export class RegisteredProducers {
   /** Errors: UNKNOWN_PRODUCER_ID, PRODUCER_FENCED. */
   #find(transactionalId: string, transaction: TransactionId): RegisteredProducer | StratalogError {
     const producer = this.#table.get(transaction.producerId)
-    if (producer === undefined || this.#decisions.isAhead(transaction, producer)) return unknownTransaction(transaction)
+    if (producer === undefined) return unknownTransaction(transaction)
     const { registration } = producer.value
     if (registration?.transactionalId !== transactionalId) return unknownTransaction(transaction)
+    if (this.#decisions.isAhead(transaction, producer)) return takenOver(transaction, transactionalId)
     if (transaction.producerEpoch < registration.firstEpoch) return takenOver(transaction, transactionalId)
     return producer as RegisteredProducer
   }

@@ -115,9 +115,10 @@ export class BatchGate {
   async #translate(request: Translating, batch: Buffer): Promise<TransactionId | StratalogError> {
     const baseSequence = baseSequenceOf(batch, 0)!
     // Its checksum is made anew, which must not hide that it was damaged.
-    if (baseSequence < 0 || !verifyBatchCrc(batch, 0, batch.length)) {
+    if (!verifyBatchCrc(batch, 0, batch.length)) {
       return new StratalogError('CORRUPT_MESSAGE', 'the batch of a transaction is damaged')
     }
+    if (baseSequence < 0) return new StratalogError('INVALID_RECORD', `invalid batch: its sequence is ${baseSequence}`)
     const answer = await this.#options.joins.translate({ ...request, baseSequence })
     if (isStratalogError(answer)) return answer
     const { transaction, firstSequence } = answer

@@ -20,6 +20,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import { GatheredRequests } from './gathered-requests.ts'
 import { hold } from './hold.ts'
 import { JOIN_TRANSACTIONS, TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
+import { identityFault } from './producer-identity.ts'
 import type { TransactionPlaces } from './transaction-places.ts'
 
 export interface JoinsOptions {
@@ -87,11 +88,13 @@ export class Joins {
     return joined
   }
 
-  #ask<Item extends { readonly transaction: TransactionId }, Answer>(
+  #ask<Item extends Pick<Joining, 'transactionalId' | 'transaction'>, Answer>(
     requests: GatheredRequests<Item, Answer>,
     item: Item,
   ): Promise<Answer | StratalogError> {
     const { clock, places } = this.#options
+    const fault = identityFault(item.transactionalId, item.transaction)
+    if (fault !== null) return Promise.resolve(fault)
     const ask = async (): Promise<Answer | StratalogError> => {
       return await requests.ask(places.coordinatorOf(item.transaction.producerId), item)
     }

@@ -17,6 +17,7 @@ import { hold } from './hold.ts'
 import type { Joins } from './joins.ts'
 import type { LatestConnections } from './latest-connections.ts'
 import { TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
+import { identityFault } from './producer-identity.ts'
 import { runEach } from './run-each.ts'
 
 export interface OlderTransactionsOptions {
@@ -113,8 +114,13 @@ export class OlderTransactions {
     return this.#run(request, (shard, nowMs) => shard.older.join({ ...request, participants }, nowMs))
   }
 
-  async #run({ transactionalId }: OlderRequest, command: TransactionCommand<StratalogError | null>): Promise<void> {
+  async #run(
+    { transactionalId, transaction }: OlderRequest,
+    command: TransactionCommand<StratalogError | null>,
+  ): Promise<void> {
     const { transactions, clock } = this.#options
+    const fault = identityFault(transactionalId, transaction)
+    if (fault !== null) throw fault
     const run = async (): Promise<StratalogError | null> => {
       const active = transactions.activeOfId(transactionalId)
       await active.prepare(1)

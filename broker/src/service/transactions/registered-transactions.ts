@@ -17,6 +17,7 @@ import { hold } from './hold.ts'
 import type { Joins } from './joins.ts'
 import type { LatestConnections } from './latest-connections.ts'
 import { JOIN_TRANSACTIONS } from './peer-requests.ts'
+import { identityFault } from './producer-identity.ts'
 import { runEach } from './run-each.ts'
 import type { TransactionPlaces } from './transaction-places.ts'
 import type { TransactionsTopic } from './transactions-topic.ts'
@@ -87,6 +88,7 @@ export class RegisteredTransactions {
     outcome: Outcome,
   ): Promise<TransactionId> {
     const active = this.#activeFor(context, transactionalId)
+    accepted(identityFault(transactionalId, transaction))
     const run = (): Promise<EndAnswer> => {
       return active.run((shard, nowMs) => shard.registered.end({ transactionalId, transaction, outcome }, nowMs))
     }

@@ -1,0 +1,12 @@
+/** Rejects producer ids and epochs that no coordinator gives out, with the errors that a merely wrong one gets. */
+import type { StratalogError } from '@stratalog/proto'
+import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
+import { takenOver, unknownTransaction } from '../../coordinator/transactions/refusals.ts'
+import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
+
+/** UNKNOWN_PRODUCER_ID, PRODUCER_FENCED, or null if the coordinator has to decide. */
+export function identityFault(transactionalId: string, transaction: TransactionId): StratalogError | null {
+  const { producerId, producerEpoch } = transaction
+  if (!Number.isSafeInteger(producerId) || producerId < 0) return unknownTransaction(transaction)
+  return producerEpoch < 0 || producerEpoch > TRANSACTION_EPOCH_MAX ? takenOver(transaction, transactionalId) : null
+}
