@@ -166,6 +166,17 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogReplicaFailed"}', value: 1 }
 
+  - name: "overdue compaction"
+    interval: 1m
+    input_series:
+      - { series: 'stratalog_compaction_max_delay_seconds{job="stratalog", instance="a"}', values: 0+60x90 }
+      - { series: 'stratalog_compaction_max_delay_seconds{job="stratalog", instance="b"}', values: 15x90 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="StratalogCompactionOverdue"}', value: 1 }
+
   - name: "a full disk, whose replicas fall behind"
     interval: 1m
     input_series:

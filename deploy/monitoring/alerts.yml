@@ -85,6 +85,15 @@ groups:
           description: They are damaged, or their disk fails. They are rebuilt from the other replicas, if there are any.
           runbook: docs/runbook.md#stratalogreplicafailed
 
+      - alert: StratalogCompactionOverdue
+        expr: stratalog_compaction_max_delay_seconds > 3600
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Compaction on {{ $labels.instance }} is {{ $value | humanizeDuration }} overdue"
+          description: Replaced or deleted values stay on disk longer than max.compaction.lag.ms of their topic allows.
+          runbook: docs/runbook.md#stratalogcompactionoverdue
+
   - name: stratalog-host
     rules:
       - alert: StratalogDiskFull

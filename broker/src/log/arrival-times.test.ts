@@ -132,7 +132,12 @@ test('compaction does not change the age of a segment', async () => {
   const later = await openAt(ARRIVED_MS + 2 * DAY_MS, disk)
   const { replacedCount } = await later.compact({
     engine: new InlineCompactionEngine(),
-    config: { minCompactionLagMs: 2 * DAY_MS, deleteRetentionMs: 0, minCleanableDirtyRatio: 0 },
+    config: {
+      minCompactionLagMs: 2 * DAY_MS,
+      maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
+      deleteRetentionMs: 0,
+      minCleanableDirtyRatio: 0,
+    },
     committedEnd: later.logEndOffset,
     replicatedEnd: later.logEndOffset,
     remembered: null,

@@ -31,8 +31,7 @@ export class CompactionOutput {
     const path = segment.logPath + TEMPORARY_SUFFIX
     const fresh = Segment.empty(core.directory, segment.baseOffset, core.openFiles, segment.revision + 1)
     const file = await core.fileSystem.open(path, { create: true })
-    // The remaining records keep their age.
-    fresh.newestMs = segment.newestMs
+    fresh.inheritAge(segment)
     const output = new CompactionOutput(core, path, fresh, file)
     try {
       await file.truncate(0)

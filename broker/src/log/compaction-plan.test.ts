@@ -3,11 +3,24 @@ import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
 import { type CompactionSegment, isWorthwhile, planCompaction } from './compaction-plan.ts'
 
-const CONFIG = { minCompactionLagMs: 0, deleteRetentionMs: 1000, minCleanableDirtyRatio: 0.5 }
+const CONFIG = {
+  minCompactionLagMs: 0,
+  maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
+  deleteRetentionMs: 1000,
+  minCleanableDirtyRatio: 0.5,
+}
 const NOW_MS = 100_000
 
 function segment(endOffset: number, options: Partial<CompactionSegment> = {}): CompactionSegment {
-  return { endOffset: toOffset(endOffset), sizeBytes: 100, newestMs: 5, sealedAtMs: 10, cleaned: null, ...options }
+  return {
+    endOffset: toOffset(endOffset),
+    sizeBytes: 100,
+    oldestMs: 1,
+    newestMs: 5,
+    sealedAtMs: 10,
+    cleaned: null,
+    ...options,
+  }
 }
 
 function plan(
@@ -51,4 +64,29 @@ test('tombstones expire delete.retention.ms after their segment was compacted', 
   assert.equal(plan(at(NOW_MS - 1000, 1), { cleanedEnd: 10 }).hasDueTombstones, true)
   assert.equal(plan(at(NOW_MS - 999, 1), { cleanedEnd: 10 }).hasDueTombstones, false)
   assert.equal(plan(at(NOW_MS - 1000, 0), { cleanedEnd: 10 }).hasDueTombstones, false)
+})
+
+test('a record that has reached the maximum lag makes its log worth compacting, whatever the dirty ratio', () => {
+  const config = { ...CONFIG, maxCompactionLagMs: 500, minCleanableDirtyRatio: 1 }
+  const at = (oldestMs: number, committedEnd = 20) =>
+    plan([segment(10), segment(20, { oldestMs })], { cleanedEnd: 10, committedEnd, config })
+  const verdicts = [at(NOW_MS - 499), at(NOW_MS - 500), at(NOW_MS - 700), at(NOW_MS - 700, 19)]
+  assert.deepEqual(
+    verdicts.map((each) => [each.overdueMs, isWorthwhile(each, config)]),
+    [
+      [null, false],
+      [0, true],
+      [200, true],
+      [200, false],
+    ],
+  )
+})
+
+test('the active segment is rolled early enough for the minimum lag, and only if it has records', () => {
+  const isRollDue = (oldestMs: number | null, minCompactionLagMs: number) =>
+    plan([segment(10, { sealedAtMs: null, oldestMs })], { config: { minCompactionLagMs, maxCompactionLagMs: 1000 } })
+      .isRollDue
+  assert.deepEqual([isRollDue(NOW_MS - 999, 0), isRollDue(NOW_MS - 1000, 0), isRollDue(null, 0)], [false, true, false])
+  assert.deepEqual([isRollDue(NOW_MS - 699, 300), isRollDue(NOW_MS - 700, 300)], [false, true])
+  assert.deepEqual([isRollDue(NOW_MS - 499, 1000), isRollDue(NOW_MS - 500, 1000)], [false, true])
 })

@@ -14,10 +14,12 @@ import type { RetentionSegment } from './retention.ts'
 
 export type CompactionConfig = Pick<
   PartitionConfig,
-  'minCompactionLagMs' | 'deleteRetentionMs' | 'minCleanableDirtyRatio'
+  'minCompactionLagMs' | 'maxCompactionLagMs' | 'deleteRetentionMs' | 'minCleanableDirtyRatio'
 >
 
 export interface CompactionSegment extends Omit<RetentionSegment, 'maxTimestamp'> {
+  /** When its first record arrived, ms; null without records. */
+  readonly oldestMs: number | null
   /** Set once a round has processed the whole segment. */
   readonly cleaned: CleanedSegment | null
 }
@@ -31,6 +33,10 @@ export interface CompactionPlan {
   readonly dirtyRatio: number
   /** Clean segments have expired tombstones. */
   readonly hasDueTombstones: boolean
+  /** Time by which the oldest record that is not compacted has exceeded `max.compaction.lag.ms`; null if it has not reached it. */
+  readonly overdueMs: number | null
+  /** The active segment must be rolled, for its records to be compacted in time. */
+  readonly isRollDue: boolean
 }
 
 /** @param committedEnd end of what is committed and durable. */
@@ -59,11 +65,32 @@ export function planCompaction(
     end = toOffset(segment.endOffset)
   }
   const dirtyRatio = dirtyBytes === 0 ? 0 : dirtyBytes / (cleanBytes + dirtyBytes)
-  return { cleanedEnd, end, dirtyRatio, hasDueTombstones }
+  const overdueMs = overdueMsOf(segments, cleanedEnd, config, nowMs)
+  const activeSinceMs = segments.at(-1)?.sealedAtMs === null ? segments.at(-1)!.oldestMs : null
+  const isRollDue = activeSinceMs !== null && nowMs - activeSinceMs >= rollAgeMs(config)
+  return { cleanedEnd, end, dirtyRatio, hasDueTombstones, overdueMs, isRollDue }
+}
+
+function overdueMsOf(
+  segments: readonly CompactionSegment[],
+  cleanedEnd: Offset,
+  { maxCompactionLagMs }: CompactionConfig,
+  nowMs: number,
+): number | null {
+  const oldestMs = segments.find(({ endOffset }) => endOffset > cleanedEnd)?.oldestMs ?? null
+  return oldestMs === null || nowMs - oldestMs < maxCompactionLagMs ? null : nowMs - oldestMs - maxCompactionLagMs
+}
+
+/**
+ * A sealed segment waits until its newest record is `minCompactionLagMs` old, so it is rolled that much earlier. Not before half of the
+ * maximum lag: with equal lags every check would begin a new segment.
+ */
+function rollAgeMs({ minCompactionLagMs, maxCompactionLagMs }: CompactionConfig): number {
+  return Math.max(maxCompactionLagMs - minCompactionLagMs, maxCompactionLagMs / 2)
 }
 
 export function isWorthwhile(plan: CompactionPlan, config: CompactionConfig): boolean {
-  return plan.end > plan.cleanedEnd && plan.dirtyRatio >= config.minCleanableDirtyRatio
+  return plan.end > plan.cleanedEnd && (plan.overdueMs !== null || plan.dirtyRatio >= config.minCleanableDirtyRatio)
 }
 
 /** Whether the segment's tombstones have expired. */

@@ -81,7 +81,12 @@ test('the compacted log and its cleaned end survive a power loss', async () => {
   const reopened = await CompactedLog.open(disk.crash({ keep: 'none' }), subject.model)
   await reopened.check()
   const plan = reopened.log.compactionPlan(
-    { minCompactionLagMs: 0, deleteRetentionMs: 0, minCleanableDirtyRatio: 0 },
+    {
+      minCompactionLagMs: 0,
+      maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
+      deleteRetentionMs: 0,
+      minCleanableDirtyRatio: 0,
+    },
     reopened.log.logEndOffset,
   )
   assert.deepEqual([plan.cleanedEnd, plan.end], [cleanedEnd, cleanedEnd])
@@ -351,7 +356,15 @@ test('a round survives retention and a reset, and a close ends it', async () => 
   })
   assert.deepEqual([log.logStartOffset, log.logEndOffset], [resetTo, resetTo])
   assert.equal(
-    log.compactionPlan({ minCompactionLagMs: 0, deleteRetentionMs: 0, minCleanableDirtyRatio: 0 }, resetTo).cleanedEnd,
+    log.compactionPlan(
+      {
+        minCompactionLagMs: 0,
+        maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
+        deleteRetentionMs: 0,
+        minCleanableDirtyRatio: 0,
+      },
+      resetTo,
+    ).cleanedEnd,
     resetTo,
   )
 

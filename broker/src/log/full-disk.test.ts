@@ -124,7 +124,12 @@ test('a segment stays active if there is no room for the checkpoint of its roll,
   log.append([dataBatch({ baseOffset: log.logEndOffset, recordCount: 1 })])
   await log.flush()
   assert.equal(log.segments.length, 1)
-  const compaction = { minCompactionLagMs: 0, deleteRetentionMs: 0, minCleanableDirtyRatio: 0 }
+  const compaction = {
+    minCompactionLagMs: 0,
+    maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
+    deleteRetentionMs: 0,
+    minCleanableDirtyRatio: 0,
+  }
   assert.equal(log.compactionPlan(compaction, log.logEndOffset).end, 0)
 })
 

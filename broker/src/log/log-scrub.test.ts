@@ -184,7 +184,12 @@ test('a log that begins within a segment is sound, whatever leader epochs there 
   // Compaction reads the segment from its start as well.
   await log.compact({
     engine: new InlineCompactionEngine(),
-    config: { minCompactionLagMs: 0, deleteRetentionMs: 0, minCleanableDirtyRatio: 0 },
+    config: {
+      minCompactionLagMs: 0,
+      maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
+      deleteRetentionMs: 0,
+      minCleanableDirtyRatio: 0,
+    },
     committedEnd: log.flushedEndOffset,
     replicatedEnd: log.flushedEndOffset,
     remembered: new Set(),

@@ -33,6 +33,7 @@ interface SegmentState
   readonly timeIndexCount: number | null
   readonly abortedIndexCount?: number | null
   readonly newestMs: number | null
+  readonly oldestMs?: number | undefined
   readonly sealedAtMs?: number
   readonly cleaned?: CleanedSegment
 }
@@ -68,6 +69,8 @@ export class Segment {
   /** Null while no marker of the segment aborts a transaction: then it has no file. */
   #abortedIndex: AbortedIndex | null = null
   #bytesSinceIndexEntry = 0
+  /** Null if it is not known exactly, see {@link oldestMs}. */
+  #oldestMs: number | null
 
   private constructor(directory: string, openFiles: OpenFileCache, state: SegmentState, revision: number) {
     const { segmentBaseOffset, offsetIndexCount, timeIndexCount, lastIndexedTimestamp } = state
@@ -89,6 +92,7 @@ export class Segment {
     this.maxTimestampOffset = state.maxTimestampOffset
     this.firstAppendMs = state.firstAppendMs
     this.newestMs = state.newestMs
+    this.#oldestMs = state.oldestMs ?? null
     this.sealedAtMs = state.sealedAtMs ?? null
     this.cleaned = state.cleaned ?? null
     this.revision = revision
@@ -114,6 +118,7 @@ export class Segment {
       lastIndexedTimestamp: maxTimestamp,
       firstAppendMs: null,
       newestMs: sealed.newestMs ?? (sealedAtMs > 0 ? sealedAtMs : nowMs),
+      oldestMs: sealed.oldestMs,
       sealedAtMs,
       ...(cleaned === undefined ? {} : { cleaned }),
       ...(sealed.abortedFrom === undefined ? {} : { abortedFrom: sealed.abortedFrom }),
@@ -131,6 +136,20 @@ export class Segment {
   static paths(directory: string, baseOffset: number): string[] {
     const kinds: readonly SegmentFileKind[] = ['txnindex', 'index', 'timeindex', 'log']
     return kinds.map((kind) => segmentFilePath(directory, baseOffset, kind))
+  }
+
+  /**
+   * When the first record arrived, ms; null without records. After a restart the active segment knows only its first batch, which may be an
+   * earlier control batch. A segment that an older release sealed counts from its newest record.
+   */
+  get oldestMs(): number | null {
+    return this.newestMs === null ? null : (this.#oldestMs ?? this.firstAppendMs ?? this.newestMs)
+  }
+
+  /** For the compacted file of `original`: the remaining records keep their age. */
+  inheritAge(original: Segment): void {
+    this.#oldestMs = original.oldestMs
+    this.newestMs = original.newestMs
   }
 
   get offsetIndex(): OffsetIndex {
@@ -185,7 +204,9 @@ export class Segment {
     if (arrivedMs === null) return
     this.firstAppendMs ??= arrivedMs
     // Control batches do not make records younger.
-    if (hasRecords) this.newestMs = Math.max(this.newestMs ?? 0, writtenMs(maxTimestamp, arrivedMs))
+    if (!hasRecords) return
+    if (this.newestMs === null) this.#oldestMs = arrivedMs
+    this.newestMs = Math.max(this.newestMs ?? 0, writtenMs(maxTimestamp, arrivedMs))
   }
 
   /** @param offset in this segment. */
@@ -255,7 +276,8 @@ export class Segment {
   }
 
   describeSealed(): SealedSegment {
-    const { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs, newestMs, cleaned, replacement } = this
+    const { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs, oldestMs, newestMs, cleaned, replacement } =
+      this
     return {
       baseOffset,
       endOffset,
@@ -263,6 +285,7 @@ export class Segment {
       maxTimestamp,
       sealedAtMs: sealedAtMs ?? 0,
       ...(newestMs === null ? {} : { newestMs }),
+      ...(oldestMs === null || cleaned !== null ? {} : { oldestMs }),
       ...(cleaned === null ? {} : { cleaned }),
       ...(replacement === null ? {} : { replacement }),
       ...this.#describeAborted(),
@@ -307,6 +330,7 @@ export class Segment {
     this.#bytesSinceIndexEntry = position === 0 ? 0 : Number.MAX_SAFE_INTEGER
     if (position === 0) {
       this.firstAppendMs = null
+      this.#oldestMs = null
       this.newestMs = null
     }
   }

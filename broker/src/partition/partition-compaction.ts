@@ -78,6 +78,21 @@ export class PartitionCompaction {
     return { plan, isWorthwhile: isWorthwhile(plan, config), deleteRetentionMs: config.deleteRetentionMs }
   }
 
+  get hasMaxLag(): boolean {
+    return this.#config.maxCompactionLagMs < Number.MAX_SAFE_INTEGER && isCompacted(this.#config)
+  }
+
+  /** Time by which compaction is later than `max.compaction.lag.ms` allows; 0 if it is not. */
+  get delayMs(): number {
+    return this.hasMaxLag ? (this.need()?.plan.overdueMs ?? 0) : 0
+  }
+
+  /** Rolls the active segment when its records near `max.compaction.lag.ms`, also if nothing is written. Errors: as PartitionLog.roll. */
+  async enforceMaxLag(): Promise<void> {
+    const { log } = this.#parts
+    if (this.need()?.plan.isRollDue === true && log.state.kind === 'open') await log.roll()
+  }
+
   /** Whether the topic is compacted and keeps its unfinished jobs. */
   get awaitsJobs(): boolean {
     return this.#config.unfinishedJobs === 'keep' && isCompacted(this.#config) && this.#parts.errors.final === null

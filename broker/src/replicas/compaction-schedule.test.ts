@@ -16,6 +16,7 @@ function candidate(
   return {
     replica,
     dirtyRatio: 0.6,
+    overdueMs: null,
     isWorthwhile: true,
     hasDueTombstones: false,
     deleteRetentionMs: 86_400_000,
@@ -59,4 +60,12 @@ test('tombstones that could not be removed are tried again after a pause', () =>
   schedule.ended(long, 5000)
   assert.equal(schedule.next([long], 5000 + 3_599_999), null)
   assert.equal(schedule.next([long], 5000 + 3_600_000), A)
+})
+
+test('the most overdue replica comes before any dirty ratio, unless it has nothing to compact', () => {
+  const schedule = new CompactionSchedule<Replica>(100)
+  const overdue = candidate(B, { dirtyRatio: 0.01, overdueMs: 0 })
+  assert.equal(schedule.next([candidate(A, { dirtyRatio: 1 }), overdue], 0), B)
+  assert.equal(schedule.next([overdue, candidate(A, { overdueMs: 5 })], 0), A)
+  assert.equal(schedule.next([candidate(A, { overdueMs: 5, isWorthwhile: false })], 0), null)
 })

@@ -1,14 +1,15 @@
 /**
- * Chooses the replica to compact next: the one with the largest dirty part, else one with expired tombstones. After a
- * failure a replica waits, longer each time; one whose tombstones could not all be removed is not chosen again at once.
- * Pure.
+ * Chooses the replica to compact next: the most overdue one, else the one with the largest dirty part, else one with expired tombstones.
+ * After a failure a replica waits, longer each time; one whose tombstones could not all be removed is not chosen again immediately. Pure.
  */
 
 export interface CompactionCandidate<Replica extends object> {
   readonly replica: Replica
   /** 0 to 1. */
   readonly dirtyRatio: number
-  /** The dirty part is large enough. */
+  /** See CompactionPlan. */
+  readonly overdueMs: number | null
+  /** The dirty part is large enough, or overdue. */
   readonly isWorthwhile: boolean
   readonly hasDueTombstones: boolean
   readonly deleteRetentionMs: number
@@ -60,6 +61,7 @@ export class CompactionSchedule<Replica extends object> {
   }
 }
 
-function rankOf({ isWorthwhile, dirtyRatio }: CompactionCandidate<object>): number {
-  return isWorthwhile ? 1 + dirtyRatio : 0
+function rankOf({ isWorthwhile, dirtyRatio, overdueMs }: CompactionCandidate<object>): number {
+  if (!isWorthwhile) return 0
+  return overdueMs === null ? 1 + dirtyRatio : 3 + overdueMs
 }

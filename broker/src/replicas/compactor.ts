@@ -62,15 +62,35 @@ export class Compactor {
 
   /** Runs all due rounds. Never rejects. */
   async run(): Promise<void> {
-    const { clock, partitions, finishedEnd } = this.#options
-    for (const replica of [...partitions()].filter(({ compaction }) => compaction.awaitsJobs)) {
-      if (!this.#stopped) await replica.compaction.followJobs((wantedEnd) => finishedEnd(replica, wantedEnd))
-    }
+    const { clock, backoffMs } = this.#options
+    let preparedAtMs = Number.NEGATIVE_INFINITY
     while (!this.#stopped) {
+      // Busy partitions can keep this loop running indefinitely.
+      if (clock.monotonicMs() - preparedAtMs >= backoffMs) {
+        await this.#prepare()
+        preparedAtMs = clock.monotonicMs()
+      }
       const candidates = this.#candidates()
       const chosen = this.#schedule.next(candidates, clock.monotonicMs())
       if (chosen === null) return
       await this.#compact(candidates.find(({ replica }) => replica === chosen)!)
+    }
+  }
+
+  /** Extends the part of each log that may be compacted. */
+  async #prepare(): Promise<void> {
+    const { partitions, finishedEnd, hasRoom, logger } = this.#options
+    for (const replica of [...partitions()]) {
+      if (this.#stopped) return
+      const { topic, partition, compaction } = replica
+      try {
+        if (compaction.hasMaxLag && hasRoom()) await compaction.enforceMaxLag()
+      } catch (err) {
+        if (err instanceof InvariantError) throw err
+        if (!(err instanceof LogClosedError))
+          logger.error({ topic, partition, err }, 'rolling a segment for compaction has failed')
+      }
+      if (compaction.awaitsJobs) await compaction.followJobs((wantedEnd) => finishedEnd(replica, wantedEnd))
     }
   }
 
@@ -95,8 +115,8 @@ export class Compactor {
       const need = replica.compaction.need()
       if (need === null) continue
       const { plan, isWorthwhile, deleteRetentionMs } = need
-      const { dirtyRatio, hasDueTombstones } = plan
-      candidates.push({ replica, dirtyRatio, isWorthwhile, hasDueTombstones, deleteRetentionMs })
+      const { dirtyRatio, overdueMs, hasDueTombstones } = plan
+      candidates.push({ replica, dirtyRatio, overdueMs, isWorthwhile, hasDueTombstones, deleteRetentionMs })
     }
     return candidates
   }

@@ -28,6 +28,7 @@ export const COMPACTED_CONFIG: LogConfig = {
 /** Tombstones expire after 100 ms. */
 export const COMPACTION_CONFIG: CompactionConfig = {
   minCompactionLagMs: 0,
+  maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
   deleteRetentionMs: 100,
   minCleanableDirtyRatio: 0,
 }

@@ -24,6 +24,8 @@ export interface SealedSegment {
   readonly sealedAtMs: number
   /** When its newest record counts as written, ms; missing in checkpoints of the first releases. */
   readonly newestMs?: number
+  /** When its first record arrived, ms; missing once it is compacted, and in checkpoints before release 0.3.0. */
+  readonly oldestMs?: number
   /** Missing until compaction has processed the whole segment. */
   readonly cleaned?: CleanedSegment
   /** The file is being replaced by a compacted one: after a crash it may be either. */

@@ -67,6 +67,9 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_replicas_failed: gauge(
       'Replicas that cannot be served because of corruption or a failed disk. A corrupt one counts until it is rebuilt.',
     ),
+    stratalog_compaction_max_delay_seconds: gauge(
+      "Longest time by which a replica on this broker has exceeded its topic's max.compaction.lag.ms without being compacted. Up to log.cleaner.backoff.ms is normal.",
+    ),
     stratalog_partitions_led: gauge('Partitions that this broker leads.'),
     stratalog_partitions_under_replicated: gauge(
       'Partitions led by this broker of which a replica is missing, down or behind.',

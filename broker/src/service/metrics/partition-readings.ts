@@ -74,11 +74,13 @@ export class PartitionReadings {
     const logBytes = new Map<string, number>()
     let ledCount = 0
     let underReplicatedCount = 0
+    let compactionDelayMs = 0
     const { topicsByName } = image()
     for (const [index, partition] of partitions.entries()) {
       if (index % PARTITIONS_PER_TURN === PARTITIONS_PER_TURN - 1) await this.#pause()
       const { topic, partition: id } = partition
       logBytes.set(topic, (logBytes.get(topic) ?? 0) + partition.logBytes)
+      compactionDelayMs = Math.max(compactionDelayMs, partition.compaction.delayMs)
       if (!partition.isServing) continue
       ledCount++
       const wanted = topicsByName.get(topic)?.partitions[id]
@@ -89,6 +91,7 @@ export class PartitionReadings {
       reading('stratalog_replicas_failed', this.#sources.cluster.replicaProblems().length),
       reading('stratalog_partitions_led', ledCount),
       reading('stratalog_partitions_under_replicated', underReplicatedCount),
+      reading('stratalog_compaction_max_delay_seconds', compactionDelayMs / 1000),
       ...topicReadings(partitions, logBytes, this.#topics),
     ]
   }
