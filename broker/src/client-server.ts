@@ -146,6 +146,7 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
     },
     ...{ environment, registry, clock, cluster: status, access: clients.access, quotas: clients.quotas },
     produce: clients.produce,
+    fetchSessions: clients.fetchSessions.counts,
     groups: clients.groups,
     queues: clients.queueAdmin.backlogs,
     image: () => core.image,

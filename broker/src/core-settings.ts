@@ -101,6 +101,11 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
     replayBytesPerSecond: () => settings['replay.bytes.per.second'],
     replayBesideLiveBytesPerSecond: () => settings['replay.beside.live.bytes.per.second'],
     rack: settings['broker.rack'],
+    selectsReplicas: settings['replica.selector.class'] !== '',
+    fetchSessionLimits: {
+      sessionCountMax: settings['max.incremental.fetch.session.cache.slots'],
+      partitionCountMax: settings['limits.fetch.session.partitions.max'],
+    },
     defaultPartitionCount: () => settings['topic.defaults.partition.count'],
     defaultReplicationFactor: () => settings['topic.defaults.replication.factor'],
     topicDefaults,

@@ -17422,6 +17422,12 @@ export namespace stratalog {
             /** FetchStart isolation. */
             isolation: stratalog.v1.Isolation;
 
+            /** FetchStart rack. */
+            rack: string;
+
+            /** FetchStart redirectEpoch. */
+            redirectEpoch?: (number|null);
+
             /**
              * Creates a new FetchStart instance using the specified properties.
              * @param [properties] Properties to set
@@ -17489,6 +17495,12 @@ export namespace stratalog {
 
                 /** FetchStart isolation */
                 isolation?: (stratalog.v1.Isolation|null);
+
+                /** FetchStart rack */
+                rack?: (string|null);
+
+                /** FetchStart redirectEpoch */
+                redirectEpoch?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -17786,6 +17798,9 @@ export namespace stratalog {
             /** FetchData recordBytes. */
             recordBytes: number;
 
+            /** FetchData readReplica. */
+            readReplica?: (number|null);
+
             /**
              * Creates a new FetchData instance using the specified properties.
              * @param [properties] Properties to set
@@ -17847,6 +17862,9 @@ export namespace stratalog {
 
                 /** FetchData recordBytes */
                 recordBytes?: (number|null);
+
+                /** FetchData readReplica */
+                readReplica?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -24199,4 +24217,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 91dcc7c5757164ff6f3cf00a6c0c9bb3ec972ab1e9d056ca2a853fc90de46bb1
+// Seal: 282f0e2c2a1481d1c0896159b8c349772cafff01e9a6ab0d44d1bb6a2d9af1d2

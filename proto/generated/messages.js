@@ -23704,6 +23704,15 @@ FetchStart.prototype.readClass = 0;
 FetchStart.prototype.anyReplica = false;
 FetchStart.prototype.checksCrc = false;
 FetchStart.prototype.isolation = 0;
+FetchStart.prototype.rack = "";
+FetchStart.prototype.redirectEpoch = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(FetchStart.prototype, "_redirectEpoch", {
+get: $util.oneOfGetter($oneOfFields = ["redirectEpoch"]),
+set: $util.oneOfSetter($oneOfFields)
+});
 FetchStart.create = function(properties) {
 return new FetchStart(properties);
 };
@@ -23738,6 +23747,10 @@ if (message.checksCrc != null && $Object.hasOwnProperty.call(message, "checksCrc
 writer.uint32(/* id 11, wireType 0 =*/88).bool(message.checksCrc);
 if (message.isolation != null && $Object.hasOwnProperty.call(message, "isolation") && message.isolation !== 0)
 writer.uint32(/* id 12, wireType 0 =*/96).int32(message.isolation);
+if (message.rack != null && $Object.hasOwnProperty.call(message, "rack") && message.rack !== "")
+writer.uint32(/* id 13, wireType 2 =*/106).string(message.rack);
+if (message.redirectEpoch != null && $Object.hasOwnProperty.call(message, "redirectEpoch"))
+writer.uint32(/* id 14, wireType 0 =*/112).int32(message.redirectEpoch);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -23876,6 +23889,22 @@ if (value = reader.int32())
 message.isolation = value;
 else
 delete message.isolation;
+continue;
+}
+case 13: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.rack = value;
+else
+delete message.rack;
+continue;
+}
+case 14: {
+if (wireType !== 0)
+break;
+message.redirectEpoch = reader.int32();
+message._redirectEpoch = "redirectEpoch";
 continue;
 }
 }
@@ -24201,6 +24230,14 @@ FetchData.prototype.logStartOffset = 0;
 FetchData.prototype.leaderEpoch = 0;
 FetchData.prototype.endReached = false;
 FetchData.prototype.recordBytes = 0;
+FetchData.prototype.readReplica = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(FetchData.prototype, "_readReplica", {
+get: $util.oneOfGetter($oneOfFields = ["readReplica"]),
+set: $util.oneOfSetter($oneOfFields)
+});
 FetchData.create = function(properties) {
 return new FetchData(properties);
 };
@@ -24231,6 +24268,8 @@ if (message.endReached != null && $Object.hasOwnProperty.call(message, "endReach
 writer.uint32(/* id 9, wireType 0 =*/72).bool(message.endReached);
 if (message.recordBytes != null && $Object.hasOwnProperty.call(message, "recordBytes") && message.recordBytes !== 0)
 writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.recordBytes);
+if (message.readReplica != null && $Object.hasOwnProperty.call(message, "readReplica"))
+writer.uint32(/* id 11, wireType 0 =*/88).int32(message.readReplica);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -24348,6 +24387,13 @@ if (value = reader.uint32())
 message.recordBytes = value;
 else
 delete message.recordBytes;
+continue;
+}
+case 11: {
+if (wireType !== 0)
+break;
+message.readReplica = reader.int32();
+message._readReplica = "readReplica";
 continue;
 }
 }
@@ -32795,4 +32841,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 5276c81fd47cf01972cc5e7f2764a19df44aea37003680da5263deb7e61e0622
+// Seal: 571d4910c2a16e084cce0749dbd687b401902c6c237c862ecf1b1b5e572bb543

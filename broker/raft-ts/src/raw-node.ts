@@ -204,6 +204,15 @@ export class RawNode<D> {
     peer.heldOff = isHeldOff
   }
 
+  /** Until this leadership ends, `id` learns each commit position immediately, also with `commitNews: 'carried'`. */
+  announceCommitsTo(id: NodeId): void {
+    const peer = this.#raft.role === 'leader' ? this.#raft.tracker.get(id) : undefined
+    if (peer === undefined || peer.wantsCommits) return
+    peer.wantsCommits = true
+    // The followers of a quiescent group know the commit position.
+    if (!this.#raft.quiescent && this.#raft.hushTicks === 0) this.#raft.sendsPending = true
+  }
+
   /** A snapshot message to `id` was delivered, or failed and is repeated after a heartbeat. */
   reportSnapshot(id: NodeId, ok: boolean): void {
     reportSnapshot(this.#raft, id, ok)

@@ -28,6 +28,7 @@ export type Feature =
   | 'late-folders'
   | 'transactions'
   | 'take-cancellation'
+  | 'follower-fetch'
   | 'merged-batches'
   | 'schedule-owners'
   | 'job-sequences'
@@ -52,6 +53,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'late-folders': { level: 2, what: 'partitions that get their folder with the first record' },
   transactions: { level: 2, what: 'transactions' },
   'take-cancellation': { level: 3, what: 'cancelling a forwarded wait for jobs' },
+  'follower-fetch': { level: 3, what: 'redirecting a consumer to a follower in its rack' },
   'merged-batches': { level: 2, what: 'merging the empty batches of compacted topics' },
   'underscored-topics': { level: 2, what: 'topics of clients whose names begin with __' },
   'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },

@@ -14,6 +14,7 @@ const KIB = 1024
 const MIB = 1024 * KIB
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
+const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 
 /** The values of all settings. Sizes are bytes, times are milliseconds. */
 export interface Settings extends SecuritySettings, HttpSettings {
@@ -64,6 +65,9 @@ export interface Settings extends SecuritySettings, HttpSettings {
   readonly 'limits.fetch.outstanding.bytes': number
   readonly 'limits.fetch.connection.outstanding.bytes': number
   readonly 'limits.fetch.handles.max': number
+  readonly 'limits.fetch.session.partitions.max': number
+  readonly 'max.incremental.fetch.session.cache.slots': number
+  readonly 'replica.selector.class': string
   readonly 'limits.write.stall.ms': number
   readonly 'socket.request.max.bytes': number
   readonly 'connections.max.idle.ms': number
@@ -260,6 +264,19 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   ),
   'limits.fetch.handles.max': integer({ default: 10_000, min: 1, max: 1_000_000 }).describe(
     'Partitions that one fetch stream may read at a time.',
+  ),
+  'limits.fetch.session.partitions.max': integer({ default: 100_000, min: 0, max: 100_000_000 }).describe(
+    'Partitions that the fetch sessions of all Kafka clients may cache together. A client whose session does not fit sends full Fetch requests.',
+  ),
+  'max.incremental.fetch.session.cache.slots': integer({ default: 1000, min: 0, max: 2 ** 31 - 1 }).describe(
+    'Fetch sessions of Kafka clients (KIP-227); 0 disables them. A client without a session sends full Fetch requests. When the cache is full, a new session evicts one that was unused for 2 minutes, or a smaller one that is older than that.',
+  ),
+  'replica.selector.class': text({
+    default: RACK_AWARE_SELECTOR,
+    pattern: /^(org\.apache\.kafka\.common\.replica\.RackAwareReplicaSelector)?$/,
+    allowed: `${RACK_AWARE_SELECTOR}, or empty`,
+  }).describe(
+    'With the default, a consumer that names its rack reads from a replica whose broker has the same broker.rack (KIP-392). When empty, leaders serve all consumers. Use the same value on all brokers.',
   ),
   'limits.write.stall.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).describe(
     'A connection whose client reads nothing of its responses for this long is closed, as is that of a Kafka client that stops within a request. While other readers wait for limits.fetch.outstanding.bytes, a stalled connection is closed after 5 s.',

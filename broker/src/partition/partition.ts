@@ -18,10 +18,11 @@ import type { ReconcileResult, ReplicaState } from '../replication/group-members
 import { RaftGroup } from '../replication/raft-group.ts'
 import type { RaftGroupState } from '../replication/raft-group-state.ts'
 import type { RaftGroupListener } from '../replication/raft-group-types.ts'
-import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
+import { brokerOfNode, nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { awaitAcknowledged } from './acknowledged-writes.ts'
 import { AppendPath } from './append-path.ts'
+import { FollowerPath } from './follower-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
 import { LogSettings } from './log-settings.ts'
 import type { ProduceCallback } from './offset-waiters.ts'
@@ -176,6 +177,32 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   readCommitted(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
     return this.#readPath.readCommitted(offset, maxBytes, options)
+  }
+
+  /**
+   * Reads for one client that a leader has redirected here; null if this replica leads.
+   * @param leaderEpoch of that leader; default: the current one.
+   */
+  asFollower(leaderEpoch: number = this.#group.leaderEpoch): FollowerPath | null {
+    if (this.#group.leaderId === this.#context.brokerId) return null
+    return new FollowerPath(this.#parts, this.#listeners, this.#readPath, leaderEpoch)
+  }
+
+  /** Brokers of the voters that are caught up and can serve a client from `offset`, in ascending order; none unless this replica leads. */
+  readableFollowers(offset: number): number[] {
+    // Followers of release 0.2.0 would send every client back.
+    if (!this.isServing || !this.#context.features.allows('follower-fetch')) return []
+    if (offset < this.#log.readableFrom || offset > this.#group.highWatermark) return []
+    return this.replicaStates()
+      .filter(({ role, isCaughtUp, matchOffset }) => role === 'voter' && isCaughtUp && matchOffset >= offset)
+      .map(({ nodeId }) => brokerOfNode(nodeId))
+      .filter((brokerId) => brokerId !== this.#context.brokerId)
+      .sort((left, right) => left - right)
+  }
+
+  /** See RaftGroup.announceCommitsTo. */
+  announceCommitsTo(brokerId: number): void {
+    this.#group.announceCommitsTo(brokerId)
   }
 
   /** See ReadPath. {@link onAdvance} reports changes. */

@@ -63,6 +63,12 @@ export class ReadPath {
     return this.#read(offset, this.#parts.group.highWatermark, maxBytes, options)
   }
 
+  /** As {@link read}, for a caller that has checked that this follower may serve clients. */
+  async readOnFollower(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
+    if (this.#parts.errors.final !== null) throw this.#parts.errors.finalForClients()
+    return this.#read(offset, toOffset(this.bounds().highWatermark), maxBytes, options)
+  }
+
   /** As {@link read}, on leader and followers alike: up to {@link committedEnd}. */
   async readCommitted(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
     if (this.#parts.errors.final !== null) throw this.#parts.errors.final

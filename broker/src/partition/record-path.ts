@@ -70,8 +70,11 @@ const SEARCH_BYTES = 64 * 1024
 export class RecordPath {
   readonly #parts: ReplicaParts
   readonly #changes: Listeners
+  readonly #refusal: (() => StratalogError | null) | null
 
-  constructor(parts: ReplicaParts, changes: Listeners) {
+  /** @param refusal returns why clients are not served; null if only the leader serves them. */
+  constructor(parts: ReplicaParts, changes: Listeners, refusal: (() => StratalogError | null) | null = null) {
+    this.#refusal = refusal
     this.#parts = parts
     this.#changes = changes
   }
@@ -103,11 +106,11 @@ export class RecordPath {
       const text = `leader epoch ${knownEpoch} is newer than this broker's ${leaderEpoch}`
       return new StratalogError('UNKNOWN_LEADER_EPOCH', text, { topic, partition })
     }
-    const fault = errors.current()
+    const fault = this.#refusal === null ? errors.current() : this.#refusal()
     if (fault?.code === 'LEADER_NOT_AVAILABLE' && leaderId === context.brokerId) {
       return this.#notAvailable('this broker leads the partition, and does not know yet what is committed')
     }
-    if (fault !== null || knownEpoch < 0 || knownEpoch === leaderEpoch) return fault
+    if (fault !== null || knownEpoch === -1 || knownEpoch === leaderEpoch) return fault
     const leader = { leaderId, leaderEpoch, host: null, port: null }
     const text = `leader epoch ${knownEpoch} is over; this is ${leaderEpoch}`
     return new StratalogError('FENCED_LEADER_EPOCH', text, { topic, partition, leader })
@@ -168,11 +171,11 @@ export class RecordPath {
 
   /**
    * The largest known epoch up to `epoch`, and the offset of the first record after it, or the high watermark: whoever has read
-   * all of an epoch may stand anywhere before the next record. Null for an epoch from the future.
+   * all of an epoch may stand anywhere before the next record. Null for -1 and for an epoch from the future.
    */
   async endOfEpoch(epoch: number): Promise<EpochEnd | null> {
     const { log, group } = this.#parts
-    if (epoch > group.leaderEpoch) return null
+    if (epoch === -1 || epoch > group.leaderEpoch) return null
     const known = log.epochs.endOffsetFor(epoch, log.logEndOffset)
     if (known === null) return { epoch, endOffset: this.range().start }
     if (known.endOffset >= group.highWatermark) return { epoch: known.epoch, endOffset: group.highWatermark }

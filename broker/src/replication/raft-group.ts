@@ -33,6 +33,7 @@ import type { Candidate } from './election-limiter.ts'
 import { EntryBatches, entriesDefect, stampEntry } from './entry-codec.ts'
 import { releasePersisted } from './entry-memory.ts'
 import type { RecordedGroup } from './flushed-end-recorder.ts'
+import { FollowerLag } from './follower-lag.ts'
 import { GroupMembers, type ReconcileResult, ReplicaLiveness, type ReplicaState } from './group-members.ts'
 import { LogPersister, type PersistedNode } from './log-persister.ts'
 import { LostLogDetector } from './lost-log-detector.ts'
@@ -68,6 +69,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   readonly #liveness: ReplicaLiveness
   readonly #members: GroupMembers
   readonly #lostLogs: LostLogDetector
+  /** Null until a leader has sent an append. */
+  #lag: FollowerLag | null = null
   #resignation: ResignationNotice | null = null
   readonly #gate: RoomGate
   #softState: SoftState
@@ -135,6 +138,23 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   /** This broker leads and has committed an entry of its own term: only then it may serve clients. */
   get isServing(): boolean {
     return this.#ready && this.#softState.role === 'leader' && !this.#stopped
+  }
+
+  /** This node is a voter with an intact log, and its broker is connected to the leader's. */
+  get isConnectedVoter(): boolean {
+    const { leaderId } = this
+    if (leaderId === null || this.#node.recovering || !this.members.voters.includes(this.nodeId)) return false
+    return this.#context.groups.isUp(leaderId)
+  }
+
+  /** Exclusive end of what a leader has reported as committed; this log may not have all of it. */
+  get leaderCommit(): number {
+    return this.#lag?.leaderCommit ?? 0
+  }
+
+  /** See {@link FollowerLag}. */
+  get isLagging(): boolean {
+    return this.#lag?.isLagging(this.#highWatermark, this.#context.ticks.clock.monotonicMs()) === true
   }
 
   get isDormant(): boolean {
@@ -277,6 +297,13 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#scheduleDrain()
   }
 
+  /** For the rest of this leadership, the broker's replica learns of each commit immediately instead of with the next message. */
+  announceCommitsTo(brokerId: number): void {
+    if (this.#stopped) return
+    for (const node of this.#members.on(brokerId)) this.#node.announceCommitsTo(node)
+    this.#resumeIfWoken()
+  }
+
   /** Empty on followers. */
   replicaStates(): ReplicaState[] {
     return this.#members.states()
@@ -366,6 +393,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (this.#undrainedBytes > 0 || message.type === 'timeout-now') this.#drain()
     this.#liveness.heard(message.from)
     const result = this.#node.step(message)
+    if (message.type === 'append' && result.kind !== 'refused') {
+      this.#lag ??= new FollowerLag()
+      this.#lag.observe(message.commit, this.#highWatermark, this.#context.ticks.clock.monotonicMs())
+    }
     const lost = this.#lostLogs.check(message, result, this.#node)
     if (lost !== null) this.#listener.onReplicaLost(lost.node, lost.detail)
     this.#scheduleDrain()

@@ -19,6 +19,7 @@ import type { Interruption } from '../security/call-authorization.ts'
 import type { NamedPartition } from './batch-appender.ts'
 import { type BatchQuery, type FetchablePartition, type PartitionBatches, PartitionFetch } from './partition-fetch.ts'
 import type { ReplayThrottle } from './replay-throttle.ts'
+import type { RackClient } from './replica-selector.ts'
 import type { RequestContext } from './request-context.ts'
 
 export interface BatchRequest {
@@ -30,18 +31,29 @@ export interface BatchRequest {
   /** Exceeded only by a larger first batch. */
   readonly maxBytes: number
   /** The client says that it is a broker which replicates the partitions. */
-  readonly isFollower?: boolean
+  readonly isFollower?: boolean | undefined
+  /** Of the client; default: none. */
+  readonly rack?: string | undefined
+  readonly idle?: IdlePartitions | undefined
+}
+
+/** Partitions of a fetch session that had nothing new when the request arrived. They are read only if they change while it waits. */
+export interface IdlePartitions {
+  /** Those that have changed since the last call. */
+  readonly takeDue: () => readonly BatchQuery[]
+  /** @returns a function that removes the listener. */
+  readonly onDue: (listener: () => void) => () => void
 }
 
 export interface BatchAnswer {
-  /** In the order of the queries. */
+  /** In the order of the queries, followed by the idle partitions that were taken. */
   readonly partitions: readonly PartitionBatches[]
   /** To be called once, when nobody reads the chunks any more. */
   readonly release: () => void
 }
 
 export interface BatchFetcherOptions {
-  readonly find: (query: NamedPartition) => FetchablePartition | StratalogError
+  readonly find: (query: NamedPartition, client: RackClient) => FetchablePartition | StratalogError
   /** The error for the client. */
   readonly errorOf: (error: unknown) => StratalogError
   readonly throttle: Pick<ReplayThrottle, 'liveBegan' | 'liveEnded'>
@@ -71,33 +83,38 @@ export class BatchFetcher {
     interruption?: Interruption,
   ): Promise<BatchAnswer> {
     const { clock, find, errorOf } = this.#options
-    const { queries, minBytes, maxWaitMs } = request
+    const { queries, minBytes, maxWaitMs, idle, rack = '' } = request
     const { memory } = connection.fetchAccount
     const reservation = connection.fetchAccount.open()
     const costOf = socketCost(connection.isEncrypted)
-    const reads = queries.map((query) => new PartitionFetch(query, find(query), this.#pool, errorOf))
+    const client = { rack, connection }
+    const open = (query: BatchQuery) => new PartitionFetch(query, find(query, client), this.#pool, errorOf)
+    const reads = queries.map(open)
+    const isEmpty = reads.length === 0 && idle === undefined
     for (const read of reads) if (read.needsCheck) await read.check()
     let wait: Wait | null = null
     let bytes = 0
     for (;;) {
+      for (const read of idle?.takeDue().map(open) ?? []) {
+        reads.push(read)
+        wait?.watch(read)
+        if (read.needsCheck) await read.check()
+      }
       const bytesMax = Math.min(request.maxBytes, ANSWER_BYTES_MAX, bytes + memory.responseBytesMax)
       const read = await this.#readAll(reads, bytesMax - bytes, bytes === 0, reservation, costOf)
       bytes += read.bytes
       reservation.trim()
       const needsMemory = bytes === 0 && reservation.isRefused
-      const isEnough = bytes >= Math.min(minBytes, bytesMax) || reads.length === 0 || maxWaitMs <= 0
+      const isEnough = bytes >= Math.min(minBytes, bytesMax) || isEmpty || maxWaitMs <= 0
       // Waiting for `minBytes` must not hold memory that others need.
       const mustYield = bytes > 0 && (read.isRefused || memory.isContended)
       if ((isEnough && !needsMemory) || mustYield || this.#isEnding || wait?.isOver === true) break
       if (!needsMemory && reads.some(({ isOver }) => isOver)) break
       if (wait === null) {
-        wait = new Wait(
-          clock,
-          needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs,
-          signal,
-          reads,
-          interruption,
-        )
+        const waitMs = needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs
+        wait = new Wait(clock, waitMs, signal, interruption)
+        for (const read of reads) wait.watch(read)
+        if (idle !== undefined) wait.watchIdle(idle)
         this.#waits.add(wait)
       }
       if (!needsMemory) await wait.forNews(bytes > 0 ? memory : null)
@@ -169,7 +186,7 @@ export class BatchFetcher {
 
 /** The time that a client gives its request. */
 class Wait {
-  readonly #stops: ReadonlyArray<() => void>
+  readonly #stops: Array<() => void>
   #wake: (() => void) | null = null
   #hasNews = false
   #isOver = false
@@ -182,11 +199,8 @@ class Wait {
     clock: Pick<Clock, 'monotonicMs' | 'schedule'>,
     maxWaitMs: number,
     signal: AbortSignal,
-    reads: readonly PartitionFetch[],
     interruption: Interruption | undefined,
   ) {
-    // Those that came while the others were being read.
-    this.#hasNews = reads.some(({ hasMore }) => hasMore)
     const stop = (): void => this.stop()
     if (signal.aborted) stop()
     signal.addEventListener('abort', stop, { once: true })
@@ -196,13 +210,22 @@ class Wait {
     this.#cancelTimer = clock.schedule(maxWaitMs, () => this.#expire())
     this.#stops = [
       () => signal.removeEventListener('abort', stop),
-      ...reads.map((read) => read.onNews(() => this.#notify())),
       ...(interruption === undefined ? [] : [interruption(stop)]),
     ]
   }
 
   get isOver(): boolean {
     return this.#isOver
+  }
+
+  watch(read: PartitionFetch): void {
+    // Records may have arrived while other partitions were being read.
+    this.#hasNews ||= read.hasMore
+    this.#stops.push(read.onNews(() => this.#notify()))
+  }
+
+  watchIdle(idle: IdlePartitions): void {
+    this.#stops.push(idle.onDue(() => this.#notify()))
   }
 
   /**

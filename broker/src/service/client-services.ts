@@ -29,6 +29,8 @@ import { ClusterApi } from './cluster-api.ts'
 import { ConfigApi } from './config-api.ts'
 import { ConsoleSessions } from './console-sessions.ts'
 import { FetchApi } from './fetch-api.ts'
+import type { SessionLimits } from './fetch-sessions/session-cache.ts'
+import { SessionFetcher } from './fetch-sessions/session-fetcher.ts'
 import { GroupApi } from './group-api.ts'
 import { HostApi } from './health/host-api.ts'
 import { JobApi } from './job-api.ts'
@@ -75,6 +77,9 @@ import { TransactionServices } from './transactions/transaction-services.ts'
 /** From the broker's configuration. */
 export interface ClientSettings {
   readonly rack: string
+  /** Whether clients that name their rack may read from followers. */
+  readonly selectsReplicas: boolean
+  readonly fetchSessionLimits: SessionLimits
   /** Batches of all connections that are received and not yet answered. */
   readonly produceBudget: ByteBudget
   /** Data of all connections that is read and not yet taken by the network. */
@@ -144,6 +149,7 @@ export class ClientServices {
   readonly restore: RestoreApi
   readonly backup: BackupApi
   readonly fetch: FetchApi
+  readonly fetchSessions: SessionFetcher
   readonly topics: TopicApi
   readonly cluster: ClusterApi
   readonly balance: BalanceApi
@@ -221,6 +227,7 @@ export class ClientServices {
     const groupSettings = new GroupSettings({ ...options, coordinators, locator: this.groups.locator })
     this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
     this.fetch = new FetchApi({ ...shared, nameError: (error) => nameError(error, 'a read') })
+    this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
     const answers = new JobAnswers({ ...options, access, quotas, produce: this.produce })
     this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })
     const queueHost = this.#openQueues(options, metadata.lookup, answers, coordinators)

@@ -1,5 +1,6 @@
 /** What clients may read: partitions as streams of batches, offsets, splits, and plain records. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { Partition } from '../partition/partition.ts'
 import type { EpochEnd } from '../partition/record-path.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -9,7 +10,7 @@ import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { AccessControl } from '../security/access-control.ts'
 import { assertAuthorized, interruptionOf, unlessInterrupted } from '../security/call-authorization.ts'
 import type { NamedPartition } from './batch-appender.ts'
-import { type BatchAnswer, BatchFetcher, type BatchRequest } from './batch-fetcher.ts'
+import { type BatchAnswer, BatchFetcher, type BatchRequest, type IdlePartitions } from './batch-fetcher.ts'
 import { invalidField } from './invalid-field.ts'
 import type { ErrorCallback } from './leader-error-delay.ts'
 import type { LeaderErrors } from './leader-errors.ts'
@@ -21,8 +22,8 @@ import {
   type SplitAnswer,
   type SplitQuery,
 } from './offset-queries.ts'
-import type { BatchQuery, FetchablePartition, PartitionBatches } from './partition-fetch.ts'
-import { type FetchPosition, PartitionReader, type ReadablePartition, type ReadPermission } from './partition-reader.ts'
+import { type BatchQuery, type FetchablePartition, failedBatches, type PartitionBatches } from './partition-fetch.ts'
+import { type FetchPosition, PartitionReader, type ReadablePartition } from './partition-reader.ts'
 import { type Reader, RecordFetcher, type RecordFetcherOptions } from './plain-records/fetch-records.ts'
 import {
   checkRecordRequest,
@@ -47,17 +48,29 @@ import { RecordTail, type TailRequest } from './record-search/record-tail.ts'
 import { sizeOf as sizeOfRecord } from './record-search/search-progress.ts'
 import { MATCH_BYTES_MAX, type SearchAnswer, type SearchRequest } from './record-search/topic-search.ts'
 import { ReplayThrottle } from './replay-throttle.ts'
+import {
+  type RackClient,
+  ReplicaSelector,
+  type ReplicaSelectorOptions,
+  type SelectablePartition,
+} from './replica-selector.ts'
 import type { RequestContext } from './request-context.ts'
 import { TopicRights } from './topic-rights.ts'
 
-export interface FetchApiOptions extends Omit<RecordFetcherOptions, 'find'>, Pick<RecordQueriesOptions, 'image'> {
+type LocalPartition = ReadablePartition &
+  SearchablePartition &
+  FetchablePartition &
+  DatedPartition &
+  SelectablePartition &
+  Pick<Partition, 'asFollower'>
+
+export interface FetchApiOptions
+  extends Omit<RecordFetcherOptions, 'find'>,
+    Pick<RecordQueriesOptions, 'image'>,
+    Pick<ReplicaSelectorOptions, 'rack' | 'selectsReplicas'> {
   readonly access: AccessControl
   readonly registry: {
-    get(
-      topic: string,
-      partition: number,
-      topicId?: Uint8Array,
-    ): (ReadablePartition & SearchablePartition & FetchablePartition & DatedPartition) | StratalogError
+    get(topic: string, partition: number, topicId?: Uint8Array): LocalPartition | StratalogError
   }
   readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
   readonly quotas: Pick<Quotas, 'read' | 'whenWithin'>
@@ -77,6 +90,7 @@ export class FetchApi {
   readonly #recordOffsets: RecordOffsets
   readonly #records: RecordFetcher
   readonly #batches: BatchFetcher
+  readonly #selector: ReplicaSelector
   readonly #queries: RecordQueries
   /** Stands in for a connection when the broker reads for itself. */
   readonly #own: Reader['connection']
@@ -99,7 +113,13 @@ export class FetchApi {
     const find = ({ topic, partition, topicId }: NamedPartition) => registry.get(topic, partition, topicId)
     this.#offsets = new OffsetQueries(registry.get.bind(registry), errorOf)
     this.#records = new RecordFetcher({ ...options, find: (start) => this.#find(start) })
-    this.#batches = new BatchFetcher({ find, errorOf, throttle: this.#throttle, clock })
+    this.#selector = new ReplicaSelector(options)
+    this.#batches = new BatchFetcher({
+      find: (query, client) => this.#findFor(query, client),
+      errorOf,
+      throttle: this.#throttle,
+      clock,
+    })
     this.#recordOffsets = new RecordOffsets(find, errorOf)
     const nowMs = (): number => clock.nowMs()
     this.#queries = new RecordQueries({ ...options, nowMs, errorOf, find: (start) => this.#find(start) })
@@ -119,8 +139,17 @@ export class FetchApi {
     const { quotas, clock } = this.#options
     const rights = this.#rightsTo('read', context)
     const permission = { refusal: () => rights.refusal(start.topic), onLost: rights.interruption([start]) }
-    const reader = permission.refusal() ?? this.#find(start, permission, new ReadLimit(context, quotas.read, clock))
-    return isStratalogError(reader) ? reader : (reader.startFault() ?? reader)
+    const found = permission.refusal() ?? this.#options.registry.get(start.topic, start.partition, topicId)
+    if (isStratalogError(found)) return found
+    const { rack = '', redirectEpoch, anyReplica } = start
+    const client = { rack, connection: context.connection }
+    const reader = new PartitionReader(start, found, this.#throttle, {
+      permission,
+      limit: new ReadLimit(context, quotas.read, clock),
+      follower: redirectEpoch === undefined || anyReplica ? null : found.asFollower(redirectEpoch),
+      selectReplica: (offset) => (anyReplica ? null : this.#selector.select(found, client, offset)),
+    })
+    return reader.startFault() ?? reader
   }
 
   /** Calls `done` with a reader's error as the client gets it, with the leader's address, now or after a short delay. */
@@ -266,29 +295,51 @@ export class FetchApi {
         return answer
       }
       answer.release()
+      context.throttle?.(read.waitMs(context))
+      return { partitions: answer.partitions.map(withoutRecords), release: () => undefined }
     }
     context.throttle?.(read.waitMs(context))
     return await this.#fetchAllowed(context, { ...request, maxBytes: 0, maxWaitMs: 0 })
+  }
+
+  /** Calls `listener` when a read of the partition may have another result, unless it is not here. @returns a function that stops it. */
+  watch({ topic, partition, topicId }: NamedPartition, listener: () => void): () => void {
+    const found = this.#options.registry.get(topic, partition, topicId)
+    return isStratalogError(found) ? () => undefined : found.onAdvance(listener)
   }
 
   /** The partitions that the client may read. */
   async #fetchAllowed(context: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
     const { queries } = request
     if (request.isFollower === true && this.#options.access.isEnforced) {
-      return { partitions: queries.map((query) => refusedBatches(query, noFollower(query))), release: () => undefined }
+      return { partitions: queries.map((query) => failedBatches(noFollower(query))), release: () => undefined }
     }
     let release = (): void => undefined
-    const partitions = await this.#rightsTo('read', context).answerAllowed(
+    const { access } = this.#options
+    const { version } = access
+    const rights = this.#rightsTo('read', context)
+    const woken: BatchQuery[] = []
+    let wokenAnswers: readonly PartitionBatches[] = []
+    const idle = request.idle && recording(request.idle, woken)
+    const partitions = await rights.answerAllowed(
       queries,
       async (allowed, isPart, interruption) => {
-        const part = isPart ? { ...request, queries: allowed, maxWaitMs: 0 } : request
-        const answer = await this.#batches.fetch(context, part, interruption)
+        const part = { ...request, queries: allowed, maxWaitMs: isPart ? 0 : request.maxWaitMs, idle }
+        // Any change of the ACLs may concern an idle partition. The session's next request checks them all.
+        const stop = idle === undefined ? interruption : interruptionOf(context, () => access.version !== version)
+        const answer = await this.#batches.fetch(context, part, stop)
         release = answer.release
+        wokenAnswers = answer.partitions.slice(allowed.length)
         return answer.partitions
       },
-      refusedBatches,
+      (_, error) => failedBatches(error),
     )
-    return { partitions, release }
+    if (woken.length === 0) return { partitions, release }
+    const checked = woken.map(({ topic }, index) => {
+      const refusal = rights.refusal(topic)
+      return refusal === null ? wokenAnswers[index]! : failedBatches(refusal)
+    })
+    return { partitions: [...partitions, ...checked], release }
   }
 
   /** To be called when the broker stops: answers requests that wait for records with what there is. */
@@ -302,9 +353,21 @@ export class FetchApi {
     return { image, fetch: this.fetchRecords.bind(this), nowMs: () => clock.nowMs() }
   }
 
-  #find(start: FetchPosition, permission?: ReadPermission, limit?: ReadLimit): PartitionReader | StratalogError {
+  /** The partition as this client reads it: from a follower in its rack, or from a leader that may redirect it. */
+  #findFor({ topic, partition, topicId }: NamedPartition, client: RackClient): FetchablePartition | StratalogError {
+    const found = this.#options.registry.get(topic, partition, topicId)
+    if (isStratalogError(found) || client.rack === '') return found
+    return {
+      records: (this.#selector.isLocal(client.rack) ? found.asFollower() : null) ?? found.records,
+      traffic: found.traffic,
+      onAdvance: (listener) => found.onAdvance(listener),
+      selectReplica: (offset) => this.#selector.select(found, client, offset),
+    }
+  }
+
+  #find(start: FetchPosition): PartitionReader | StratalogError {
     const found = this.#options.registry.get(start.topic, start.partition, start.topicId)
-    return isStratalogError(found) ? found : new PartitionReader(start, found, this.#throttle, permission, limit)
+    return isStratalogError(found) ? found : new PartitionReader(start, found, this.#throttle)
   }
 
   #rightsTo(operation: 'read' | 'describe', context: RequestContext): TopicRights {
@@ -339,8 +402,18 @@ function refusedRecords({ topic, partition, offset }: RecordQuery, error: Strata
   return { topic, partition, nextOffset: offset ?? -1, ...bounds, error, records: [] }
 }
 
-function refusedBatches(_query: BatchQuery, error: StratalogError): PartitionBatches {
-  return { error, range: null, chunks: [], aborted: [], divergence: null }
+function withoutRecords(batches: PartitionBatches): PartitionBatches {
+  return batches.chunks.length === 0 ? batches : { ...batches, chunks: [], aborted: [], isCaughtUp: false }
+}
+
+/** Appends the partitions that are taken from `idle` to `taken`. */
+function recording(idle: IdlePartitions, taken: BatchQuery[]): IdlePartitions {
+  const takeDue = (): readonly BatchQuery[] => {
+    const due = idle.takeDue()
+    for (const query of due) taken.push(query)
+    return due
+  }
+  return { takeDue, onDue: idle.onDue }
 }
 
 function noFollower({ topic }: BatchQuery): StratalogError {

@@ -1,9 +1,10 @@
 /** One partition of a request for batches while that is being answered: what was read so far, and whether there is more. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { AbortedTransaction } from '@stratalog/proto/records'
+import type { FetchedRecords } from '../partition/follower-path.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Isolation } from '../partition/partition-types.ts'
-import type { EpochEnd, RecordRange, RecordRead, RecordReads } from '../partition/record-path.ts'
+import type { EpochEnd, RecordRange, RecordRead } from '../partition/record-path.ts'
 import { type BufferPool, PooledMemory } from '../runtime/buffer-pool.ts'
 import type { ReadCharge } from '../runtime/read-charge.ts'
 import type { NamedPartition } from './batch-appender.ts'
@@ -29,10 +30,20 @@ export interface PartitionBatches {
   readonly aborted: readonly AbortedTransaction[]
   /** Where the log parts from what the client has read, if it does. */
   readonly divergence: EpochEnd | null
+  /** The broker from which the client should read instead; then there are no chunks. */
+  readonly readReplica: number | null
+  /** Nothing is left to read after the chunks. */
+  readonly isCaughtUp: boolean
+}
+
+export function failedBatches(error: StratalogError): PartitionBatches {
+  return { error, range: null, chunks: [], aborted: [], divergence: null, readReplica: null, isCaughtUp: false }
 }
 
 export interface FetchablePartition extends Pick<Partition, 'onAdvance' | 'traffic'> {
-  readonly records: RecordReads
+  readonly records: FetchedRecords
+  /** The follower that should serve the client from `offset`, if any. */
+  readonly selectReplica?: (offset: number) => number | null
 }
 
 /** In one answer, unless a batch is larger. */
@@ -47,6 +58,7 @@ export class PartitionFetch {
   readonly #maxBytes: number
   #error: StratalogError | null
   #divergence: EpochEnd | null = null
+  readonly #readReplica: number | null
   #position: number
   #chunks: readonly Buffer[] = []
   #bytes = 0
@@ -77,18 +89,19 @@ export class PartitionFetch {
     this.#partition = isStratalogError(found) ? null : found
     this.#error = isStratalogError(found) ? errorOf(found) : null
     this.#lookForFault()
+    this.#readReplica = this.#error === null ? (this.#partition!.selectReplica?.(query.offset) ?? null) : null
   }
 
   /** Whether it takes more than a look to tell that the client may read from its offset on. */
   get needsCheck(): boolean {
-    if (this.#partition === null || this.#error !== null) return false
+    if (this.#partition === null || this.isOver) return false
     const { start, end } = this.#partition.records.range()
     return this.#position < start || this.#position > end || this.#query.lastEpoch >= 0
   }
 
   /** The client must hear about it at once. */
   get isOver(): boolean {
-    return this.#error !== null || this.#divergence !== null
+    return this.#error !== null || this.#divergence !== null || this.#readReplica !== null
   }
 
   /** Whether a read may bring something. */
@@ -105,7 +118,9 @@ export class PartitionFetch {
       if (fault !== null) throw fault
       if (lastEpoch < 0) return
       const end = await records.endOfEpoch(lastEpoch)
-      if (end !== null && (end.epoch < lastEpoch || end.endOffset < offset)) this.#divergence = end
+      // What the client read in an epoch from the future lies beyond this log, unless another broker leads by now.
+      if (end === null) throw await records.positionFault(Number.MAX_SAFE_INTEGER)
+      if (end.epoch < lastEpoch || end.endOffset < offset) this.#divergence = end
     } catch (error) {
       this.#error = this.#errorOf(error)
     }
@@ -175,8 +190,17 @@ export class PartitionFetch {
   }
 
   answer(): PartitionBatches {
-    const range = this.#error === null ? this.#partition!.records.range() : null
-    return { error: this.#error, range, chunks: this.#chunks, aborted: this.#aborted, divergence: this.#divergence }
+    if (this.#error !== null) return failedBatches(this.#error)
+    const { records } = this.#partition!
+    return {
+      error: null,
+      range: records.range(),
+      chunks: this.#chunks,
+      aborted: this.#aborted,
+      divergence: this.#divergence,
+      readReplica: this.#readReplica,
+      isCaughtUp: !records.isBehind(this.#position, this.#query.isolation),
+    }
   }
 
   /** Nobody reads the chunks any more. */

@@ -1,6 +1,7 @@
 /** Reads one partition for a client: where it stands, what there is to read, and why it cannot go on. */
 import { StratalogError } from '@stratalog/proto'
 import type { ReadOptions } from '../log/segment-read.ts'
+import type { FollowerPath } from '../partition/follower-path.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Isolation, PartitionBounds } from '../partition/partition-types.ts'
 import type { PartitionRead, PartitionReadOptions } from '../partition/read-path.ts'
@@ -45,6 +46,10 @@ export interface FetchPosition extends NamedPartition {
   readonly isolation?: Isolation
   /** Whether the client compares the CRC of each batch. Default: no. */
   readonly checksCrc?: boolean
+  /** Of the client, if the leader may redirect it to a follower there. */
+  readonly rack?: string
+  /** Set if a leader has redirected the client to this broker: that leader's epoch. */
+  readonly redirectEpoch?: number | undefined
 }
 
 /** The client's permission to read the topic. */
@@ -52,6 +57,16 @@ export interface ReadPermission {
   /** Why the client may not read it, or no longer; null while it may. */
   readonly refusal: () => StratalogError | null
   readonly onLost: Interruption
+}
+
+/** For readers of clients; the broker's own need none of these. */
+export interface ReaderOptions {
+  readonly permission?: ReadPermission
+  /** The client's quota. */
+  readonly limit?: ReadLimit
+  /** Set if a follower serves the client in place of the leader. */
+  readonly follower?: Pick<FollowerPath, 'fault' | 'rangeFault' | 'readData'> | null
+  readonly selectReplica?: (offset: number) => number | null
 }
 
 const UNRESTRICTED: ReadPermission = { refusal: () => null, onLost: () => () => undefined }
@@ -62,21 +77,23 @@ export class PartitionReader {
   readonly #throttle: ReplayThrottle
   readonly #permission: ReadPermission
   readonly #limit: ReadLimit | null
+  readonly #follower: NonNullable<ReaderOptions['follower']> | null
+  readonly #selectReplica: ReaderOptions['selectReplica']
   /** Next offset to be read. */
   position: number
   #isReading = false
   /** The last read found nothing, and nothing has changed since. */
   #isCaughtUp = false
 
-  /** @param limit the client's quota; null where it is not counted here. */
   constructor(
     start: FetchPosition,
     partition: ReadablePartition,
     throttle: ReplayThrottle,
-    permission: ReadPermission = UNRESTRICTED,
-    limit: ReadLimit | null = null,
+    { permission = UNRESTRICTED, limit, follower = null, selectReplica }: ReaderOptions = {},
   ) {
-    this.#limit = limit
+    this.#limit = limit ?? null
+    this.#follower = follower
+    this.#selectReplica = selectReplica
     this.#start = start
     this.#partition = partition
     this.#throttle = throttle
@@ -107,6 +124,11 @@ export class PartitionReader {
   bounds(): PartitionBounds {
     const { anyReplica, isolation } = this.#start
     return anyReplica ? this.#partition.committedBounds(isolation) : this.#partition.bounds(isolation)
+  }
+
+  /** The follower at which the client should continue, if any. That follower is sent each commit immediately from now on. */
+  selectReplica(): number | null {
+    return this.#isReading ? null : (this.#selectReplica?.(this.position) ?? null)
   }
 
   /** Calls `listener` whenever there may be more to read, or a reason to stop. @returns how to end that. */
@@ -166,11 +188,9 @@ export class PartitionReader {
     if (!this.isReplay) this.#throttle.liveBegan()
     try {
       this.#assertPermitted()
-      const { anyReplica, checksCrc = false, isolation = 'committed' } = this.#start
+      const { checksCrc = false, isolation = 'committed' } = this.#start
       const options = { memory, admission, enoughBytes, skipsCrc: checksCrc, isolation }
-      const read = anyReplica
-        ? await this.#partition.readCommitted(this.position, bytesMax, options)
-        : await this.#partition.read(this.position, bytesMax, options)
+      const read = await this.#readBatches(this.position, bytesMax, options)
       this.#assertPermitted()
       bytes = read.bytes
       if (bytes !== null) {
@@ -197,6 +217,7 @@ export class PartitionReader {
     this.position = this.#partition.resumeOffset(this.position)
     const bounds = this.bounds()
     if (this.position >= bounds.logStartOffset) return null
+    if (this.#follower !== null) return this.#follower.rangeFault(this.position)
     return this.#outOfRange(
       bounds,
       'retention',
@@ -208,6 +229,7 @@ export class PartitionReader {
   startFault(): StratalogError | null {
     const unavailable = this.#unavailable()
     if (unavailable !== null) return unavailable
+    if (this.#follower !== null) return this.#follower.rangeFault(this.position)
     // The epoch is checked before the range: a deposed leader that does not know of its successor must not refuse offsets
     // that only the successor has.
     const { lastEpoch, anyReplica } = this.#start
@@ -225,12 +247,18 @@ export class PartitionReader {
     return this.#outOfRange(bounds, 'beyond-end', 'the log ends before it')
   }
 
+  #readBatches(...args: Parameters<ReadBatches>): ReturnType<ReadBatches> {
+    if (this.#follower !== null) return this.#follower.readData(...args)
+    return this.#start.anyReplica ? this.#partition.readCommitted(...args) : this.#partition.read(...args)
+  }
+
   #assertPermitted(): void {
     const refusal = this.#permission.refusal()
     if (refusal !== null) throw refusal
   }
 
   #unavailable(): StratalogError | null {
+    if (this.#follower !== null) return this.#follower.fault()
     const state = this.#start.anyReplica ? this.#partition.anyReplicaState() : this.#partition.state()
     return state.kind === 'unavailable' ? state.error : null
   }

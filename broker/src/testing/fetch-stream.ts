@@ -96,6 +96,16 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     return this.read(offset, maxBytes, options)
   }
 
+  asFollower(): null {
+    return null
+  }
+
+  readableFollowers(): number[] {
+    return []
+  }
+
+  announceCommitsTo(): void {}
+
   anyReplicaState(): PartitionState {
     return { kind: 'serving' }
   }
@@ -173,6 +183,8 @@ export function open(
     quotas,
     registry: { get: (topic) => partitions.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') },
     image: () => EMPTY_IMAGE,
+    rack: '',
+    selectsReplicas: true,
     errors: { of: (error) => error, otherLeaderOf: () => null },
     errorDelay: { report },
     nameError: (error) =>

@@ -36,6 +36,8 @@ export function testClients(): ClientSettings {
     defaultReplicationFactor: 0,
     topicDefaults: new Map(),
     createsTopics: true,
+    selectsReplicas: true,
+    fetchSessionLimits: { sessionCountMax: 1000, partitionCountMax: 100_000 },
     savesDeliveries: false,
     login: NO_LOGINS,
     rights: { mode: 'off', superUsers: new Set(), allowsWithoutRules: false },

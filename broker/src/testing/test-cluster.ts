@@ -11,11 +11,13 @@ export interface TestClusterOptions {
   readonly brokerCount?: number
   /** Names, or names with options; with a replica on three brokers. */
   readonly topics?: readonly (string | InitialTopic)[]
+  /** The `broker.rack` of each broker, in the order of their ids. Default: none. */
+  readonly racks?: readonly string[]
   /** Of all brokers, by name. */
   readonly settings?: TestBrokerOptions['settings']
 }
 
-const OPTIONS: OptionNames<TestClusterOptions> = { brokerCount: true, topics: 'list', settings: true }
+const OPTIONS: OptionNames<TestClusterOptions> = { brokerCount: true, topics: 'list', racks: 'list', settings: true }
 const BROKER_COUNT = { default: 3, max: 9 }
 const CONTROLLER_COUNT = 3
 
@@ -37,9 +39,15 @@ export interface TestCluster extends AsyncDisposable {
 /** Resolves when all brokers serve. Dispose of it (`await using`), or close it. */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   checkOptions('startTestCluster', options, OPTIONS, { brokers: 'did you mean brokerCount?' })
-  const { brokerCount = BROKER_COUNT.default, topics = [], settings = {} } = options
+  const { brokerCount = BROKER_COUNT.default, topics = [], racks, settings = {} } = options
   if (!Number.isInteger(brokerCount) || brokerCount < 1 || brokerCount > BROKER_COUNT.max) {
     throw new StratalogError('INVALID_CONFIG', `brokerCount is ${brokerCount}; it must be 1..${BROKER_COUNT.max}`)
+  }
+  if (racks !== undefined && racks.length !== brokerCount) {
+    throw new StratalogError(
+      'INVALID_CONFIG',
+      `racks has ${racks.length} names; it must have one for each of ${brokerCount} brokers`,
+    )
   }
   const ids = Array.from({ length: brokerCount }, (_, i) => i + 1)
   const lines = new Lines(ids)
@@ -50,6 +58,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
       const place = {
         'broker.id': id,
         'peer.listen': address,
+        ...(racks === undefined ? {} : { 'broker.rack': racks[id - 1]! }),
         controllers: controllers.map((each) => `${each.id}@${each.address}`).join(','),
       }
       return startTestBroker({ settings: { ...settings, ...place }, dependencies: { aroundNetwork: lines.around(id) } })

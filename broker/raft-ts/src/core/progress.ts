@@ -28,6 +28,8 @@ export class Progress {
   flowPaused = false
   /** The replica has no room for entries: it gets only empty appends and snapshots. */
   heldOff = false
+  /** It is sent each commit position by itself, also with `commitNews: 'carried'`. */
+  wantsCommits = false
   /** End of the latest probe. */
   probeEnd: Position = 0
   /** Heartbeat answers after which a probe's entries are repeated, and how many are still missing. */
@@ -76,6 +78,7 @@ export class Progress {
     this.readRound = 0
     this.awaitsStorage = false
     this.heldOff = false
+    this.wantsCommits = false
     this.hushed = false
     this.recoveryRound = 0
     this.#probesAnew()

@@ -58,7 +58,7 @@ export function flushAppends<D>(raft: Raft<D>): void {
 function deservesCommitNews<D>(raft: Raft<D>, peer: Progress): boolean {
   const { committed, confChangedAt, configEntries } = raft.log
   if (!peer.canBumpCommit(committed)) return false
-  if (raft.options.commitNews === 'at-once') return true
+  if (raft.options.commitNews === 'at-once' || peer.wantsCommits) return true
   return peer.sentCommit < confChangedAt || (configEntries.length > 0 && configEntries[0]!.end <= committed)
 }
 

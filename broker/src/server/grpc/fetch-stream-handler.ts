@@ -43,6 +43,8 @@ interface Handle {
   /** Nothing more is sent for it. */
   isEnded: boolean
   lastSentMs: number
+  /** When it was last checked whether a follower should serve it. */
+  lastSelectedMs: number
   /** Set while a read waits for fetch memory. */
   waiting: Reservation | null
   readonly stopListening: () => void
@@ -111,6 +113,7 @@ export class FetchStreamHandler {
       return
     }
     for (const handle of this.#handles.values()) {
+      if (now - handle.lastSelectedMs >= heartbeatMs && !this.#outbox.isFull && this.#redirect(handle)) continue
       if (now - handle.lastSentMs < heartbeatMs || this.#outbox.isFull) continue
       if (!this.#endIfFaulty(handle)) this.#send(handle, null)
     }
@@ -138,8 +141,18 @@ export class FetchStreamHandler {
       this.#changed.add(handle)
       this.#schedule()
     })
-    const handle: Handle = { id, reader, creditBytes, isEnded: false, lastSentMs: 0, waiting: null, stopListening }
+    const handle: Handle = {
+      id,
+      reader,
+      creditBytes,
+      isEnded: false,
+      lastSentMs: 0,
+      lastSelectedMs: 0,
+      waiting: null,
+      stopListening,
+    }
     this.#handles.set(id, handle)
+    if (!reader.hasReachedEnd && this.#redirect(handle)) return
     this.#send(handle, null)
     if (reader.hasReachedEnd) this.#remove(handle)
     else this.#changed.add(handle)
@@ -157,7 +170,8 @@ export class FetchStreamHandler {
       }
       const position = { topic, partition, topicId, offset, endOffset, lastEpoch, anyReplica, checksCrc }
       const kind = { isReplay: isReplay(start.readClass ?? 0), isolation: isolationOf(start.isolation ?? 0) }
-      return this.#fetch.open(this.#call.context, { ...position, ...kind })
+      const placement = { rack: start.rack ?? '', redirectEpoch: start.redirectEpoch ?? undefined }
+      return this.#fetch.open(this.#call.context, { ...position, ...kind, ...placement })
     } catch (error) {
       if (isStratalogError(error)) return error
       throw error
@@ -304,6 +318,17 @@ export class FetchStreamHandler {
     if (hasReachedEnd) this.#remove(handle)
   }
 
+  /** Ends the handle if the client should continue at a follower in its rack. @returns whether it has. */
+  #redirect(handle: Handle): boolean {
+    handle.lastSelectedMs = this.#options.nowMs()
+    const readReplica = handle.reader.selectReplica()
+    if (readReplica === null) return false
+    this.#remove(handle)
+    this.#put({ ...positionOf(handle), readReplica }, DATA_OVERHEAD_BYTES)
+    this.#schedule()
+    return true
+  }
+
   #endIfFaulty(handle: Handle): boolean {
     const fault = handle.reader.fault()
     if (fault !== null) this.#endWith(handle, fault)
@@ -337,18 +362,8 @@ export class FetchStreamHandler {
 
   /** Sends batches, if there are any, and where the reader stands. */
   #send(handle: Handle, recordBatches: Buffer | null, held: HeldMemory | null = null): void {
-    const { id, reader } = handle
-    const { highWatermark, visibleEnd, logStartOffset, leaderEpoch } = reader.bounds()
-    const data: FetchData = {
-      handle: id,
-      ...(recordBatches === null ? {} : { recordBatches }),
-      nextOffset: reader.position,
-      highWatermark,
-      visibleEnd,
-      logStartOffset,
-      leaderEpoch,
-      endReached: reader.hasReachedEnd,
-    }
+    const data = positionOf(handle)
+    if (recordBatches !== null) data.recordBatches = recordBatches
     handle.lastSentMs = this.#options.nowMs()
     this.#put(data, DATA_OVERHEAD_BYTES + (recordBatches?.length ?? 0), held)
   }
@@ -368,6 +383,19 @@ export class FetchStreamHandler {
     this.#isOver = true
     this.#outbox.close()
     for (const handle of [...this.#handles.values()]) this.#remove(handle)
+  }
+}
+
+function positionOf({ id, reader }: Handle): FetchData {
+  const { highWatermark, visibleEnd, logStartOffset, leaderEpoch } = reader.bounds()
+  return {
+    handle: id,
+    nextOffset: reader.position,
+    highWatermark,
+    visibleEnd,
+    logStartOffset,
+    leaderEpoch,
+    endReached: reader.hasReachedEnd,
   }
 }
 

@@ -6,6 +6,7 @@ import type { PartitionContext } from '../../partition/partition-types.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { FetchMemory } from '../../runtime/fetch-memory.ts'
 import { roomLimits } from '../../storage/disk-room.ts'
+import type { SessionFetcher } from '../fetch-sessions/session-fetcher.ts'
 import type { Quotas } from '../quotas.ts'
 import { type CertificateExpiry, certificateReadings } from './certificate-readings.ts'
 import type { MetricsSettings } from './metrics-settings.ts'
@@ -18,6 +19,7 @@ export interface BrokerSources {
   readonly cluster: Pick<ClusterView, 'disk'>
   readonly environment: PartitionContext
   readonly quotas: Pick<Quotas, 'all'>
+  readonly fetchSessions: SessionFetcher['counts']
   readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
   readonly certificates: () => readonly CertificateExpiry[]
 }
@@ -40,6 +42,9 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
     yield reading('stratalog_client_buffer_limit_bytes', budget.limitBytes, { use })
   }
   yield reading('stratalog_fetch_memory_waiting_reads', budgets.fetch.waitingCount)
+  yield reading('stratalog_fetch_sessions', sources.fetchSessions.sessionCount)
+  yield reading('stratalog_fetch_session_partitions', sources.fetchSessions.partitionCount)
+  yield reading('stratalog_fetch_session_evictions_total', sources.fetchSessions.evictionCount)
   const { disk } = cluster
   if (disk !== null) {
     yield reading('stratalog_disk_size_bytes', disk.totalBytes)

@@ -51,6 +51,11 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_fetch_memory_waiting_reads: gauge(
       'Reads that are waiting because limits.fetch.outstanding.bytes is exhausted.',
     ),
+    stratalog_fetch_sessions: gauge('Incremental fetch sessions of Kafka clients.'),
+    stratalog_fetch_session_partitions: gauge('Partitions that these sessions cache.'),
+    stratalog_fetch_session_evictions_total: counter(
+      'Fetch sessions that were evicted because the cache was full. Their clients continue with a full request.',
+    ),
   },
   'Records and topics': {
     stratalog_topic_records_in_total: counter('Records that clients wrote to partitions led by this broker.', 'topic'),

@@ -13,6 +13,7 @@ import { CallMeters } from '../../runtime/call-meter.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { FetchMemory } from '../../runtime/fetch-memory.ts'
 import type { AccessControl } from '../../security/access-control.ts'
+import type { SessionFetcher } from '../fetch-sessions/session-fetcher.ts'
 import type { GroupApi } from '../group-api.ts'
 import type { ProduceApi } from '../produce-api.ts'
 import type { QueueBacklogs } from '../queues/queue-backlogs.ts'
@@ -39,6 +40,7 @@ export interface MetricsApiOptions {
   readonly freshness: MetadataFreshness
   readonly environment: PartitionContext
   readonly quotas: Quotas
+  readonly fetchSessions: SessionFetcher['counts']
   readonly groups: Pick<GroupApi, 'progress' | 'rebalanceCount'>
   readonly queues: Pick<QueueBacklogs, 'own'>
   readonly produce: Pick<ProduceApi, 'refusals'>

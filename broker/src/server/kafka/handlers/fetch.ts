@@ -1,22 +1,19 @@
-/**
- * Fetch: whole batches as they lie in the logs, in pieces that are never joined.
- *
- * There are no sessions: every answer has session 0, so that clients name all partitions each time.
- */
+/** Fetch: whole batches as they are stored in the logs, in pieces that are never joined. */
 import { type Draft, Fetch, type FetchRequest, type FetchResponse, KAFKA_ERRORS } from '@stratalog/kafka'
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
-import type { BatchQuery, PartitionBatches } from '../../../service/partition-fetch.ts'
+import type { FetchedPartition, WantedPartition } from '../../../service/fetch-sessions/session-fetcher.ts'
+import type { PartitionBatches } from '../../../service/partition-fetch.ts'
 import { revocationOf } from '../../../service/request-context.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { isolationOf } from '../isolation.ts'
-import { ANY_TOPIC_ID, NamedLeaders, topicNamed } from '../named-topic.ts'
+import { hasValidIsolation, isolationOf } from '../isolation.ts'
+import { NamedLeaders } from '../named-topic.ts'
+import { wantedPartitions } from '../wanted-partitions.ts'
 
-export type FetchServices = Pick<ClientServices, 'fetch' | 'topicNames' | 'addresses'>
+export type FetchServices = Pick<ClientServices, 'fetchSessions' | 'addresses'>
 
 type PartitionAnswer = Draft<FetchResponse['responses'][number]['partitions'][number]>
-type AskedPartition = FetchRequest['topics'][number]['partitions'][number]
 
 /** In versions below, these fields do not exist. */
 const LEADERS_SINCE = 12
@@ -43,63 +40,71 @@ export function fetchHandlers(services: FetchServices): readonly KafkaHandler[] 
 }
 
 async function fetch(
-  { fetch: api, topicNames, addresses }: FetchServices,
+  { fetchSessions, addresses }: FetchServices,
   context: KafkaContext,
   request: FetchRequest,
 ): Promise<Draft<FetchResponse>> {
-  // 0 and -1 begin a session or do without one; anything else continues one that this broker never gave out.
-  if (request.sessionEpoch > 0) return { errorCode: KAFKA_ERRORS.FETCH_SESSION_ID_NOT_FOUND }
+  if (!hasValidIsolation(request)) return failedRequest(request, KAFKA_ERRORS.UNKNOWN_SERVER_ERROR)
+  const { sessionId, sessionEpoch, maxWaitMs, minBytes, maxBytes, replicaId, replicaState } = request
+  const { usesTopicIds, wanted, forgotten } = wantedPartitions(request, context.apiVersion)
   const isolation = isolationOf(request)
-  const unknown = new Map<string, StratalogError>()
-  const queries = request.topics.flatMap((asked) => {
-    const topic = topicNamed(topicNames, context, 'read', { name: asked.topic, topicId: asked.topicId })
-    if (!isStratalogError(topic)) return asked.partitions.map((partition) => queryOf(topic, partition, isolation))
-    unknown.set(asked.topicId, topic)
-    return []
-  })
-  const { maxWaitMs, minBytes, maxBytes, replicaId, replicaState } = request
-  const limits = { maxWaitMs: unknown.size > 0 ? 0 : maxWaitMs, minBytes, maxBytes }
   const isFollower = replicaId >= 0 || replicaState.replicaId >= 0
-  const { partitions, release } = await api.fetchBatches(context, { queries, ...limits, isFollower })
-  context.onSent(release)
+  const fetched = await fetchSessions.fetch(context, {
+    sessionId,
+    sessionEpoch,
+    usesTopicIds,
+    wanted,
+    forgotten,
+    isolation,
+    maxWaitMs,
+    minBytes,
+    // Even a limit of 0 gets the first batch.
+    maxBytes: Math.max(1, maxBytes),
+    isFollower,
+    rack: isFollower ? '' : request.rackId,
+  })
+  if (typeof fetched === 'string') return { errorCode: KAFKA_ERRORS[fetched] }
+  context.onSent(fetched.release)
   const leaders = new NamedLeaders(addresses, context)
   // After an expiry the client may re-authenticate on this connection, so it gets no error, but no records either.
-  const hasSessionEnded = revocationOf(context) !== null
-  let place = 0
-  const responses = request.topics.map(({ topic, topicId, partitions: asked }) => ({
-    topic,
-    topicId,
-    partitions: asked.map(({ partition }) => {
-      const error = unknown.get(topicId)
-      if (error !== undefined) return refusalOf(partition, error, context, leaders)
-      const found = partitions[place++]!
-      if (found.error !== null) return refusalOf(partition, found.error, context, leaders)
-      return batchesOf(
-        partition,
-        hasSessionEnded ? { ...found, chunks: [], aborted: [] } : found,
-        isolation === 'committed',
-      )
-    }),
-  }))
-  return { responses, nodeEndpoints: context.apiVersion >= ENDPOINTS_SINCE ? leaders.nodeEndpoints : [] }
+  const hasAuthenticationExpired = revocationOf(context) !== null
+  const responseOf = ({ wanted, found }: FetchedPartition): PartitionAnswer => {
+    if (found.error !== null) return refusalOf(wanted, found.error, context, leaders)
+    const shown = hasAuthenticationExpired ? { ...found, chunks: [], aborted: [] } : found
+    return batchesOf(wanted.partition, shown, isolation === 'committed')
+  }
+  const responses = byTopic(fetched.partitions).map((partitions) => {
+    const { topicKey } = partitions[0]!.wanted
+    return { ...(usesTopicIds ? { topicId: topicKey } : { topic: topicKey }), partitions: partitions.map(responseOf) }
+  })
+  const nodeEndpoints = context.apiVersion >= ENDPOINTS_SINCE ? leaders.nodeEndpoints : []
+  return { sessionId: fetched.sessionId, responses, nodeEndpoints }
 }
 
-function queryOf(topic: string, asked: AskedPartition, isolation: BatchQuery['isolation']): BatchQuery {
-  return {
+/** Versions below 7 have no error code for the whole request, so each partition has it too. */
+function failedRequest({ topics }: FetchRequest, errorCode: number): Draft<FetchResponse> {
+  const responses = topics.map(({ topic, topicId, partitions }) => ({
     topic,
-    topicId: ANY_TOPIC_ID,
-    partition: asked.partition,
-    offset: asked.fetchOffset,
-    leaderEpoch: asked.currentLeaderEpoch,
-    lastEpoch: asked.lastFetchedEpoch,
-    maxBytes: asked.partitionMaxBytes,
-    isolation,
+    topicId,
+    partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, errorCode, highWatermark: -1 })),
+  }))
+  return { errorCode, responses }
+}
+
+/** Groups consecutive partitions of the same topic. */
+function byTopic(partitions: readonly FetchedPartition[]): FetchedPartition[][] {
+  const groups: FetchedPartition[][] = []
+  for (const partition of partitions) {
+    const last = groups.at(-1)
+    if (last?.[0]?.wanted.topicKey === partition.wanted.topicKey) last.push(partition)
+    else groups.push([partition])
   }
+  return groups
 }
 
 function batchesOf(
   partitionIndex: number,
-  { range, chunks, aborted, divergence }: PartitionBatches,
+  { range, chunks, aborted, divergence, readReplica }: PartitionBatches,
   isReadCommitted: boolean,
 ): PartitionAnswer {
   const { start, end, stableEnd } = range!
@@ -112,20 +117,22 @@ function batchesOf(
     abortedTransactions: isReadCommitted
       ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
       : null,
+    preferredReadReplica: readReplica ?? -1,
     records: chunks,
     ...(divergence === null ? {} : { divergingEpoch: divergence }),
   }
 }
 
 function refusalOf(
-  partitionIndex: number,
+  { topic, partition }: WantedPartition,
   error: StratalogError,
   { apiVersion }: KafkaContext,
   leaders: NamedLeaders,
 ): PartitionAnswer {
+  const isRecreated = error.code === 'UNKNOWN_TOPIC_ID' && topic.name !== null
   return {
-    partitionIndex,
-    errorCode: errorCodeOf(error),
+    partitionIndex: partition,
+    errorCode: isRecreated ? KAFKA_ERRORS.INCONSISTENT_TOPIC_ID : errorCodeOf(error),
     highWatermark: -1,
     abortedTransactions: null,
     ...(apiVersion >= LEADERS_SINCE ? leaders.fieldsOf(error) : {}),

@@ -1,0 +1,104 @@
+/**
+ * Serves one client from a follower (KIP-392), up to the high watermark that the follower knows.
+ *
+ * Invariant: a follower never responds with OFFSET_OUT_OF_RANGE, on which clients reset their position. Its log may start later and end
+ * earlier than the leader's, so it sends the client back with NOT_LEADER_OR_FOLLOWER. It does the same when it cannot keep up, and
+ * after an election, because only the leader that has redirected a client sends each commit to that follower immediately.
+ */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { Listeners } from '../runtime/listeners.ts'
+import type { Isolation, ReplicaParts } from './partition-types.ts'
+import type { PartitionRead, PartitionReadOptions, ReadPath } from './read-path.ts'
+import {
+  type EpochEnd,
+  RecordPath,
+  type RecordRange,
+  type RecordRead,
+  type RecordReadOptions,
+  type RecordReads,
+} from './record-path.ts'
+
+export type FetchedRecords = Pick<RecordReads, 'range' | 'isBehind' | 'fault' | 'positionFault' | 'read' | 'endOfEpoch'>
+
+export class FollowerPath implements FetchedRecords {
+  readonly #parts: ReplicaParts
+  readonly #records: RecordPath
+  readonly #readPath: ReadPath
+  readonly #leaderEpoch: number
+
+  /** @param leaderEpoch of the leader that has redirected the client. */
+  constructor(parts: ReplicaParts, changes: Listeners, readPath: ReadPath, leaderEpoch: number) {
+    this.#parts = parts
+    this.#records = new RecordPath(parts, changes, () => this.#refusal())
+    this.#readPath = readPath
+    this.#leaderEpoch = leaderEpoch
+  }
+
+  range(): RecordRange {
+    return this.#records.range()
+  }
+
+  isBehind(offset: number, isolation: Isolation): boolean {
+    return this.#records.isBehind(offset, isolation)
+  }
+
+  /** See RecordPath.fault. A follower that cannot serve does not compare epochs: clients would wait for it to learn theirs. */
+  fault(knownEpoch = -1): StratalogError | null {
+    return this.#refusal() ?? this.#records.fault(knownEpoch)
+  }
+
+  /** Null if `offset` is in this log or is known to be on its way, else the error that sends the client to the leader. */
+  rangeFault(offset: number): StratalogError | null {
+    const { log, group } = this.#parts
+    const isHere =
+      log.resumeOffset(offset) >= log.readableFrom && offset <= Math.max(log.logEndOffset, group.leaderCommit)
+    return isHere ? null : this.#backToLeader(`does not have offset ${offset}`)
+  }
+
+  /** As {@link rangeFault}; OFFSET_NOT_AVAILABLE for an offset that this follower does not know to be committed yet. */
+  async positionFault(offset: number): Promise<StratalogError | null> {
+    const { group, topic, partition } = this.#parts
+    const fault = this.rangeFault(offset)
+    if (fault !== null || offset <= group.highWatermark) return fault
+    const text = `offset ${offset} of ${topic}-${partition} is beyond this follower's high watermark ${group.highWatermark}`
+    return new StratalogError('OFFSET_NOT_AVAILABLE', text, { topic, partition })
+  }
+
+  /** See RecordPath.read. */
+  read(offset: number, maxBytes: number, options?: RecordReadOptions): Promise<RecordRead> {
+    return this.#withinRange(offset, this.#records.read(offset, maxBytes, options))
+  }
+
+  /** See ReadPath.read. */
+  readData(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
+    return this.#withinRange(offset, this.#readPath.readOnFollower(offset, maxBytes, options))
+  }
+
+  endOfEpoch(epoch: number): Promise<EpochEnd | null> {
+    return this.#records.endOfEpoch(epoch)
+  }
+
+  /** Retention may overtake a read. */
+  async #withinRange<Read>(offset: number, read: Promise<Read>): Promise<Read> {
+    try {
+      return await read
+    } catch (error) {
+      const isOutOfRange = isStratalogError(error) && error.code === 'OFFSET_OUT_OF_RANGE'
+      throw isOutOfRange ? this.#backToLeader(`does not have offset ${offset}`) : error
+    }
+  }
+
+  #refusal(): StratalogError | null {
+    const { errors, group } = this.#parts
+    if (errors.final !== null || group.leaderId === null) return errors.current()
+    if (group.leaderEpoch > this.#leaderEpoch) return this.#backToLeader('has a new leader')
+    if (!group.isConnectedVoter) return this.#backToLeader('is cut off from its leader, or is not a voter')
+    return group.isLagging ? this.#backToLeader('lags behind its leader') : null
+  }
+
+  #backToLeader(reason: string): StratalogError {
+    const { topic, partition, context, errors } = this.#parts
+    const text = `the replica of ${topic}-${partition} on broker ${context.brokerId} ${reason}`
+    return errors.notLeader(StratalogError.answer('REPLICA_NOT_AVAILABLE', text, { topic, partition }))
+  }
+}

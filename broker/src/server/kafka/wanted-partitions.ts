@@ -1,0 +1,45 @@
+/** Translates the partitions that a Fetch request lists and forgets. */
+import type { FetchRequest } from '@stratalog/kafka'
+import type { SessionRequest, WantedPartition } from '../../service/fetch-sessions/session-fetcher.ts'
+import { ANY_TOPIC_ID } from './named-topic.ts'
+
+const TOPIC_IDS_SINCE = 13
+
+/** As in Kafka, a partition that is listed twice keeps its first place and its last values. */
+export function wantedPartitions(
+  request: FetchRequest,
+  apiVersion: number,
+): Pick<SessionRequest, 'usesTopicIds' | 'wanted' | 'forgotten'> {
+  const usesTopicIds = apiVersion >= TOPIC_IDS_SINCE
+  const wanted: WantedPartition[] = []
+  const placesByTopic = new Map<string, Map<number, number>>()
+  for (const { topic: name, topicId, partitions } of request.topics) {
+    const topicKey = usesTopicIds ? topicId : name
+    const topic = usesTopicIds ? { name: null, id: idBytesOf(topicId) } : { name, id: ANY_TOPIC_ID }
+    const places = placesByTopic.get(topicKey) ?? new Map<number, number>()
+    placesByTopic.set(topicKey, places)
+    for (const { partition, fetchOffset, currentLeaderEpoch, lastFetchedEpoch, partitionMaxBytes } of partitions) {
+      const place = places.get(partition) ?? wanted.length
+      places.set(partition, place)
+      wanted[place] = {
+        topicKey,
+        topic,
+        partition,
+        offset: fetchOffset,
+        // Unlike other requests, Fetch takes any negative epoch as unknown.
+        leaderEpoch: Math.max(-1, currentLeaderEpoch),
+        lastEpoch: lastFetchedEpoch,
+        maxBytes: partitionMaxBytes,
+      }
+    }
+  }
+  const forgotten = request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
+    partitions.map((partition) => ({ topicKey: usesTopicIds ? topicId : topic, partition })),
+  )
+  return { usesTopicIds, wanted, forgotten }
+}
+
+/** A copy, because a session would keep the whole pool of `Buffer.from` in memory. */
+function idBytesOf(topicId: string): Uint8Array {
+  return new Uint8Array(Buffer.from(topicId, 'hex'))
+}

@@ -1,0 +1,193 @@
+/**
+ * One incremental fetch session (KIP-227): the partitions that a client reads, and what it was last sent about each.
+ *
+ * ```
+ *  due ──(taken by a request)──> being read ──(caught up, unchanged meanwhile)──> idle
+ *   ^─────────(records, an error, more to read)──────┘                              │
+ *   ^─────────(the partition advances, or the client moves)─────────────────────────┘
+ * ```
+ * A request reads only the partitions that are due, so its cost does not depend on the number of idle ones.
+ * Invariant: an idle partition is watched, and reading it would yield nothing that the client has not been sent.
+ */
+
+export interface SessionKey {
+  /** The topic's id in a session that uses ids, else its name. */
+  readonly topicKey: string
+  readonly partition: number
+}
+
+export interface SessionRange {
+  readonly start: number
+  readonly end: number
+  readonly stableEnd: number
+}
+
+/** The result of reading one partition. */
+export interface SessionOutcome {
+  /** Null with an error. */
+  readonly range: SessionRange | null
+  readonly hasRecords: boolean
+  /** The client must act on it: a redirect, or a diverging epoch. */
+  readonly isUrgent: boolean
+  /** There is nothing to read at the client's offset. */
+  readonly isCaughtUp: boolean
+}
+
+/** Calls `listener` when reading the partition may have another result. @returns a function that stops it. */
+export type Watch<Wanted> = (wanted: Wanted, listener: () => void) => () => void
+
+/** The work of one request. It is superseded by the session's next one. */
+export interface SessionRound<Wanted> {
+  /** The due partitions that it has not taken yet, those that have waited longest for records first. */
+  take(): Wanted[]
+  /** Sets the listener for partitions that are or become due, and were not taken. @returns a function that removes it. */
+  onDue(listener: () => void): () => void
+  /**
+   * @param outcomes of all that was taken, in that order.
+   * @returns for each whether the response includes it; null if the round was superseded.
+   */
+  complete(outcomes: readonly SessionOutcome[]): boolean[] | null
+}
+
+interface Entry<Wanted> {
+  wanted: Wanted
+  /** Lower turns are read first. */
+  turn: number
+  /** Null if the next response must include the partition. */
+  sent: SessionRange | null
+  /** Null unless the partition is unchanged since it was last taken. */
+  stopWatching: (() => void) | null
+  /** The round that last took it. */
+  round: number
+}
+
+const EPOCH_MAX = 2 ** 31 - 1
+
+export function nextEpoch(epoch: number): number {
+  return epoch === EPOCH_MAX ? 1 : epoch + 1
+}
+
+export class FetchSession<Wanted extends SessionKey> {
+  readonly #entries = new Map<string, Entry<Wanted>>()
+  /** All that are not idle. */
+  readonly #due = new Set<Entry<Wanted>>()
+  #epoch = 0
+  #round = 0
+  #nextTurn = 0
+  #onDue: (() => void) | null = null
+  #isClosed = false
+
+  /** The epoch that the next request must have. */
+  get epoch(): number {
+    return this.#epoch
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  /** Adds or updates the `wanted` partitions, then removes the `forgotten` ones. */
+  update(wanted: readonly Wanted[], forgotten: readonly SessionKey[]): void {
+    for (const each of wanted) {
+      const key = keyOf(each)
+      const entry = this.#entries.get(key) ?? this.#add(key, each)
+      entry.wanted = each
+      this.#due.add(entry)
+    }
+    for (const each of forgotten) {
+      const key = keyOf(each)
+      const entry = this.#entries.get(key)
+      if (entry === undefined) continue
+      stopWatching(entry)
+      this.#entries.delete(key)
+      this.#due.delete(entry)
+    }
+  }
+
+  /** For changes that no watch reports, such as another isolation level. */
+  makeAllDue(): void {
+    for (const entry of this.#entries.values()) this.#due.add(entry)
+  }
+
+  /** Starts a request and advances the epoch. */
+  begin(watch: Watch<Wanted>): SessionRound<Wanted> {
+    const round = ++this.#round
+    const isFull = round === 1
+    const taken: Entry<Wanted>[] = []
+    this.#epoch = nextEpoch(this.#epoch)
+    this.#onDue = null
+    return {
+      take: () => {
+        const entries = round === this.#round ? this.#take(watch) : []
+        for (const entry of entries) taken.push(entry)
+        return entries.map(({ wanted }) => wanted)
+      },
+      onDue: (listener) => {
+        if (round === this.#round) this.#onDue = listener
+        if (round === this.#round && this.#due.size > taken.length) listener()
+        return () => {
+          if (this.#onDue === listener) this.#onDue = null
+        }
+      },
+      complete: (outcomes) =>
+        round === this.#round ? taken.map((entry, index) => this.#settle(entry, outcomes[index]!, isFull)) : null,
+    }
+  }
+
+  /** Stops all watches. A request that is still waiting reads all partitions itself from now on. */
+  close(): void {
+    this.#isClosed = true
+    for (const entry of this.#entries.values()) stopWatching(entry)
+    this.makeAllDue()
+    this.#onDue?.()
+  }
+
+  #add(key: string, wanted: Wanted): Entry<Wanted> {
+    const entry = { wanted, turn: this.#nextTurn++, sent: null, stopWatching: null, round: 0 }
+    this.#entries.set(key, entry)
+    return entry
+  }
+
+  #take(watch: Watch<Wanted>): Entry<Wanted>[] {
+    const entries = [...this.#due].filter(({ round }) => round !== this.#round).sort((a, b) => a.turn - b.turn)
+    for (const entry of entries) {
+      entry.round = this.#round
+      // The watch starts before the read, so that no change falls between the two.
+      stopWatching(entry)
+      if (!this.#isClosed) entry.stopWatching = watch(entry.wanted, () => this.#onChange(entry))
+    }
+    return entries
+  }
+
+  #onChange(entry: Entry<Wanted>): void {
+    stopWatching(entry)
+    this.#due.add(entry)
+    if (entry.round !== this.#round) this.#onDue?.()
+  }
+
+  /** @returns whether the response includes the partition. */
+  #settle(entry: Entry<Wanted>, { range, hasRecords, isUrgent, isCaughtUp }: SessionOutcome, isFull: boolean): boolean {
+    const needsAttention = range === null || hasRecords || isUrgent
+    const isIncluded = needsAttention || !isSameRange(entry.sent, range)
+    entry.sent = range
+    // Under a byte limit, the partitions that got nothing go first next time.
+    if (hasRecords && !isFull) entry.turn = this.#nextTurn++
+    if (!needsAttention && isCaughtUp && entry.stopWatching !== null) this.#due.delete(entry)
+    else stopWatching(entry)
+    return isIncluded
+  }
+}
+
+function keyOf({ topicKey, partition }: SessionKey): string {
+  return `${partition} ${topicKey}`
+}
+
+function stopWatching(entry: Entry<unknown>): void {
+  entry.stopWatching?.()
+  entry.stopWatching = null
+}
+
+/** Kafka does not compare the stable end. Here it can move alone, because the high watermark does not count commit markers. */
+function isSameRange(sent: SessionRange | null, range: SessionRange): boolean {
+  return sent !== null && sent.start === range.start && sent.end === range.end && sent.stableEnd === range.stableEnd
+}

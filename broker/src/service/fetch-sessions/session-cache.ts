@@ -1,0 +1,140 @@
+/**
+ * The fetch sessions of a broker, within a limit on their number and one on their partitions.
+ *
+ * A session evicts others only if they are unused, or if they are smaller and no longer new. Otherwise it is not admitted, and its
+ * client continues with full requests: evicting the least recently used of many active sessions would leave no client with one.
+ */
+
+export interface CachedSession {
+  /** Partitions. */
+  readonly size: number
+  close(): void
+}
+
+export interface SessionLimits {
+  readonly sessionCountMax: number
+  readonly partitionCountMax: number
+}
+
+interface Slot<Session> {
+  readonly id: number
+  readonly owner: string
+  readonly session: Session
+  readonly createdMs: number
+  usedMs: number
+  /** As counted in the total. */
+  size: number
+}
+
+/** A session is unused after this time without a request, and is new for as long after its creation. */
+export const EVICTION_MS = 120_000
+
+export class SessionCache<Session extends CachedSession> {
+  readonly #limits: SessionLimits
+  readonly #randomId: () => number
+  /** Least recently used first. */
+  readonly #slots = new Map<number, Slot<Session>>()
+  #partitionCount = 0
+  #evictionCount = 0
+
+  /** @param randomId returns a positive 32-bit integer. Ids are random so that none is valid after a restart. */
+  constructor(limits: SessionLimits, randomId: () => number) {
+    this.#limits = limits
+    this.#randomId = randomId
+  }
+
+  get sessionCount(): number {
+    return this.#slots.size
+  }
+
+  get partitionCount(): number {
+    return this.#partitionCount
+  }
+
+  get evictionCount(): number {
+    return this.#evictionCount
+  }
+
+  /** Null if there is no such session, or it belongs to another principal. */
+  get(id: number, owner: string): Session | null {
+    const slot = this.#slots.get(id)
+    return slot?.owner === owner ? slot.session : null
+  }
+
+  /** @returns the session's id; null if it is not admitted. */
+  add(session: Session, owner: string, nowMs: number): number | null {
+    const { size } = session
+    if (!this.#makeRoom(size, nowMs)) return null
+    let id = this.#randomId()
+    while (this.#slots.has(id)) id = this.#randomId()
+    this.#insert({ id, owner, session, createdMs: nowMs, usedMs: nowMs, size })
+    return id
+  }
+
+  /** Records a request, which may have changed the session's size. @returns false if it has outgrown the limit and was evicted. */
+  touch(id: number, nowMs: number): boolean {
+    const slot = this.#slots.get(id)!
+    this.#unlink(slot)
+    slot.usedMs = nowMs
+    slot.size = slot.session.size
+    if (this.#makeRoom(slot.size, nowMs)) {
+      this.#insert(slot)
+      return true
+    }
+    slot.session.close()
+    this.#evictionCount++
+    return false
+  }
+
+  /** Closes the session, if it exists and belongs to `owner`. */
+  remove(id: number, owner: string): void {
+    const slot = this.#slots.get(id)
+    if (slot?.owner !== owner) return
+    this.#unlink(slot)
+    slot.session.close()
+  }
+
+  /** Evicts nothing unless that makes enough room for one more session of `size` partitions. */
+  #makeRoom(size: number, nowMs: number): boolean {
+    let excessSessions = this.#slots.size + 1 - this.#limits.sessionCountMax
+    let excessPartitions = this.#partitionCount + size - this.#limits.partitionCountMax
+    const fits = (): boolean => excessSessions <= 0 && excessPartitions <= 0
+    if (fits()) return true
+    const victims: Slot<Session>[] = []
+    for (const slot of this.#evictable(size, nowMs)) {
+      victims.push(slot)
+      excessSessions--
+      excessPartitions -= slot.size
+      if (fits()) break
+    }
+    if (!fits()) return false
+    for (const { id, owner } of victims) this.remove(id, owner)
+    this.#evictionCount += victims.length
+    return true
+  }
+
+  /** In the order of eviction. Active ones have fewer than `size` partitions together, so the cache gains by their eviction. */
+  *#evictable(size: number, nowMs: number): Generator<Slot<Session>> {
+    const smaller: Slot<Session>[] = []
+    for (const slot of this.#slots.values()) {
+      if (nowMs - slot.usedMs > EVICTION_MS) yield slot
+      else if (nowMs - slot.createdMs > EVICTION_MS && slot.size < size) smaller.push(slot)
+    }
+    let total = 0
+    for (const slot of smaller.sort((a, b) => a.size - b.size)) {
+      total += slot.size
+      if (total >= size) return
+      yield slot
+    }
+  }
+
+  #insert(slot: Slot<Session>): void {
+    this.#slots.set(slot.id, slot)
+    this.#partitionCount += slot.size
+  }
+
+  #unlink(slot: Slot<Session>): void {
+    this.#slots.delete(slot.id)
+    this.#partitionCount -= slot.size
+  }
+}

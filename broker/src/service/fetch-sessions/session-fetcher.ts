@@ -1,0 +1,228 @@
+/**
+ * Serves Kafka's Fetch requests, with or without a session (KIP-227).
+ *
+ * | Epoch | Request |
+ * |---|---|
+ * | -1 | full; closes the session that it names |
+ * | 0 | full; closes the session that it names, and opens one if the cache admits it |
+ * | other | incremental: lists only the partitions that change, and the response only those with something new |
+ */
+import { randomInt } from 'node:crypto'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { Isolation } from '../../partition/partition-types.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { principalText } from '../../security/principal.ts'
+import type { BatchRequest, IdlePartitions } from '../batch-fetcher.ts'
+import type { FetchApi } from '../fetch-api.ts'
+import { type BatchQuery, failedBatches, type PartitionBatches } from '../partition-fetch.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicNames } from '../topic-names.ts'
+import { FetchSession, type SessionKey, type SessionOutcome, type SessionRound } from './fetch-session.ts'
+import { SessionCache, type SessionLimits } from './session-cache.ts'
+
+export interface WantedPartition
+  extends SessionKey,
+    Pick<BatchQuery, 'offset' | 'leaderEpoch' | 'lastEpoch' | 'maxBytes'> {
+  /** Shared by the partitions of a topic in one request. */
+  readonly topic: WantedTopic
+}
+
+export interface WantedTopic {
+  /** Null until the id is resolved. The name is kept from then on, also if the topic is deleted. */
+  name: string | null
+  /** Empty in a request that uses names. */
+  readonly id: Uint8Array
+}
+
+export interface SessionRequest extends Omit<BatchRequest, 'queries' | 'idle'> {
+  readonly sessionId: number
+  readonly sessionEpoch: number
+  readonly usesTopicIds: boolean
+  readonly isolation: Isolation
+  /** Each partition once. */
+  readonly wanted: readonly WantedPartition[]
+  readonly forgotten: readonly SessionKey[]
+}
+
+export type SessionError = 'FETCH_SESSION_ID_NOT_FOUND' | 'INVALID_FETCH_SESSION_EPOCH' | 'FETCH_SESSION_TOPIC_ID_ERROR'
+
+export interface FetchedPartition {
+  readonly wanted: WantedPartition
+  readonly found: PartitionBatches
+}
+
+export interface SessionResponse {
+  /** 0 for none. */
+  readonly sessionId: number
+  readonly partitions: readonly FetchedPartition[]
+  /** To be called once, when the chunks have been sent. */
+  readonly release: () => void
+}
+
+export interface SessionFetcherOptions {
+  readonly fetch: Pick<FetchApi, 'fetchBatches' | 'watch'>
+  readonly topicNames: Pick<TopicNames, 'of'>
+  readonly access: Pick<AccessControl, 'version'>
+  readonly fetchSessionLimits: SessionLimits
+  readonly clock: Pick<Clock, 'monotonicMs'>
+}
+
+const NO_SESSION = 0
+const OPENING_EPOCH = 0
+const CLOSING_EPOCH = -1
+const SESSION_ID_END = 2 ** 31
+/** No topic has a longer name, and caching one would defeat the limit on memory. */
+const TOPIC_KEY_LENGTH_MAX = 255
+/** Idle partitions are read this often, for what no watch reports, such as a changed list of super users. */
+const RECHECK_MS = 30_000
+/** For a client with a rack: a follower may have become eligible, or lost its leader. */
+const RACK_RECHECK_MS = 2000
+
+class ClientSession extends FetchSession<WantedPartition> {
+  readonly usesTopicIds: boolean
+  /** All that the result of a read depends on, apart from the partition itself. */
+  #conditions: readonly unknown[] = []
+  #checkedMs = 0
+
+  constructor(usesTopicIds: boolean) {
+    super()
+    this.usesTopicIds = usesTopicIds
+  }
+
+  recheckIfNeeded(conditions: readonly unknown[], nowMs: number, intervalMs: number): void {
+    const isSame = conditions.every((condition, index) => condition === this.#conditions[index])
+    if (isSame && nowMs - this.#checkedMs < intervalMs) return
+    this.#conditions = conditions
+    this.#checkedMs = nowMs
+    this.makeAllDue()
+  }
+}
+
+export class SessionFetcher {
+  readonly #options: SessionFetcherOptions
+  readonly #cache: SessionCache<ClientSession>
+  /** A session may outlive its connection, and must not keep that in memory. */
+  readonly #connectionTokens = new WeakMap<object, object>()
+
+  constructor(options: SessionFetcherOptions) {
+    this.#options = options
+    this.#cache = new SessionCache(options.fetchSessionLimits, () => randomInt(1, SESSION_ID_END))
+  }
+
+  get counts(): Pick<SessionCache<never>, 'sessionCount' | 'partitionCount' | 'evictionCount'> {
+    return this.#cache
+  }
+
+  async fetch(context: RequestContext, request: SessionRequest): Promise<SessionResponse | SessionError> {
+    const isFull = request.sessionEpoch === OPENING_EPOCH || request.sessionEpoch === CLOSING_EPOCH
+    const owner = principalText(context.principal)
+    const sessionId = isFull ? this.#open(owner, request) : this.#continue(owner, request)
+    if (typeof sessionId === 'string') return sessionId
+    const session = this.#cache.get(sessionId, owner)
+    if (session === null) return { sessionId, ...(await this.#read(context, request, request.wanted)) }
+    const round = this.#begin(context, request, session)
+    const { partitions, release } = await this.#read(context, request, round.take(), round)
+    // The client will never learn the id.
+    if (isFull && context.signal.aborted) this.#cache.remove(sessionId, owner)
+    const included = round.complete(partitions.map(({ found }) => outcomeOf(found)))
+    if (included !== null) return { sessionId, partitions: partitions.filter((_, index) => included[index]), release }
+    release()
+    return 'INVALID_FETCH_SESSION_EPOCH'
+  }
+
+  #open(owner: string, { sessionId, sessionEpoch, usesTopicIds, wanted }: SessionRequest): number {
+    this.#cache.remove(sessionId, owner)
+    if (sessionEpoch === CLOSING_EPOCH || !wanted.every(isCacheable)) return NO_SESSION
+    const session = new ClientSession(usesTopicIds)
+    session.update(wanted, [])
+    return this.#cache.add(session, owner, this.#options.clock.monotonicMs()) ?? NO_SESSION
+  }
+
+  #continue(owner: string, request: SessionRequest): number | SessionError {
+    const { sessionId, sessionEpoch, usesTopicIds, wanted, forgotten } = request
+    const session = this.#cache.get(sessionId, owner)
+    if (session === null) return 'FETCH_SESSION_ID_NOT_FOUND'
+    if (session.epoch !== sessionEpoch) return 'INVALID_FETCH_SESSION_EPOCH'
+    if (session.usesTopicIds !== usesTopicIds) return 'FETCH_SESSION_TOPIC_ID_ERROR'
+    session.update(wanted, forgotten)
+    if (session.size > 0 && wanted.every(isCacheable)) {
+      return this.#cache.touch(sessionId, this.#options.clock.monotonicMs()) ? sessionId : 'FETCH_SESSION_ID_NOT_FOUND'
+    }
+    this.#cache.remove(sessionId, owner)
+    return session.size === 0 ? NO_SESSION : 'FETCH_SESSION_ID_NOT_FOUND'
+  }
+
+  #begin(context: RequestContext, request: SessionRequest, session: ClientSession): SessionRound<WantedPartition> {
+    const { fetch, access, clock } = this.#options
+    const { isolation, rack = '', isFollower } = request
+    const token = this.#connectionTokens.get(context.connection) ?? {}
+    this.#connectionTokens.set(context.connection, token)
+    const conditions = [isolation, rack, isFollower, token, access.version]
+    session.recheckIfNeeded(conditions, clock.monotonicMs(), rack === '' ? RECHECK_MS : RACK_RECHECK_MS)
+    return session.begin(({ topic, topicKey, partition }, listener) => {
+      const name = this.#nameOf(context, topic, topicKey)
+      return isStratalogError(name)
+        ? () => undefined
+        : fetch.watch({ topic: name, topicId: topic.id, partition }, listener)
+    })
+  }
+
+  /** @returns the partitions in the order in which they were taken. */
+  async #read(
+    context: RequestContext,
+    request: SessionRequest,
+    first: readonly WantedPartition[],
+    round?: SessionRound<WantedPartition>,
+  ): Promise<Omit<SessionResponse, 'sessionId'>> {
+    const taken = [...first]
+    const errors = new Map<WantedPartition, StratalogError>()
+    const queriesOf = (partitions: readonly WantedPartition[]): BatchQuery[] => {
+      const queries: BatchQuery[] = []
+      for (const wanted of partitions) {
+        const name = this.#nameOf(context, wanted.topic, wanted.topicKey)
+        if (isStratalogError(name)) errors.set(wanted, name)
+        else queries.push(queryOf(name, wanted, request.isolation))
+      }
+      return queries
+    }
+    const queries = queriesOf(first)
+    const idle: IdlePartitions | undefined = round && {
+      onDue: round.onDue,
+      takeDue: () => {
+        const due = round.take()
+        for (const wanted of due) taken.push(wanted)
+        return queriesOf(due)
+      },
+    }
+    const { minBytes, maxBytes, isFollower, rack } = request
+    const maxWaitMs = errors.size > 0 || (request.sessionEpoch <= 0 && first.length === 0) ? 0 : request.maxWaitMs
+    const batchRequest = { queries, idle, maxWaitMs, minBytes, maxBytes, isFollower, rack }
+    const { partitions, release } = await this.#options.fetch.fetchBatches(context, batchRequest)
+    let next = 0
+    const fetched = taken.map((wanted) => {
+      const error = errors.get(wanted)
+      return { wanted, found: error === undefined ? partitions[next++]! : failedBatches(error) }
+    })
+    return { partitions: fetched, release }
+  }
+
+  #nameOf(context: RequestContext, topic: WantedTopic, topicKey: string): string | StratalogError {
+    const name = topic.name ?? this.#options.topicNames.of(context, 'read', topicKey)
+    if (!isStratalogError(name)) topic.name = name
+    return name
+  }
+}
+
+function isCacheable({ topicKey }: SessionKey): boolean {
+  return topicKey.length <= TOPIC_KEY_LENGTH_MAX
+}
+
+function queryOf(name: string, wanted: WantedPartition, isolation: Isolation): BatchQuery {
+  const { topic, partition, offset, leaderEpoch, lastEpoch, maxBytes } = wanted
+  return { topic: name, topicId: topic.id, partition, offset, leaderEpoch, lastEpoch, maxBytes, isolation }
+}
+
+function outcomeOf({ range, chunks, divergence, readReplica, isCaughtUp }: PartitionBatches): SessionOutcome {
+  return { range, hasRecords: chunks.length > 0, isUrgent: divergence !== null || readReplica !== null, isCaughtUp }
+}
