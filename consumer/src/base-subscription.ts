@@ -67,6 +67,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
       emit: this.emitLater,
       onOutOfRange: options.onOutOfRange,
       stallTimeoutMs: options.stallTimeoutMs,
+      rack: options.rack,
       willBeRevoked: (partition, error) => this.willBeRevoked(partition, error),
       onClientClosed: (error) => this.end(error),
     })

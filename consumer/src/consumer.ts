@@ -104,9 +104,11 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   async subscribe(what: SubscribeOptions, call: AssignCallOptions = {}): Promise<GroupSubscription<K, V>> {
     checkOptions('the call of subscribe', call, CALL_OPTIONS)
     const { signal } = call
-    const subscribe = resolveSubscribeOptions(what)
+    const subscribe = resolveSubscribeOptions(what, this.#options.rack)
     return await this.#opening(signal, async () => {
-      const subscription = new GroupSubscription({ ...this.#replaceSubscription(signal), subscribe })
+      const setup = this.#replaceSubscription(signal)
+      const options = { ...setup.options, rack: subscribe.rack }
+      const subscription = new GroupSubscription({ ...setup, options, subscribe })
       this.#subscription = subscription
       await subscription.join(this.client.options.requestTimeoutMs)
       return subscription

@@ -1,6 +1,7 @@
 /**
- * Keeps every partition of a subscription attached to its leader's fetch stream: finds leaders, opens sessions, and after
- * any failure tries again until it works, the error is final, or the subscription is closed.
+ * Keeps every partition of a subscription attached to the fetch stream of its leader, or of the follower that the leader names
+ * (read-replicas.ts): finds leaders, opens sessions, and after any failure tries again until it works, the error is final, or the
+ * subscription is closed.
  *
  * ```
  *   detached --(leader found)--> attached --(stream lost, not leader, ...)--> detached, after a backoff
@@ -21,6 +22,7 @@ import { FetchSession, type SessionHandlers } from './fetch-session.ts'
 import type { OutOfRangePolicy } from './options.ts'
 import { boundsOf, outOfRangeError } from './out-of-range.ts'
 import type { PartitionState } from './partition-state.ts'
+import { ReadReplicas } from './read-replicas.ts'
 import { SilentBrokers } from './silent-brokers.ts'
 import type { EmitEvent } from './subscription-events.ts'
 import type { SubscriptionState } from './subscription-state.ts'
@@ -31,6 +33,8 @@ export interface FetcherOptions {
   readonly emit: EmitEvent
   readonly onOutOfRange: OutOfRangePolicy
   readonly stallTimeoutMs: number
+  /** Empty for none. */
+  readonly rack: string
   /** Whether the partition will be taken away because of this final error, so that the application does not get it. */
   readonly willBeRevoked: (partition: PartitionState, error: StratalogError) => boolean
   readonly onClientClosed: (error: StratalogError) => void
@@ -50,6 +54,7 @@ export class Fetcher {
   readonly #failures = new Map<PartitionState, Failure>()
   readonly #closing = new AbortController()
   readonly #silentBrokers: SilentBrokers
+  readonly #replicas: ReadReplicas
   readonly #sessionHandlers: SessionHandlers
   #nextSessionId = 1
   #retryTimer: NodeJS.Timeout | null = null
@@ -67,6 +72,10 @@ export class Fetcher {
       signal: this.#closing.signal,
       onStalled: (sessions, partitions) => this.#onStalled(sessions, partitions),
       onLeaderChange: () => this.attachDetached(),
+    })
+    this.#replicas = new ReadReplicas(options.rack, (partition) => {
+      if (partition.phase === 'attached') core.detach(partition)
+      this.attachDetached()
     })
     this.#sessionHandlers = {
       drain: (session) => core.drain(session.id),
@@ -95,6 +104,7 @@ export class Fetcher {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
     this.#silentBrokers.stop()
+    this.#replicas.close()
     if (this.#retryTimer !== null) clearTimeout(this.#retryTimer)
     for (const session of this.#sessions.values()) session.close()
     this.#sessions.clear()
@@ -102,6 +112,7 @@ export class Fetcher {
   }
 
   onSeek(partition: PartitionState): void {
+    if (this.#replicas.isOnFollower(partition)) this.#replicas.forget(partition)
     this.#failures.delete(partition)
     this.attachDetached()
   }
@@ -109,6 +120,7 @@ export class Fetcher {
   forget(partition: PartitionState): void {
     this.#failures.delete(partition)
     this.#silentBrokers.forget(partition)
+    this.#replicas.forget(partition)
   }
 
   /** One round at a time. Rejects for a broken invariant only, which nobody catches. */
@@ -172,14 +184,16 @@ export class Fetcher {
   }
 
   #attach(partition: PartitionState, leader: BrokerAddress): void {
-    const name = formatAddress(leader)
+    const { client, core } = this.#options
+    const { address, placement } = this.#replicas.route(partition, leader, client.metadata.brokers)
+    const name = formatAddress(address)
     let session = this.#byName.get(name)
     if (session === undefined) {
-      session = new FetchSession(this.#options.client, this.#nextSessionId++, leader, this.#sessionHandlers)
+      session = new FetchSession(client, this.#nextSessionId++, address, this.#sessionHandlers)
       this.#sessions.set(session.id, session)
       this.#byName.set(name, session)
     }
-    this.#options.core.attach(partition, session.id)
+    core.attach(partition, session.id, placement)
   }
 
   #onLookupError(partition: PartitionState, error: unknown): void {
@@ -201,19 +215,23 @@ export class Fetcher {
       session.hasAnswered = true
       emit('connected', { broker: session.name })
     }
+    let hasRedirects = false
     let messageBytes = 0
     for (const { recordBatches } of data) messageBytes += recordBatches?.length ?? 0
     for (const entry of data) {
       const received = core.receive(entry, ownBytes(entry.recordBatches ?? null, messageBytes))
       if (received === null) continue
-      const { partition, error } = received
+      const { partition, error, redirect } = received
       if (error === null) {
         this.#failures.delete(partition)
         this.#silentBrokers.answered(partition)
       } else {
         this.#onHandleError(partition, error)
       }
+      if (redirect !== undefined) this.#replicas.redirect(partition, redirect)
+      hasRedirects ||= redirect !== undefined
     }
+    if (hasRedirects) this.attachDetached()
   }
 
   #onHandleError(partition: PartitionState, detail: stratalog.v1.ErrorDetail.$Properties): void {
@@ -230,7 +248,9 @@ export class Fetcher {
       }
     }
     if (error.retriable) this.#prepare([partition])
-    if (error.code === 'OFFSET_OUT_OF_RANGE') this.#onOutOfRange(partition, error)
+    // Only the leader's errors are final.
+    if (this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)
+    else if (error.code === 'OFFSET_OUT_OF_RANGE') this.#onOutOfRange(partition, error)
     // A broker that starts does not know every partition at once: a new look at the metadata decides.
     else if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION') this.#retryLater(partition, error)
     else this.#retryOrFail(partition, error)
@@ -286,7 +306,7 @@ export class Fetcher {
     }
     this.#prepare(lost)
     for (const partition of lost) {
-      if (error === null) this.#retryLater(partition, null)
+      if (error === null || this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)
       else this.#retryOrFail(partition, error)
     }
     emit('disconnected', { broker: session.name, error })

@@ -9,6 +9,7 @@ describe('options of a consumer', () => {
       partitionCreditBytes: 8 * 1024 * 1024,
       onOutOfRange: 'fail',
       isolation: 'committed',
+      rack: '',
       keyDeserializer: null,
       valueDeserializer: null,
       onDeserializationError: 'fail',
@@ -30,6 +31,7 @@ describe('options of a consumer', () => {
       ],
       [{ onDeserializationError: 'dlq' as never }, /onDeserializationError is dlq/],
       [{ valueSerde: 'json' as never }, /valueSerde is json/],
+      [{ rack: 1 as never }, /rack is 1; it must be a string of at most 255 characters/],
       [{ verifyCrc: 1 as never }, /verifyCrc is 1/],
     ]
     for (const [options, message] of cases) {

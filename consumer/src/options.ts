@@ -34,6 +34,11 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> {
   readonly onOutOfRange?: OutOfRangePolicy | undefined
   /** Default `committed`: records of a transaction come once it is committed. `uncommitted`: also those of open and aborted ones. */
   readonly isolation?: Isolation | undefined
+  /**
+   * The consumer's rack or zone, at most 255 characters; Kafka's `client.rack`. A partition is read from a replica whose broker has the
+   * same `broker.rack`, and from its leader while there is none that keeps up. Default: none, so leaders serve all reads.
+   */
+  readonly rack?: string | undefined
   /** For a record's key; default: the bytes. */
   readonly keySerde?: Deserialize<K> | undefined
   readonly valueSerde?: Deserialize<V> | undefined
@@ -56,6 +61,7 @@ const OPTIONS: OptionNames<ConsumerOptions> = {
   partitionCreditBytes: true,
   onOutOfRange: true,
   isolation: true,
+  rack: true,
   keySerde: true,
   valueSerde: true,
   onDeserializationError: true,
@@ -90,6 +96,7 @@ export interface ResolvedConsumerOptions<K, V>
   readonly closeTimeoutMs: number | undefined
 }
 
+const RACK_LENGTH_MAX = 255
 const MIB = 1024 * 1024
 const PREFETCH_BYTES: NumberRange = { default: 64 * MIB, min: 1, max: 4096 * MIB }
 const PARTITION_CREDIT_BYTES: NumberRange = { default: 8 * MIB, min: 1, max: 1024 * MIB }
@@ -105,6 +112,7 @@ export function resolveConsumerOptions<K, V>(options: ConsumerOptions<K, V>): Re
     partitionCreditBytes: checkedInteger('partitionCreditBytes', options.partitionCreditBytes, PARTITION_CREDIT_BYTES),
     onOutOfRange: checkedChoice('onOutOfRange', onOutOfRange, ['fail', 'earliest', 'latest'], 'fail'),
     isolation: checkedChoice('isolation', options.isolation, ISOLATIONS, 'committed'),
+    rack: checkedRack(options.rack ?? ''),
     keyDeserializer: checkedDeserializer('keySerde', options.keySerde),
     valueDeserializer: checkedDeserializer('valueSerde', options.valueSerde),
     onDeserializationError: checkedChoice(
@@ -117,6 +125,11 @@ export function resolveConsumerOptions<K, V>(options: ConsumerOptions<K, V>): Re
     closeTimeoutMs: checkCloseTimeout(options.closeTimeoutMs, 'closeTimeoutMs'),
     verifyCrc,
   }
+}
+
+function checkedRack(rack: string): string {
+  if (typeof rack === 'string' && rack.length <= RACK_LENGTH_MAX) return rack
+  throw invalidOption('rack', rack, `a string of at most ${RACK_LENGTH_MAX} characters`)
 }
 
 function checkedDeserializer<T>(name: string, value: Deserialize<T> | undefined): Deserialize<T> | null {

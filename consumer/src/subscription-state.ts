@@ -40,9 +40,19 @@ export interface SubscriptionHooks {
   readonly onDetached: () => void
 }
 
-/** `error` is set when the leader ended the handle. */
+/** The leader's instruction to read a partition from a follower. */
+export interface Redirect {
+  readonly brokerId: number
+  readonly leaderEpoch: number
+}
+
+/** The fields of a start that concern followers. */
+export type Placement = Pick<stratalog.v1.FetchStart.$Properties, 'rack' | 'redirectEpoch'>
+
+/** `error` or `redirect` is set when the broker ended the handle. */
 export interface Received {
   readonly partition: PartitionState
+  readonly redirect?: Redirect
   readonly error: stratalog.v1.ErrorDetail.$Properties | null
 }
 
@@ -122,7 +132,7 @@ export class SubscriptionState {
     if (partition.deliverable) this.#hooks.onReady(partition)
   }
 
-  attach(partition: PartitionState, sessionId: number): void {
+  attach(partition: PartitionState, sessionId: number, placement: Placement = {}): void {
     invariant(partition.phase === 'detached', () => `attach of a ${partition.phase} partition`)
     const handle = this.#nextHandle++
     const creditBytes = partition.paused ? 0 : Math.max(0, this.windowBytes - partition.bufferedBytes)
@@ -142,6 +152,7 @@ export class SubscriptionState {
       endOffset: partition.endOffset ?? 0,
       checksCrc: this.#limits.verifyCrc === true && !partition.isSuspect,
       ...isolationField(this.#limits.isolation ?? 'committed'),
+      ...placement,
     })
   }
 
@@ -175,6 +186,10 @@ export class SubscriptionState {
       logStartOffset: data.logStartOffset ?? 0,
       highWatermark: data.highWatermark ?? 0,
       visibleEnd: data.visibleEnd ?? 0,
+    }
+    if (typeof data.readReplica === 'number') {
+      this.#release(partition, 'detached')
+      return { partition, error: null, redirect: { brokerId: data.readReplica, leaderEpoch: data.leaderEpoch ?? 0 } }
     }
     const nextOffset = Math.max(partition.fetchPosition, data.nextOffset ?? 0)
     const servingEpoch = data.leaderEpoch ?? -1

@@ -36,7 +36,7 @@ export interface SubscribeOptions {
   readonly from: GroupStart
   /** Name of a static member, 1..255 characters: it keeps its partitions across a restart within its session timeout. */
   readonly instanceId?: string | undefined
-  /** Failure domain of this member, for an assignment near the leaders. */
+  /** Replaces the consumer's `rack`, which selects the replicas to read from and favours partitions with a replica there. */
   readonly rack?: string | undefined
   /** Default: the broker's. When members differ, the most asked for is used. */
   readonly assignor?: 'uniform' | 'range' | undefined
@@ -116,7 +116,7 @@ const NAME_LENGTH_MAX = 255
 const TOPICS_MAX = 10_000
 
 /** Errors: INVALID_REQUEST or INVALID_CONFIG naming the field, its value and what is allowed. */
-export function resolveSubscribeOptions(options: SubscribeOptions): ResolvedSubscribeOptions {
+export function resolveSubscribeOptions(options: SubscribeOptions, defaultRack = ''): ResolvedSubscribeOptions {
   checkOptions('consumer.subscribe', options, SUBSCRIBE_OPTIONS, {
     fromBeginning: `write from: 'earliest' or from: 'latest'`,
   })
@@ -127,7 +127,7 @@ export function resolveSubscribeOptions(options: SubscribeOptions): ResolvedSubs
   if (topics.length > TOPICS_MAX) throw invalid(`topics has ${topics.length} names; it may have ${TOPICS_MAX}`)
   for (const topic of topics) checkedName('a topic', topic)
   if (typeof autoCommit !== 'boolean') throw invalidOption('autoCommit', autoCommit, 'true or false')
-  const { instanceId, rack = '', onAssigned, onRevoked, onLost } = options
+  const { instanceId, rack = defaultRack, onAssigned, onRevoked, onLost } = options
   return {
     group: checkedName('group', options.group),
     topics: [...new Set(topics)],

@@ -26,6 +26,7 @@ export function consumeCommand(): Command {
     .option('--group <name>', 'read as a member of this consumer group')
     .option('--pattern <regexp>', 'with --group: all topics whose whole name matches, also those to come (RE2 syntax)')
     .option('--instance-id <name>', 'with --group: static member, which keeps its partitions across a restart')
+    .option('--rack <name>', 'read from replicas in this rack (broker.rack) instead of from the leaders')
     .option('--uncommitted', 'also records of aborted transactions, and with --follow of open ones')
     .option('--follow', 'wait for more records instead of ending')
     .option('--format <format>', 'raw, json or a template (default: raw, or json with --output json)')

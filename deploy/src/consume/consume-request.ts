@@ -14,6 +14,7 @@ export interface ConsumeOptions extends ClusterOptions {
   readonly group?: string
   readonly pattern?: string
   readonly instanceId?: string
+  readonly rack?: string
   readonly uncommitted?: true
   readonly follow?: true
   readonly format?: string

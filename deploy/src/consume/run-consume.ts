@@ -96,7 +96,7 @@ async function copyRecords(
   const { startPosition, options, format, progress, signal } = context
   const out = new ChunkWriter(process.stdout)
   const limit = options.count ?? Number.POSITIVE_INFINITY
-  await using consumer = createConsumer(client, { isolation: isolationOf(options) })
+  await using consumer = createConsumer(client, { isolation: isolationOf(options), rack: options.rack })
   const ends = Object.fromEntries(ranges.flatMap(({ partition, end }) => (end === null ? [] : [[partition, end]])))
   const subscription = await consumer.assign(
     {

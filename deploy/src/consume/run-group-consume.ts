@@ -102,7 +102,7 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
     if (options.quiet !== true) writeDiagnostic(line)
   }
   const end = new GroupEnd(client.admin, () => ends.reached.abort(), say)
-  await using consumer = createConsumer(client, { isolation: isolationOf(options) })
+  await using consumer = createConsumer(client, { isolation: isolationOf(options), rack: options.rack })
   const subscription = await consumer.subscribe(
     {
       group,

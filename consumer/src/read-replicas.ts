@@ -1,0 +1,79 @@
+/**
+ * Chooses the replica from which each partition is read, for a consumer that has a rack (KIP-392).
+ *
+ * ```
+ *  leader, with the rack ──(redirect)──> follower ──(any failure)──> leader, without the rack ──(after a pause)──┐
+ *     ^────────────(a seek, a new leader)────┘                                                                   │
+ *     ^──────────────────────────────────────────────────────────────────────────────────────────────────────────┘
+ * ```
+ * A follower serves only committed records and offsets are the same on all replicas, so a change of replica neither skips nor repeats any.
+ */
+import type { BrokerAddress } from '@stratalog/client'
+import type { PartitionState } from './partition-state.ts'
+import type { Placement, Redirect } from './subscription-state.ts'
+
+/** How long the leader serves a partition after its follower has failed. */
+export const LEADER_FALLBACK_MS = 10_000
+
+type Route =
+  | { readonly kind: 'redirected'; readonly redirect: Redirect }
+  | { readonly kind: 'follower' }
+  | { readonly kind: 'fallback'; readonly timer: NodeJS.Timeout }
+
+export class ReadReplicas {
+  readonly #rack: string
+  readonly #onFallbackEnd: (partition: PartitionState) => void
+  /** Partitions without an entry go to their leader, which may redirect them. */
+  readonly #routes = new Map<PartitionState, Route>()
+
+  /** @param rack empty for none. @param onFallbackEnd the partition should be attached again, to ask for a follower. */
+  constructor(rack: string, onFallbackEnd: (partition: PartitionState) => void) {
+    this.#rack = rack
+    this.#onFallbackEnd = onFallbackEnd
+  }
+
+  /** Whether the partition was last attached to a follower. */
+  isOnFollower(partition: PartitionState): boolean {
+    return this.#routes.get(partition)?.kind === 'follower'
+  }
+
+  redirect(partition: PartitionState, redirect: Redirect): void {
+    this.forget(partition)
+    this.#routes.set(partition, { kind: 'redirected', redirect })
+  }
+
+  /** Where to attach the partition now. One that is attached again after a follower had it falls back to the leader. */
+  route(
+    partition: PartitionState,
+    leader: BrokerAddress,
+    brokers: readonly BrokerAddress[],
+  ): { readonly address: BrokerAddress; readonly placement: Placement } {
+    const route = this.#routes.get(partition)
+    if (route === undefined) return { address: leader, placement: this.#rack === '' ? {} : { rack: this.#rack } }
+    if (route.kind === 'redirected') {
+      const address = brokers.find(({ brokerId }) => brokerId === route.redirect.brokerId)
+      this.#routes.set(partition, { kind: 'follower' })
+      if (address !== undefined) return { address, placement: { redirectEpoch: route.redirect.leaderEpoch } }
+    }
+    if (route.kind !== 'fallback') this.#fallBack(partition)
+    return { address: leader, placement: {} }
+  }
+
+  forget(partition: PartitionState): void {
+    const route = this.#routes.get(partition)
+    if (route?.kind === 'fallback') clearTimeout(route.timer)
+    this.#routes.delete(partition)
+  }
+
+  close(): void {
+    for (const partition of this.#routes.keys()) this.forget(partition)
+  }
+
+  #fallBack(partition: PartitionState): void {
+    const timer = setTimeout(() => {
+      this.#routes.delete(partition)
+      this.#onFallbackEnd(partition)
+    }, LEADER_FALLBACK_MS)
+    this.#routes.set(partition, { kind: 'fallback', timer: timer.unref() })
+  }
+}
