@@ -1,6 +1,14 @@
 /** Reading: which batches come, which ends are told, and what is said where nothing can be read. */
-import { type Draft, Fetch, type FetchRequest, ListOffsets, OffsetForLeaderEpoch } from '@stratalog/kafka'
+import {
+  type Draft,
+  Fetch,
+  type FetchRequest,
+  ListOffsets,
+  OffsetForLeaderEpoch,
+  type OffsetForLeaderEpochRequest,
+} from '@stratalog/kafka'
 import { iterateBatches } from '@stratalog/proto/records'
+import { sessionCases } from './fetch-session-cases.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 import { batchOf, createTopic, produce } from './topics.ts'
 
@@ -12,6 +20,8 @@ const PARTITION_BYTES = 2 ** 20
 const UNKNOWN_ID = 'ab'.repeat(16)
 
 type Partition = Draft<FetchRequest['topics'][number]['partitions'][number]>
+
+type EpochPartition = Draft<OffsetForLeaderEpochRequest['topics'][number]['partitions'][number]>
 
 interface Ask extends Partition {
   readonly version?: number
@@ -97,6 +107,94 @@ const fetches: readonly RequestCase[] = [
   }),
 ]
 
+const validations: readonly RequestCase[] = [
+  requestCase('Fetch with extreme limits', (target) =>
+    inTurn<Ask, unknown>(
+      [
+        { partitionMaxBytes: 0 },
+        { request: { maxBytes: 0 } },
+        { request: { minBytes: -1, maxWaitMs: -1 } },
+        { request: { minBytes: 2 ** 31 - 1 } },
+      ],
+      (ask) => fetched(target, { fetchOffset: 0, ...ask }),
+    ),
+  ),
+  requestCase(
+    'Fetch with a negative byte limit',
+    (target) =>
+      inTurn<Ask, unknown>([{ partitionMaxBytes: -1 }, { request: { maxBytes: -1 } }], (ask) => fetched(target, ask)),
+    'a negative limit counts as 0',
+  ),
+  requestCase('ListOffsets with a negative current epoch', async ({ connection }) => {
+    const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp: -1, currentLeaderEpoch: -2 }] }]
+    return (await connection.ask(ListOffsets, 7, { replicaId: -1, topics })).topics[0]?.partitions[0]?.errorCode
+  }),
+  requestCase('Fetch with a negative partition, an empty or invalid topic name, or the zero id', (target) =>
+    inTurn<Ask, unknown>([{ partition: -1 }, { topic: '' }, { topic: 'a b' }, { version: 13, topic: '' }], (ask) =>
+      fetched(target, ask),
+    ),
+  ),
+  requestCase('Fetch with negative epochs and with a last fetched epoch from the future', (target) =>
+    inTurn<Ask, unknown>([{ currentLeaderEpoch: -2 }, { lastFetchedEpoch: -2 }, { lastFetchedEpoch: 1000 }], (ask) =>
+      fetched(target, { version: 12, fetchOffset: 0, ...ask }),
+    ),
+  ),
+  requestCase('Fetch with a rack, a log start offset, a cluster id or the debugging replica id', (target) =>
+    inTurn<Ask, unknown>(
+      [
+        { request: { rackId: 'east' } },
+        { logStartOffset: 99 },
+        { request: { clusterId: 'other' } },
+        { request: { replicaId: -2 } },
+      ],
+      (ask) => fetched(target, { version: 12, fetchOffset: 0, ...ask }),
+    ),
+  ),
+  requestCase('Fetch with an unknown isolation level', (target) => fetched(target, { request: { isolationLevel: 2 } })),
+  requestCase('Fetch that lists a partition twice', async ({ connection }) => {
+    const partitions = [0, 8].map((fetchOffset) => ({ partition: 0, fetchOffset, partitionMaxBytes: PARTITION_BYTES }))
+    const { responses } = await connection.ask(Fetch, 12, { topics: [{ topic: TOPIC, partitions }] })
+    return responses.flatMap((topic) => topic.partitions.map(({ records }) => records?.length))
+  }),
+]
+
+/** @returns error code, whether there is an epoch, and end offset of each partition in the response. */
+async function epochEnds({ connection }: RequestTarget, partitions: EpochPartition[], topic = TOPIC, version = 4) {
+  const { topics } = await connection.ask(OffsetForLeaderEpoch, version, { topics: [{ topic, partitions }] })
+  return topics.flatMap((each) =>
+    each.partitions.map((found) => [found.errorCode, found.leaderEpoch >= 0, found.endOffset]),
+  )
+}
+
+async function currentEpoch({ connection }: RequestTarget): Promise<number> {
+  const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
+  return (await connection.ask(ListOffsets, 7, { replicaId: -1, topics })).topics[0]!.partitions[0]!.leaderEpoch
+}
+
+const epochs: readonly RequestCase[] = [
+  requestCase('OffsetForLeaderEpoch: the current epoch in each version, and listed twice', async (target) => {
+    const asked = { partition: 0, leaderEpoch: await currentEpoch(target) }
+    return [
+      await inTurn([2, 3, 4], (version) => epochEnds(target, [asked], TOPIC, version)),
+      await epochEnds(target, [asked, asked]),
+    ]
+  }),
+  requestCase('OffsetForLeaderEpoch: the undefined epoch', (target) =>
+    epochEnds(target, [{ partition: 0, leaderEpoch: -1 }]),
+  ),
+  requestCase('OffsetForLeaderEpoch: a current epoch that is too high or negative', async (target) => {
+    const leaderEpoch = await currentEpoch(target)
+    return inTurn([1000, -2], (currentLeaderEpoch) =>
+      epochEnds(target, [{ partition: 0, leaderEpoch, currentLeaderEpoch }]),
+    )
+  }),
+  requestCase('OffsetForLeaderEpoch: unknown partitions, an invalid name, and no partitions', async (target) => [
+    await epochEnds(target, [{ partition: 7 }, { partition: -1 }]),
+    await epochEnds(target, [{ partition: 0 }], 'a b'),
+    await epochEnds(target, []),
+  ]),
+]
+
 const offsets: readonly RequestCase[] = [
   requestCase('ListOffsets: ends, beginnings and times', async (target) => {
     const times = [-1, -2, -3, 0, 1_700_000_000_002, 1_700_000_000_003, 1_700_000_000_004, 1_800_000_000_000]
@@ -128,4 +226,4 @@ const offsets: readonly RequestCase[] = [
   }),
 ]
 
-export const fetchCases: readonly RequestCase[] = [...fetches, ...offsets]
+export const fetchCases: readonly RequestCase[] = [...fetches, ...validations, ...sessionCases, ...offsets, ...epochs]
