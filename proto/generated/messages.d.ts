@@ -8233,6 +8233,9 @@ export namespace stratalog {
             /** ImportGroupStateRequest settings. */
             settings?: (stratalog.v1.GroupSettings.$Properties|null);
 
+            /** ImportGroupStateRequest offset. */
+            offset?: (stratalog.v1.GroupOffset.$Properties|null);
+
             /** ImportGroupStateRequest queue. */
             queue?: (stratalog.v1.QueueProgress.$Properties|null);
 
@@ -8240,7 +8243,7 @@ export namespace stratalog {
             controls?: (stratalog.v1.GroupQueueControls.$Properties|null);
 
             /** ImportGroupStateRequest state. */
-            state?: ("protocol"|"settings"|"queue"|"controls");
+            state?: ("protocol"|"settings"|"offset"|"queue"|"controls");
 
             /**
              * Creates a new ImportGroupStateRequest instance using the specified properties.
@@ -8283,6 +8286,9 @@ export namespace stratalog {
                 /** ImportGroupStateRequest settings */
                 settings?: (stratalog.v1.GroupSettings.$Properties|null);
 
+                /** ImportGroupStateRequest offset */
+                offset?: (stratalog.v1.GroupOffset.$Properties|null);
+
                 /** ImportGroupStateRequest queue */
                 queue?: (stratalog.v1.QueueProgress.$Properties|null);
 
@@ -8290,7 +8296,7 @@ export namespace stratalog {
                 controls?: (stratalog.v1.GroupQueueControls.$Properties|null);
 
                 /** ImportGroupStateRequest state */
-                state?: ("protocol"|"settings"|"queue"|"controls");
+                state?: ("protocol"|"settings"|"offset"|"queue"|"controls");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -8301,11 +8307,12 @@ export namespace stratalog {
               groupId?: string|null;
               protocol?: stratalog.v1.GroupProtocol.$Shape|null;
               settings?: stratalog.v1.GroupSettings.$Shape|null;
+              offset?: stratalog.v1.GroupOffset.$Shape|null;
               queue?: stratalog.v1.QueueProgress.$Shape|null;
               controls?: stratalog.v1.GroupQueueControls.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ state?: undefined; protocol?: null; settings?: null; queue?: null; controls?: null }|{ state?: "protocol"; protocol: stratalog.v1.GroupProtocol.$Shape; settings?: null; queue?: null; controls?: null }|{ state?: "settings"; protocol?: null; settings: stratalog.v1.GroupSettings.$Shape; queue?: null; controls?: null }|{ state?: "queue"; protocol?: null; settings?: null; queue: stratalog.v1.QueueProgress.$Shape; controls?: null }|{ state?: "controls"; protocol?: null; settings?: null; queue?: null; controls: stratalog.v1.GroupQueueControls.$Shape })
+              ({ state?: undefined; protocol?: null; settings?: null; offset?: null; queue?: null; controls?: null }|{ state?: "protocol"; protocol: stratalog.v1.GroupProtocol.$Shape; settings?: null; offset?: null; queue?: null; controls?: null }|{ state?: "settings"; protocol?: null; settings: stratalog.v1.GroupSettings.$Shape; offset?: null; queue?: null; controls?: null }|{ state?: "offset"; protocol?: null; settings?: null; offset: stratalog.v1.GroupOffset.$Shape; queue?: null; controls?: null }|{ state?: "queue"; protocol?: null; settings?: null; offset?: null; queue: stratalog.v1.QueueProgress.$Shape; controls?: null }|{ state?: "controls"; protocol?: null; settings?: null; offset?: null; queue?: null; controls: stratalog.v1.GroupQueueControls.$Shape })
             );
         }
 
@@ -13972,6 +13979,9 @@ export namespace stratalog {
             /** OffsetValue interruption. */
             interruption?: (stratalog.v1.Interruption.$Properties|null);
 
+            /** OffsetValue isClamped. */
+            isClamped: boolean;
+
             /**
              * Creates a new OffsetValue instance using the specified properties.
              * @param [properties] Properties to set
@@ -14018,6 +14028,9 @@ export namespace stratalog {
 
                 /** OffsetValue interruption */
                 interruption?: (stratalog.v1.Interruption.$Properties|null);
+
+                /** OffsetValue isClamped */
+                isClamped?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -24217,4 +24230,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 282f0e2c2a1481d1c0896159b8c349772cafff01e9a6ab0d44d1bb6a2d9af1d2
+// Seal: 3664a3b63b6f7cc7e89bedaa8ad907198333d2c3ea60ed47ef676f06a729c5d8

@@ -11150,12 +11150,13 @@ this[keys[i]] = properties[keys[i]];
 ImportGroupStateRequest.prototype.groupId = "";
 ImportGroupStateRequest.prototype.protocol = null;
 ImportGroupStateRequest.prototype.settings = null;
+ImportGroupStateRequest.prototype.offset = null;
 ImportGroupStateRequest.prototype.queue = null;
 ImportGroupStateRequest.prototype.controls = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 $Object.defineProperty(ImportGroupStateRequest.prototype, "state", {
-get: $util.oneOfGetter($oneOfFields = ["protocol", "settings", "queue", "controls"]),
+get: $util.oneOfGetter($oneOfFields = ["protocol", "settings", "offset", "queue", "controls"]),
 set: $util.oneOfSetter($oneOfFields)
 });
 ImportGroupStateRequest.create = function(properties) {
@@ -11174,6 +11175,8 @@ if (message.protocol != null && $Object.hasOwnProperty.call(message, "protocol")
 $root.stratalog.v1.GroupProtocol.encode(message.protocol, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
 if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
 $root.stratalog.v1.GroupSettings.encode(message.settings, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.offset != null && $Object.hasOwnProperty.call(message, "offset"))
+$root.stratalog.v1.GroupOffset.encode(message.offset, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
 if (message.queue != null && $Object.hasOwnProperty.call(message, "queue"))
 $root.stratalog.v1.QueueProgress.encode(message.queue, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
 if (message.controls != null && $Object.hasOwnProperty.call(message, "controls"))
@@ -11231,6 +11234,13 @@ if (wireType !== 2)
 break;
 message.settings = $root.stratalog.v1.GroupSettings.decode(reader, reader.size(), $undefined, _depth + 1, message.settings);
 message.state = "settings";
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+message.offset = $root.stratalog.v1.GroupOffset.decode(reader, reader.size(), $undefined, _depth + 1, message.offset);
+message.state = "offset";
 continue;
 }
 case 5: {
@@ -19019,6 +19029,7 @@ OffsetValue.prototype.leaderEpoch = 0;
 OffsetValue.prototype.metadata = "";
 OffsetValue.prototype.committedAtMs = 0;
 OffsetValue.prototype.interruption = null;
+OffsetValue.prototype.isClamped = false;
 OffsetValue.create = function(properties) {
 return new OffsetValue(properties);
 };
@@ -19039,6 +19050,8 @@ if (message.committedAtMs != null && $Object.hasOwnProperty.call(message, "commi
 writer.uint32(/* id 4, wireType 0 =*/32).int64(message.committedAtMs);
 if (message.interruption != null && $Object.hasOwnProperty.call(message, "interruption"))
 $root.stratalog.v1.Interruption.encode(message.interruption, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.isClamped != null && $Object.hasOwnProperty.call(message, "isClamped") && message.isClamped !== false)
+writer.uint32(/* id 6, wireType 0 =*/48).bool(message.isClamped);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -19111,6 +19124,15 @@ case 5: {
 if (wireType !== 2)
 break;
 message.interruption = $root.stratalog.v1.Interruption.decode(reader, reader.size(), $undefined, _depth + 1, message.interruption);
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isClamped = value;
+else
+delete message.isClamped;
 continue;
 }
 }
@@ -32841,4 +32863,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 571d4910c2a16e084cce0749dbd687b401902c6c237c862ecf1b1b5e572bb543
+// Seal: 69226ac42a80aefbbe2172f02319a6348d69856da09c8cfbe49014419b9ff9ff

@@ -94,7 +94,7 @@ export const ERRORS = {
     text: 'The member and its group have no way of assigning partitions in common.',
     whatToDo: 'Give all members of the group an assignment strategy in common, or the member a group id of its own.' },
   INVALID_GROUP_ID: { code: 24, scope: 'group', grpcStatus: 'INVALID_ARGUMENT', retriable: false,
-    text: 'A group id must have 1 to 255 characters, none of them a control character.',
+    text: 'A group id must have 1 to 32,767 bytes of UTF-8; below feature level 3, at most 255 characters and no control characters.',
     whatToDo: 'Choose another name.' },
   UNKNOWN_MEMBER_ID: { code: 25, scope: 'group', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
     text: 'The coordinator does not know this member: it has left or was removed for its silence.',

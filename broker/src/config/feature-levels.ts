@@ -11,7 +11,7 @@
  * level allows never changes.
  */
 
-import { StratalogError, type TopicPartition } from '@stratalog/proto'
+import { type ErrorName, StratalogError, type TopicPartition } from '@stratalog/proto'
 
 /** The first release of each level, from level 1 on. */
 export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0']
@@ -36,6 +36,7 @@ export type Feature =
   | 'console-logouts'
   | 'unfinished-jobs'
   | 'queue-controls'
+  | 'kafka-groups'
   | 'kafka-settings'
 
 /** Level, and a description for people. */
@@ -62,6 +63,10 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'revoked-certificates': { level: 3, what: 'revoking a certificate' },
   'console-logouts': { level: 3, what: 'ending a console session at all brokers on logout' },
   'kafka-settings': { level: 3, what: 'a Kafka setting or value that release 0.2.0 does not know' },
+  'kafka-groups': {
+    level: 3,
+    what: 'negative committed offsets, and group ids that are empty, longer than 255 characters or have control characters',
+  },
   'queue-controls': {
     level: 3,
     what: 'pausing, rate limits and bindings of queues, and the management of single jobs',
@@ -90,6 +95,12 @@ export function featureRefusal(
 ): StratalogError {
   const text = `${feature.replace('-', ' ')} need feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``
   return new StratalogError('INVALID_REQUEST', text, place)
+}
+
+/** The error for a value that needs `feature`. @param subject names the value. */
+export function valueRefusal(code: ErrorName, feature: Feature, subject: string): StratalogError {
+  const text = `${subject} needs feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``
+  return new StratalogError(code, text)
 }
 
 /** For example `release 0.2.0 or later`. */

@@ -1,96 +1,260 @@
-/** Settings of a share group: names and values are Kafka's, but for longer locks. */
+/** The settings of a single group. Names, types and syntax are Kafka's; values are stored as Kafka reports them. */
 import { nearestName, StratalogError } from '@stratalog/proto'
-import type { DescribedSetting, SettingType } from './described-setting.ts'
+import type { DescribedSetting, SettingOrigin, SettingType } from './described-setting.ts'
+import { type GroupStart, isLevel2Start, parseGroupStart } from './group-start.ts'
+import { INT32_MAX, INT64_MAX, parseBoolean, parseList, parseLong, trimValue } from './kafka-values.ts'
 
-/** Where a group begins with a topic: at an end of it, or with what was written in the last so many ms. */
-export type GroupStart = 'earliest' | 'latest' | { readonly lastMs: number }
+export type { GroupStart } from './group-start.ts'
 
-export interface ShareGroupConfig {
-  readonly start: GroupStart
-  readonly lockMs: number
+/** Stored values by name. */
+export type GroupSettingValues = Readonly<Record<string, string>>
+
+/** Null = the group does not override the broker's or the topic's value. */
+export interface GroupTiming {
+  readonly sessionTimeoutMs: number | null
+  readonly heartbeatIntervalMs: number | null
 }
 
-interface GroupSetting {
+export interface ShareGroupConfig extends GroupTiming {
+  readonly start: GroupStart
+  readonly lockMs: number
+  /** Overrides `queue.attempts` of the topics; null = not set. */
+  readonly deliveryCountLimit: number | null
+  readonly allowsRenew: boolean
+}
+
+/** The broker settings that bound the settings of groups. */
+export interface SessionLimits {
+  readonly sessionTimeoutMs: number
+  readonly sessionTimeoutMinMs: number
+  readonly sessionTimeoutMaxMs: number
+}
+
+interface Syntax {
   readonly type: SettingType
-  readonly default: string
-  /** What a value must be. */
-  readonly values: string
-  readonly isValid: (value: string) => boolean
+  /** The valid values, for errors. */
+  readonly expected: string
+  /** @returns the value to store, or null if `text` is invalid. */
+  readonly parse: (text: string) => string | null
+}
+
+interface GroupSetting extends Syntax {
+  /** Null for Kafka's internal settings, which are described only while they are set. */
+  readonly default: string | null
+  /** The broker setting that provides the default. */
+  readonly defaultFrom?: string
   readonly documentation: string
 }
 
 const RESET = 'share.auto.offset.reset'
+const ISOLATION = 'share.isolation.level'
 const LOCK = 'share.record.lock.duration.ms'
-const LOCK_MS = { min: 1000, max: 12 * 3_600_000 }
-/** Days, hours, minutes and seconds of ISO 8601. */
-const BY_DURATION =
-  /^by_duration:P(?=.)(?:(\d{1,5})D)?(?:T(?=.)(?:(\d{1,5})H)?(?:(\d{1,6})M)?(?:(\d{1,8}(?:\.\d{1,3})?)S)?)?$/i
+const DELIVERY_LIMIT = 'share.delivery.count.limit'
+const RENEW = 'share.renew.acknowledge.enable'
+const HOUR_MS = 3_600_000
+
+function integer(min: number, max: number | bigint = INT32_MAX): Syntax {
+  return {
+    type: max > INT32_MAX ? 'long' : 'int',
+    expected: `${min} to ${max}`,
+    parse: (text) => {
+      const value = parseLong(text)
+      return value !== null && value >= min && value <= max ? String(value) : null
+    },
+  }
+}
+
+function string(expected: string, isValid: (text: string) => boolean): Syntax {
+  return { type: 'string', expected, parse: (text) => (isValid(trimValue(text)) ? trimValue(text) : null) }
+}
+
+const BOOLEAN: Syntax = {
+  type: 'boolean',
+  expected: 'true or false',
+  parse: (text) => parseBoolean(text)?.toString() ?? null,
+}
+
+const DISTINCT_LIST: Syntax = {
+  type: 'list',
+  expected: 'a list without empty or duplicate items',
+  parse: (text) => {
+    const items = parseList(text)
+    return items.includes('') || new Set(items).size < items.length ? null : items.join(',')
+  },
+}
+
+function noEffect(syntax: Syntax, fallback: string | null, reason: string): GroupSetting {
+  return { ...syntax, default: fallback, documentation: `No effect: ${reason}.` }
+}
+
+function streams(syntax: Syntax, fallback: string | null): GroupSetting {
+  return noEffect(syntax, fallback, 'the Streams group protocol is not supported')
+}
+
+/** The settings that consumer groups and share groups have in common. */
+function memberSettings(protocol: 'consumer' | 'share'): Readonly<Record<string, GroupSetting>> {
+  const immediate = 'assignments are computed immediately'
+  return {
+    [`${protocol}.session.timeout.ms`]: {
+      ...integer(1),
+      default: '45000',
+      defaultFrom: 'group.session.timeout.ms',
+      documentation: 'Time without a heartbeat after which a member is removed, unless it has a timeout of its own.',
+    },
+    [`${protocol}.heartbeat.interval.ms`]: {
+      ...integer(100),
+      default: '3000',
+      defaultFrom: 'group.heartbeat.interval.ms',
+      documentation: 'Interval between heartbeats. Members use at most a third of their session timeout.',
+    },
+    [`${protocol}.assignment.interval.ms`]: noEffect(integer(0, 15_000), '1000', immediate),
+    [`${protocol}.assignor.offload.enable`]: noEffect(BOOLEAN, null, immediate),
+  }
+}
+
+const DEAD_LETTERS = 'dead letters are copied to the topic with the suffix .dead'
 
 const SETTINGS: Readonly<Record<string, GroupSetting>> = {
+  ...memberSettings('consumer'),
+  ...memberSettings('share'),
   [RESET]: {
-    type: 'string',
+    ...string('earliest, latest, or by_duration: and a time such as PT1H or P7D', (text) => {
+      return parseGroupStart(text) !== null
+    }),
     default: 'latest',
-    values: 'earliest, latest, or by_duration: and a time such as PT1H or P7D',
-    isValid: (value) => startOf(value) !== null,
-    documentation:
-      'Where the group begins with a topic: at its first record, after its last one, or with records of the last hours.',
+    documentation: 'Where the group starts in a topic: at the first record, after the last one, or a duration ago.',
   },
-  'share.isolation.level': {
-    type: 'string',
-    default: 'read_uncommitted',
-    values: 'read_uncommitted or read_committed',
-    isValid: (value) => ['read_uncommitted', 'read_committed'].includes(value),
-    documentation: 'The same for both values: members get committed records only.',
-  },
+  [ISOLATION]: noEffect(
+    string('read_uncommitted or read_committed', (text) => /^read_(un)?committed$/.test(text)),
+    'read_uncommitted',
+    'members receive committed records only',
+  ),
   [LOCK]: {
-    type: 'int',
+    ...integer(1000, 12 * HOUR_MS),
     default: '30000',
-    values: `${LOCK_MS.min} to ${LOCK_MS.max}`,
-    isValid: (value) => /^\d{1,9}$/.test(value) && Number(value) >= LOCK_MS.min && Number(value) <= LOCK_MS.max,
-    documentation: 'How long a record is the own of a member that says nothing of it, in milliseconds.',
+    documentation: 'Time after which an unacknowledged record is redelivered, in milliseconds.',
   },
+  [DELIVERY_LIMIT]: {
+    ...integer(2, 10),
+    default: '5',
+    documentation: 'Delivery attempts per record. Unless it is set, queue.attempts of the topic applies.',
+  },
+  [RENEW]: { ...BOOLEAN, default: 'true', documentation: 'Whether members may renew the lock of a record.' },
+  'share.partition.max.record.locks': noEffect(integer(100, 4000), '2000', 'the limit of unfinished records is fixed'),
+  'errors.deadletterqueue.topic.name': noEffect(
+    string('a name that does not begin with __', (text) => !text.startsWith('__')),
+    '',
+    DEAD_LETTERS,
+  ),
+  'errors.deadletterqueue.copy.record.enable': noEffect(BOOLEAN, 'false', DEAD_LETTERS),
+  'streams.acceptable.recovery.lag': streams(integer(0, INT64_MAX), null),
+  'streams.assignment.interval.ms': streams(integer(0, 15_000), '1000'),
+  'streams.assignor.name': streams(
+    string('sticky', (text) => text === 'sticky'),
+    'sticky',
+  ),
+  'streams.assignor.offload.enable': streams(BOOLEAN, null),
+  'streams.heartbeat.interval.ms': streams(integer(5000, 15_000), '5000'),
+  'streams.initial.rebalance.delay.ms': streams(integer(0), '3000'),
+  'streams.num.standby.replicas': streams(integer(0, 2), '0'),
+  'streams.num.warmup.replicas': streams(integer(0, 20), null),
+  'streams.rack.aware.assignment.tags': streams(DISTINCT_LIST, ''),
+  'streams.session.timeout.ms': streams(integer(45_000, 60_000), '45000'),
+  'streams.task.offset.interval.ms': streams(integer(15_000), null),
+}
+
+export function groupTiming(settings: GroupSettingValues | null, protocol: 'consumer' | 'share'): GroupTiming {
+  return {
+    sessionTimeoutMs: numberOrNull(settings?.[`${protocol}.session.timeout.ms`]),
+    heartbeatIntervalMs: numberOrNull(settings?.[`${protocol}.heartbeat.interval.ms`]),
+  }
 }
 
 /** @param defaultStart applies unless the group sets `share.auto.offset.reset`. */
-export function shareGroupConfig(
-  settings: Readonly<Record<string, string>>,
-  defaultStart: GroupStart = 'latest',
-): ShareGroupConfig {
+export function shareGroupConfig(settings: GroupSettingValues, defaultStart: GroupStart = 'latest'): ShareGroupConfig {
   return {
-    start: startOf(settings[RESET] ?? '') ?? defaultStart,
+    ...groupTiming(settings, 'share'),
+    start: parseGroupStart(settings[RESET] ?? '') ?? defaultStart,
     lockMs: Number(settings[LOCK] ?? SETTINGS[LOCK]!.default),
+    deliveryCountLimit: numberOrNull(settings[DELIVERY_LIMIT]),
+    allowsRenew: settings[RENEW] !== 'false',
   }
 }
 
-/** Errors: INVALID_CONFIG. */
-export function checkGroupSetting(name: string, value: string): void {
+/** @returns the value to store. Errors: INVALID_CONFIG. */
+export function checkGroupSetting(name: string, text: string): string {
   const setting = Object.hasOwn(SETTINGS, name) ? SETTINGS[name]! : null
   if (setting === null) {
     const nearest = nearestName(name, Object.keys(SETTINGS))
-    const hint = nearest === null ? `there are ${Object.keys(SETTINGS).join(', ')}` : `did you mean ${nearest}?`
-    const text = `groups have no setting ${JSON.stringify(name.slice(0, 100))} of their own: ${hint}`
-    throw new StratalogError('INVALID_CONFIG', text, { metadata: { key: name } })
+    const hint = nearest === null ? 'see docs/kafka-settings.md' : `did you mean ${nearest}?`
+    throw invalidConfig(name, `groups have no setting ${JSON.stringify(name.slice(0, 100))} of their own: ${hint}`)
   }
-  if (setting.isValid(value)) return
-  const text = `${name} is ${JSON.stringify(value.slice(0, 100))}; it must be ${setting.values}`
-  throw new StratalogError('INVALID_CONFIG', text, { metadata: { key: name } })
+  const value = setting.parse(text)
+  if (value !== null) return value
+  throw invalidConfig(name, `${name} is ${JSON.stringify(text.slice(0, 100))}; it must be ${setting.expected}`)
 }
 
-/** By name. */
-export function describeGroupSettings(settings: Readonly<Record<string, string>>): readonly DescribedSetting[] {
-  return Object.entries(SETTINGS).map(([name, { type, documentation, default: fallback }]) => {
-    const byDefault = { name, value: fallback, source: 'default' } as const
-    const own = settings[name]
-    const origins = own === undefined ? [byDefault] : [{ name, value: own, source: 'group' } as const, byDefault]
-    const { value, source } = origins[0]!
-    return { name, value, source, isReadOnly: false, type, documentation, origins }
-  })
+/** Checks the session timeouts and heartbeat intervals that a change sets or affects. Errors: INVALID_CONFIG. */
+export function checkGroupTiming(before: GroupSettingValues, after: GroupSettingValues, limits: SessionLimits): void {
+  const { sessionTimeoutMinMs: min, sessionTimeoutMaxMs: max } = limits
+  for (const protocol of ['consumer', 'share'] as const) {
+    const former = groupTiming(before, protocol)
+    const { sessionTimeoutMs, heartbeatIntervalMs } = groupTiming(after, protocol)
+    if (sessionTimeoutMs === former.sessionTimeoutMs && heartbeatIntervalMs === former.heartbeatIntervalMs) continue
+    const session = `${protocol}.session.timeout.ms`
+    if (sessionTimeoutMs !== null && (sessionTimeoutMs < min || sessionTimeoutMs > max)) {
+      const bounds = 'group.min.session.timeout.ms and group.max.session.timeout.ms'
+      throw invalidConfig(session, `${session} is ${sessionTimeoutMs}; it must be ${min} to ${max} (${bounds})`)
+    }
+    const timeoutMs = sessionTimeoutMs ?? limits.sessionTimeoutMs
+    if (heartbeatIntervalMs !== null && heartbeatIntervalMs >= timeoutMs) {
+      const name = `${protocol}.heartbeat.interval.ms`
+      throw invalidConfig(name, `${name} is ${heartbeatIntervalMs}; it must be below ${session}, ${timeoutMs}`)
+    }
+  }
 }
 
-function startOf(value: string): GroupStart | null {
-  if (value === 'earliest' || value === 'latest') return value
-  const parts = BY_DURATION.exec(value)
-  if (parts === null) return null
-  const [days, hours, minutes, seconds] = parts.slice(1).map((part) => Number(part ?? 0))
-  return { lastMs: (((days! * 24 + hours!) * 60 + minutes!) * 60 + seconds!) * 1000 }
+/** The name of the first setting that release 0.2.0 would ignore or misread, or null. */
+export function firstLevel3Setting(settings: GroupSettingValues): string | null {
+  const isLevel2 = (name: string): boolean =>
+    name === LOCK || name === ISOLATION || (name === RESET && isLevel2Start(settings[name]!))
+  return Object.keys(settings).find((name) => !isLevel2(name)) ?? null
+}
+
+/** Sorted by name. @param brokerSettings provide defaults. */
+export function describeGroupSettings(
+  settings: GroupSettingValues,
+  brokerSettings: readonly DescribedSetting[],
+): readonly DescribedSetting[] {
+  return Object.keys(SETTINGS)
+    .sort()
+    .flatMap((name): DescribedSetting[] => {
+      const setting = SETTINGS[name]!
+      const own = settings[name]
+      const defaults = defaultsOf(name, setting, brokerSettings)
+      const origins: readonly SettingOrigin[] =
+        own === undefined ? defaults : [{ name, value: own, source: 'group' }, ...defaults]
+      if (origins[0] === undefined) return []
+      const { value, source } = origins[0]
+      const { type, documentation } = setting
+      return [{ name, value, source, isReadOnly: false, type, documentation, origins }]
+    })
+}
+
+function defaultsOf(
+  name: string,
+  setting: GroupSetting,
+  brokerSettings: readonly DescribedSetting[],
+): readonly SettingOrigin[] {
+  const inherited = brokerSettings.find((each) => each.name === setting.defaultFrom)
+  if (inherited?.value) return [{ name: inherited.name, value: inherited.value, source: inherited.source }]
+  return setting.default === null ? [] : [{ name, value: setting.default, source: 'default' }]
+}
+
+function numberOrNull(text: string | undefined): number | null {
+  return text === undefined ? null : Number(text)
+}
+
+function invalidConfig(key: string, text: string): StratalogError {
+  return new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
 }

@@ -17,12 +17,14 @@ import type {
   SyncAnswer,
 } from '../coordinator/classic-groups/classic-types.ts'
 import { union } from '../coordinator/consumer-groups/assignment.ts'
+import { checkGroupId } from '../coordinator/consumer-groups/group-limits.ts'
 import type {
   GroupDescription,
   GroupSummary,
   MemberDescription,
   MemberIdentity,
 } from '../coordinator/consumer-groups/group-types.ts'
+import { answer } from '../coordinator/consumer-groups/offsets.ts'
 import type { GroupCoordinator } from '../coordinator/group-coordinator.ts'
 import type { TransactionId } from '../coordinator/transactions/transaction-types.ts'
 import { type GroupRights, refusedOffsets } from './group-rights.ts'
@@ -35,6 +37,7 @@ import {
 } from './group-topics.ts'
 import { commitAllowed, type NamedOffset } from './offset-commits.ts'
 import type { RequestContext } from './request-context.ts'
+import { resultOrError } from './result-or-error.ts'
 
 export type { ClassicDescription } from '../coordinator/classic-groups/classic-description.ts'
 export type {
@@ -128,11 +131,16 @@ export class ClassicGroupApi {
     rights.assert(context, 'read', groupId)
     const divided = await rights.divide(context, 'read', offsets)
     return await commitAllowed(coordinator.topics, offsets, divided, async (commits) => {
-      if (join !== null && commits.length === 0) return []
-      const transaction = (await join?.()) ?? null
-      return await coordinator.run(groupId, (shard, nowMs) => {
-        return shard.classic.commit(groupId, identity, commits, nowMs, transaction)
+      if (commits.length === 0) return []
+      const committed = await resultOrError(async () => {
+        const transaction = (await join?.()) ?? null
+        return await coordinator.run(groupId, (shard, nowMs) => {
+          return shard.classic.commit(groupId, identity, commits, nowMs, transaction)
+        })
       })
+      if (!(committed instanceof StratalogError)) return committed
+      // Partitions that are unknown or not authorized keep their own errors.
+      return commits.map(({ topicId, partition }) => answer(topicId, partition, undefined, committed))
     })
   }
 
@@ -156,7 +164,7 @@ export class ClassicGroupApi {
     const { topics } = coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions === null ? null : found
-    const all = await coordinator.run(groupId, (shard) => shard.offsets.fetch(groupId, member, wanted, isStable))
+    const all = await coordinator.run(groupId, (shard) => shard.classic.fetch(groupId, member, wanted, isStable))
     const isVisible = ({ topicId }: { readonly topicId: string }): boolean =>
       rights.isVisible(context, { topicId: Buffer.from(topicId, 'hex') })
     const offsets = wanted === null ? all.filter(isVisible) : all
@@ -190,6 +198,8 @@ export class ClassicGroupApi {
   async describeCoordinated(context: RequestContext, groupId: string): Promise<CoordinatedGroup> {
     const { coordinator, rights } = this.#options
     rights.assert(context, 'describe', groupId)
+    const invalid = checkGroupId(groupId)
+    if (invalid !== null) throw invalid
     const group = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
     if (group.isClassic || group.protocolType === '')
       throw new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} is of the classic kind`)

@@ -2,7 +2,6 @@
 import { StratalogError } from '@stratalog/proto'
 import { fixedSetting } from '../config/broker-settings.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
-import { checkGroupSetting, describeGroupSettings } from '../config/group-settings.ts'
 import { isKafkaSettingName, ownSettingName } from '../config/kafka-setting-names.ts'
 import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
 import type { SettingsChange } from '../config/stored-settings.ts'
@@ -39,15 +38,9 @@ export interface ConfigApiOptions {
   /** Known once the broker has its replica of the metadata. */
   readonly controller: () => Pick<ControllerClient, 'changeBrokerSettings'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
-  readonly groupSettings: Pick<GroupSettings, 'of' | 'change' | 'list'>
+  readonly groupSettings: Pick<GroupSettings, 'of' | 'describe' | 'change' | 'list'>
   readonly revocations: Pick<RevocationGuard, 'check'>
 }
-
-/** Settings of the brokers that Kafka has for each group, and their names there. */
-const GROUP_SETTINGS: ReadonlyMap<string, string> = new Map([
-  ['group.heartbeat.interval.ms', 'consumer.heartbeat.interval.ms'],
-  ['group.session.timeout.ms', 'consumer.session.timeout.ms'],
-])
 
 export class ConfigApi {
   readonly #options: ConfigApiOptions
@@ -116,15 +109,11 @@ export class ConfigApi {
     return [...others, factor].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** Those of share groups, and what the brokers' settings say for all groups. By name. Errors: those of the group's coordinator. */
+  /** Sorted by name. Errors: those of the group's coordinator. */
   async groupSettings(context: RequestContext, groupId: string): Promise<readonly DescribedSetting[]> {
     const { access, brokerSettings, groupSettings } = this.#options
     access.assert(context, 'describe-configs', 'group', groupId)
-    const common = current(brokerSettings).flatMap(({ name, value, source, type }) => {
-      const kafkaName = GROUP_SETTINGS.get(name)
-      return kafkaName === undefined ? [] : [fixedSetting(kafkaName, value, source, type, `The same as ${name}.`)]
-    })
-    return [...common, ...describeGroupSettings(await groupSettings.of(groupId))]
+    return await groupSettings.describe(groupId, current(brokerSettings))
   }
 
   /** Errors: GROUP_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST; those of the group's coordinator. */
@@ -136,20 +125,7 @@ export class ConfigApi {
   ): Promise<void> {
     const { access, groupSettings } = this.#options
     access.assert(context, 'alter-configs', 'group', groupId)
-    const set: Record<string, string> = {}
-    const unset: string[] = []
-    for (const change of changes) {
-      const { key, operation } = change
-      if (Object.hasOwn(set, key) || unset.includes(key)) throw invalid(key, `${key} is changed twice`)
-      if (operation === 'unset') {
-        unset.push(key)
-        continue
-      }
-      if (operation !== 'set') throw invalid(key, `${key} is no list: nothing can be added to it or taken from it`)
-      set[key] = newValue(change, undefined)
-      checkGroupSetting(key, set[key])
-    }
-    if (!validateOnly) await groupSettings.change(groupId, { set, unset })
+    await groupSettings.change(groupId, changes, validateOnly)
   }
 
   /** Sets these values, and returns all others to their defaults. Errors: as of {@link changeGroup}. */

@@ -9,7 +9,7 @@ import type { BrokerContext } from '../cluster/broker-context.ts'
 import { LogPositions } from '../cluster/log-positions.ts'
 import type { ShardCommand } from '../coordinator/active-coordinator.ts'
 import { assignmentOf } from '../coordinator/consumer-groups/assignment.ts'
-import { checkGroupId } from '../coordinator/consumer-groups/group-limits.ts'
+import { checkGroupId, checkOptionalGroupId } from '../coordinator/consumer-groups/group-limits.ts'
 import type {
   CommittedOffset,
   GroupStateName,
@@ -48,7 +48,10 @@ export type { NamedOffset } from './offset-commits.ts'
 
 /** As groups.proto has it. */
 export interface GroupHeartbeat
-  extends Pick<HeartbeatRequest, 'groupId' | 'memberId' | 'memberEpoch' | 'instanceId' | 'subscription' | 'changes'> {
+  extends Pick<
+    HeartbeatRequest,
+    'groupId' | 'memberId' | 'memberEpoch' | 'instanceId' | 'subscription' | 'changes' | 'isKafka'
+  > {
   /** Null = as before. */
   readonly owned: NamedAssignment | null
   readonly stalls: ReadonlyArray<Omit<Stall, 'topicId'> & Pick<TopicName, 'topicId'>>
@@ -112,7 +115,7 @@ export class GroupApi {
 
   /** Creates the offsets topic when it is needed first. Errors: COORDINATOR_NOT_AVAILABLE. */
   async findCoordinator(context: RequestContext, groupId: string): Promise<CoordinatorLocation> {
-    refuse(checkGroupId(groupId))
+    refuse(checkOptionalGroupId(groupId))
     this.#rights.assert(context, 'describe', groupId)
     const place = await this.locator.findCoordinator(groupId)
     return { coordinator: this.#options.addresses.leader(context, place), partition: place.partition }
@@ -120,12 +123,18 @@ export class GroupApi {
 
   async heartbeat(context: RequestContext, request: GroupHeartbeat): Promise<GroupHeartbeatResult> {
     const { coordinator } = this.#options
-    const { groupId, memberId, memberEpoch, instanceId, subscription, changes, maxWaitMs } = request
+    const { groupId, memberId, memberEpoch, instanceId, subscription, changes, isKafka = false, maxWaitMs } = request
     refuse(checkGroupId(groupId))
     this.#rights.assert(context, 'read', groupId)
     this.#rights.assertSubscribable(context, [...(subscription?.topics ?? []), ...(changes?.topics ?? [])])
     const heartbeat = {
-      ...{ groupId, memberId, memberEpoch, instanceId, subscription, ...(changes && { changes }) },
+      groupId,
+      memberId,
+      memberEpoch,
+      instanceId,
+      subscription,
+      ...(changes && { changes }),
+      isKafka,
       owned: request.owned === null ? null : assignmentOf(request.owned.partitions.map(ownedPartitions)),
       stalls: request.stalls.map(({ topicId, partition, offset, forMs }) => {
         return { topicId: hexOf(topicId), partition, offset, forMs }
@@ -187,7 +196,7 @@ export class GroupApi {
     member: MemberIdentity | null,
     partitions: readonly TopicPartitions[],
   ): Promise<readonly OffsetResult[]> {
-    refuse(checkGroupId(groupId))
+    refuse(checkOptionalGroupId(groupId))
     this.#rights.assert(context, 'describe', groupId)
     const { allowed, refused } = await this.#rights.divide(context, 'describe', partitions)
     const { topics } = this.#options.coordinator
@@ -201,12 +210,14 @@ export class GroupApi {
     return [...shown, ...unknown, ...refusedOffsets(refused)]
   }
 
+  /** @param allowsNone whether a request without partitions is valid, as in Kafka. */
   async deleteOffsets(
     context: RequestContext,
     groupId: string,
     partitions: readonly TopicPartitions[],
+    allowsNone = false,
   ): Promise<readonly OffsetResult[]> {
-    if (partitions.length === 0) {
+    if (partitions.length === 0 && !allowsNone) {
       const text = 'no partitions are named whose offsets are to be deleted'
       throw invalidField('partitions', text)
     }
@@ -236,9 +247,10 @@ export class GroupApi {
     return [...results.filter((each) => this.#rights.isVisible(context, each)), ...refusals]
   }
 
-  async delete(context: RequestContext, groupId: string): Promise<void> {
+  /** @param keepsSettings see GroupShard.deleteGroup. */
+  async delete(context: RequestContext, groupId: string, keepsSettings = false): Promise<void> {
     this.#rights.assert(context, 'delete', groupId)
-    await this.#run(context, groupId, (shard, nowMs) => shard.deleteGroup(groupId, nowMs))
+    await this.#run(context, groupId, (shard, nowMs) => shard.deleteGroup(groupId, nowMs, keepsSettings))
     this.locator.forgetProgress()
   }
 
@@ -294,7 +306,7 @@ export class GroupApi {
 
   /** Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE; GROUP_AUTHORIZATION_FAILED, and as of {@link GroupRights.assertVisible}. */
   async describe(context: RequestContext, groupId: string): Promise<GroupDetails> {
-    refuse(checkGroupId(groupId))
+    refuse(checkOptionalGroupId(groupId))
     this.#rights.assert(context, 'describe', groupId)
     const details = await this.locator.describe(groupId)
     this.#rights.assertVisible(context, groupId, details.partitions)
@@ -326,7 +338,7 @@ export class GroupApi {
   }
 
   async #run<Response>(context: RequestContext, groupId: string, command: ShardCommand<Response>): Promise<Response> {
-    refuse(checkGroupId(groupId))
+    refuse(checkOptionalGroupId(groupId))
     return await this.withCoordinator(context, groupId, this.#options.coordinator.run(groupId, command))
   }
 

@@ -4,7 +4,7 @@
  */
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { assignmentOf } from '../coordinator/consumer-groups/assignment.ts'
-import { checkGroupId } from '../coordinator/consumer-groups/group-limits.ts'
+import { checkOptionalGroupId } from '../coordinator/consumer-groups/group-limits.ts'
 import { checkPartition } from '../coordinator/consumer-groups/topic-catalog.ts'
 import type { GroupCoordinator } from '../coordinator/group-coordinator.ts'
 import { isUnknownRequest, type PeerRequests } from '../peer/peer-requests.ts'
@@ -106,7 +106,7 @@ export class GroupChanges {
   }
 
   #check(context: RequestContext, operation: 'read' | 'describe' | 'delete', groupId: string): void {
-    const error = checkGroupId(groupId)
+    const error = checkOptionalGroupId(groupId)
     if (error !== null) throw error
     this.#options.rights.assert(context, operation, groupId)
   }

@@ -77,12 +77,14 @@ export async function describeGroup(
   clock: Clock,
 ): Promise<GroupDetails> {
   const group = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
-  const { topics, heartbeatIntervalMs } = coordinator
+  const { topics } = coordinator
+  const heartbeatIntervalMs = group.heartbeatIntervalMs ?? coordinator.heartbeatIntervalMs
   const nameOf = (topicId: string): string => topics.byId.get(topicId)?.name ?? topicId
   const partitions = partitionsOf(group, nameOf)
   const found = await logPositions.ask(
     partitions.map(({ topicId, partition, committed }) => {
-      return { topicId, partition, offset: committed?.offset ?? null, timestampMs: null }
+      const offset = committed === null || committed.offset < 0 ? null : committed.offset
+      return { topicId, partition, offset, timestampMs: null }
     }),
   )
   const positions = partitions.map(({ committed }, i) => withReadEnd(found[i] ?? null, committed))

@@ -240,7 +240,7 @@ test('what cannot be is refused with its name, and nothing breaks', async (t) =>
   const beforeAnyGroup = await client.failure(GroupsService.heartbeat, { groupId: GROUP, memberId: 'm1' })
   assert.equal(beforeAnyGroup.code, 'NOT_COORDINATOR')
   await findCoordinator(client)
-  for (const groupId of ['', 'x'.repeat(256), 'a\u0000b']) {
+  for (const groupId of ['x'.repeat(32_768), '\u20ac'.repeat(11_000)]) {
     assert.equal((await client.failure(GroupsService.findCoordinator, { groupId })).code, 'INVALID_GROUP_ID')
     assert.equal((await client.failure(GroupsService.fetchOffsets, { groupId })).code, 'INVALID_GROUP_ID')
     assert.equal((await client.failure(GroupsService.describeGroup, { groupId })).code, 'INVALID_GROUP_ID')
@@ -254,7 +254,7 @@ test('what cannot be is refused with its name, and nothing breaks', async (t) =>
   assert.equal((await subscribing({ topicPattern: '(' })).code, 'INVALID_REGULAR_EXPRESSION')
   assert.equal((await subscribing({ topicPattern: 'x'.repeat(1001) })).code, 'INVALID_REGULAR_EXPRESSION')
   assert.equal((await subscribing({ topics: ['orders'], assignor: 'best' })).code, 'UNSUPPORTED_ASSIGNOR')
-  assert.equal((await subscribing({ topics: ['orders'], clientId: 'x'.repeat(256) })).code, 'INVALID_REQUEST')
+  assert.equal((await subscribing({ topics: ['orders'], clientId: 'x'.repeat(32_768) })).code, 'INVALID_REQUEST')
   assert.equal((await refused({ memberId: '' })).code, 'INVALID_REQUEST')
   assert.equal((await refused({ memberEpoch: 3 })).code, 'UNKNOWN_MEMBER_ID')
   assert.equal((await refused({ memberEpoch: -3 })).code, 'INVALID_REQUEST')

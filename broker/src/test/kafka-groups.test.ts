@@ -26,6 +26,7 @@ import { WireClient, waitFor } from '../testing/wire-client.ts'
 const GROUP = 'billing'
 const TOPIC = 'orders'
 const PROTOCOL = { name: 'range', metadata: subscriptionTo(TOPIC) }
+const CHOSEN = { protocolType: 'consumer', protocolName: PROTOCOL.name }
 const JOIN = { groupId: GROUP, sessionTimeoutMs: 10_000, protocolType: 'consumer', protocols: [PROTOCOL] }
 
 interface Started {
@@ -78,7 +79,7 @@ test('a member joins, gets its bytes back, commits, is described, and leaves', a
   assert.deepEqual(members[0]!.metadata, PROTOCOL.metadata)
   const identity = { groupId: GROUP, generationId, memberId }
   const assignment = Buffer.from([1, 2, 3, 0, 255])
-  const synced = await kafka.call(SyncGroup, 5, { ...identity, assignments: [{ memberId, assignment }] })
+  const synced = await kafka.call(SyncGroup, 5, { ...identity, ...CHOSEN, assignments: [{ memberId, assignment }] })
   assert.deepEqual([synced.errorCode, synced.assignment, synced.protocolName], [0, assignment, 'range'])
   assert.equal((await kafka.call(Heartbeat, 4, identity)).errorCode, 0)
   assert.equal((await kafka.call(Heartbeat, 4, { ...identity, generationId: 99 })).errorCode, 22)
@@ -111,7 +112,7 @@ test('every version of every request is answered', async (t) => {
     const { memberId, generationId, errorCode } = await join(kafka, version)
     assert.equal(errorCode, 0, `JoinGroup ${version}`)
     const identity = { groupId: GROUP, generationId, memberId }
-    const synced = await kafka.call(SyncGroup, Math.min(version, 5), { ...identity, assignments: [] })
+    const synced = await kafka.call(SyncGroup, Math.min(version, 5), { ...identity, ...CHOSEN, assignments: [] })
     assert.equal(synced.errorCode, 0, `SyncGroup ${version}`)
     assert.equal((await kafka.call(Heartbeat, Math.min(version, 4), identity)).errorCode, 0, `Heartbeat ${version}`)
     const leave = version < 3 ? { memberId } : { members: [{ memberId }] }
@@ -191,11 +192,11 @@ test('a restart of the coordinator costs no rebalance', async (t) => {
   const { memberId, generationId } = await join(kafka)
   const identity = { groupId: GROUP, generationId, memberId }
   const assignment = Buffer.from('mine')
-  await kafka.call(SyncGroup, 5, { ...identity, assignments: [{ memberId, assignment }] })
+  await kafka.call(SyncGroup, 5, { ...identity, ...CHOSEN, assignments: [{ memberId, assignment }] })
   await broker.restart()
   using again = await KafkaWireClient.connect(broker.bootstrap)
   await waitFor(async () => (await again.call(Heartbeat, 4, identity)).errorCode === 0, 'the member goes on')
-  assert.deepEqual((await again.call(SyncGroup, 5, identity)).assignment, assignment)
+  assert.deepEqual((await again.call(SyncGroup, 5, { ...identity, ...CHOSEN })).assignment, assignment)
 })
 
 test('an offset that only control batches separate from the end is answered as the end', async (t) => {

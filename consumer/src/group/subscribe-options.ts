@@ -26,7 +26,7 @@ export interface PositionControl {
 }
 
 export interface SubscribeOptions {
-  /** Group id, 1..255 characters. Members of a group share the partitions of its topics. */
+  /** Group id, 1..32,767 bytes. Members of a group share the partitions of its topics. */
   readonly group: string
   /** Names, also of topics that do not exist yet. At most 10,000. */
   readonly topics?: readonly string[] | undefined
@@ -34,7 +34,7 @@ export interface SubscribeOptions {
   readonly topicPattern?: string | undefined
   /** Where to begin without a committed offset. */
   readonly from: GroupStart
-  /** Name of a static member, 1..255 characters: it keeps its partitions across a restart within its session timeout. */
+  /** Name of a static member, 1..32,767 bytes: it keeps its partitions across a restart within its session timeout. */
   readonly instanceId?: string | undefined
   /** Replaces the consumer's `rack`, which selects the replicas to read from and favours partitions with a replica there. */
   readonly rack?: string | undefined
@@ -112,7 +112,7 @@ const SESSION_TIMEOUT_MS: NumberRange = { default: 45_000, min: 1_000, max: HOUR
 const REBALANCE_TIMEOUT_MS: NumberRange = { default: 60_000, min: 1_000, max: HOUR_MS }
 const AUTO_COMMIT_INTERVAL_MS: NumberRange = { default: 5_000, min: 10, max: HOUR_MS }
 const MAX_PROCESSING_TIME_MS: NumberRange = { default: 300_000, min: 100, max: 24 * HOUR_MS }
-const NAME_LENGTH_MAX = 255
+const NAME_BYTES_MAX = 32_767
 const TOPICS_MAX = 10_000
 
 /** Errors: INVALID_REQUEST or INVALID_CONFIG naming the field, its value and what is allowed. */
@@ -158,9 +158,9 @@ function startPosition(from: GroupStart): ResolvedPosition | null {
 }
 
 function checkedName(field: string, name: string): string {
-  if (typeof name !== 'string' || name.length === 0 || name.length > NAME_LENGTH_MAX) {
-    const value = typeof name === 'string' ? `has ${name.length} characters` : `is ${String(name)}`
-    throw invalid(`${field} ${value}; it must be a text of 1..${NAME_LENGTH_MAX} characters`)
+  if (typeof name !== 'string' || name.length === 0 || Buffer.byteLength(name) > NAME_BYTES_MAX) {
+    const value = typeof name === 'string' ? `has ${Buffer.byteLength(name)} bytes` : `is ${String(name)}`
+    throw invalid(`${field} ${value}; it must be a text of 1..${NAME_BYTES_MAX} bytes`)
   }
   return name
 }

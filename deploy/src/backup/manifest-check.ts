@@ -191,7 +191,8 @@ function checkTopicPartition(check: FieldCheck, value: unknown, field: string): 
 
 function checkOffset(check: FieldCheck, value: unknown, field: string): void {
   const { offset, leaderEpoch, metadata } = checkTopicPartition(check, value, field)
-  check.integer(offset, `${field}.offset`)
+  // Kafka clients may commit negative offsets.
+  check.that(Number.isSafeInteger(offset), `${field}.offset`, offset)
   if (leaderEpoch !== null) check.integer(leaderEpoch, `${field}.leaderEpoch`)
   check.text(metadata, `${field}.metadata`)
 }

@@ -19,7 +19,7 @@ export async function resumesAtStart(
   logStartOffset: number,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  if (startOffset >= logStartOffset || logStartOffset - startOffset > GAP_OFFSETS_MAX) return false
+  if (startOffset < 0 || startOffset >= logStartOffset || logStartOffset - startOffset > GAP_OFFSETS_MAX) return false
   const split = splitOf({ topic, topicId, partition }, startOffset, logStartOffset)
   const options = { fromOffset: startOffset, skipCorrupt: true, prefetchBytes: 1, signal }
   try {

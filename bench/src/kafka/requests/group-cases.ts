@@ -1,6 +1,8 @@
 /** Classic groups: who joins, who is told what, and whose offsets are taken. */
 import { DeleteGroups, DescribeGroups, FindCoordinator, ListGroups, OffsetDelete, OffsetFetch } from '@stratalog/kafka'
 import { GroupMember } from './group-member.ts'
+import { groupSettingCases } from './group-setting-cases.ts'
+import { groupValidationCases } from './group-validation-cases.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 import { createTopic } from './topics.ts'
 
@@ -170,17 +172,19 @@ const offsets: readonly RequestCase[] = [
     await member.leave()
     return [before, await remove()]
   }),
-  requestCase(
-    'FindCoordinator: several at once, and kinds that do not exist',
-    async ({ connection }) => {
-      const ask = async (keyType: number, coordinatorKeys: readonly string[]) =>
-        (await connection.ask(FindCoordinator, 4, { keyType, coordinatorKeys })).coordinators.map(
-          ({ key, errorCode }) => [key, errorCode],
-        )
-      return [await ask(0, ['a', 'b']), await ask(0, ['']), await ask(7, ['a'])]
-    },
-    'an empty group id is refused, as no group can have it',
-  ),
+  requestCase('FindCoordinator: several at once, and kinds that do not exist', async ({ connection }) => {
+    const ask = async (keyType: number, coordinatorKeys: readonly string[]) =>
+      (await connection.ask(FindCoordinator, 4, { keyType, coordinatorKeys })).coordinators.map(
+        ({ key, errorCode }) => [key, errorCode],
+      )
+    return [await ask(0, ['a', 'b']), await ask(0, ['']), await ask(7, ['a'])]
+  }),
 ]
 
-export const groupCases: readonly RequestCase[] = [...joining, ...members, ...offsets]
+export const groupCases: readonly RequestCase[] = [
+  ...joining,
+  ...members,
+  ...offsets,
+  ...groupValidationCases,
+  ...groupSettingCases,
+]

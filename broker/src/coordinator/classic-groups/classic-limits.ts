@@ -1,6 +1,5 @@
 /** Limits of requests of classic members. Errors name the field, its value and the limit. */
 import { StratalogError } from '@stratalog/proto'
-import { ID_CHARS_MAX } from '../consumer-groups/group-limits.ts'
 import type { GroupConfig } from '../consumer-groups/group-types.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicJoin, ClassicSync } from './classic-types.ts'
@@ -10,15 +9,11 @@ import { classicBytes } from './classic-value.ts'
 const GROUP_BYTES_MAX = 8 * 1024 * 1024
 
 export function checkJoin(request: ClassicJoin, config: GroupConfig): StratalogError | null {
-  const { sessionTimeoutMs, instanceId, protocolType, protocols } = request
+  const { sessionTimeoutMs, protocolType, protocols } = request
   const { sessionTimeoutMinMs: min, sessionTimeoutMaxMs: max } = config
   if (sessionTimeoutMs < min || sessionTimeoutMs > max) {
     const text = `session timeout is ${sessionTimeoutMs} ms; it must be ${min} to ${max}`
     return new StratalogError('INVALID_SESSION_TIMEOUT', text, { metadata: { limit: String(max) } })
-  }
-  if (instanceId !== null && (instanceId.length === 0 || instanceId.length > ID_CHARS_MAX)) {
-    const text = `group instance id has ${instanceId.length} characters; it must have 1 to ${ID_CHARS_MAX}`
-    return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'group_instance_id' } })
   }
   if (protocolType !== '' && protocols.length > 0) return null
   return new StratalogError(

@@ -45,12 +45,19 @@ export function beat({ classic, pending }: ClassicChange, identity: ClassicIdent
   return classic.state === 'preparing' ? rebalanceInProgress(groupId) : null
 }
 
-/** Whether a member may commit offsets: also while others join, but not before it knows its partitions. A commit counts as a heartbeat. */
-export function checkCommitter({ classic, pending }: ClassicChange, identity: ClassicIdentity): StratalogError | null {
+/**
+ * Whether a member may commit offsets: also while others join, but before it knows its partitions only with a transaction, because
+ * producers do not retry after REBALANCE_IN_PROGRESS. A commit counts as a heartbeat.
+ */
+export function checkCommitter(
+  { classic, pending }: ClassicChange,
+  identity: ClassicIdentity,
+  isTransactional: boolean,
+): StratalogError | null {
   const { groupId } = pending.group
   const member = checkGeneration(classic, groupId, identity)
   if (member instanceof StratalogError) return member
-  if (classic.state === 'completing') return rebalanceInProgress(groupId)
+  if (classic.state === 'completing' && !isTransactional) return rebalanceInProgress(groupId)
   member.lastHeartbeatMs = pending.nowMs
   return null
 }

@@ -5,12 +5,14 @@
  * (`Outcome.answers`). They return an error when nothing has changed.
  */
 import { StratalogError } from '@stratalog/proto'
+import type { Assignment } from '../consumer-groups/assignment.ts'
 import type { Group } from '../consumer-groups/group.ts'
-import type { GroupTable } from '../consumer-groups/group-table.ts'
-import type { CommittedOffset, OffsetCommit, Result } from '../consumer-groups/group-types.ts'
-import { checkCaller, setOffsets } from '../consumer-groups/offsets.ts'
+import { checkOffsetCount } from '../consumer-groups/group-limits.ts'
+import { type GroupTable, groupNotFound } from '../consumer-groups/group-table.ts'
+import type { CommittedOffset, MemberIdentity, OffsetCommit, Result } from '../consumer-groups/group-types.ts'
+import { fetchKafkaOffsets, setKafkaOffsets, stageKafkaOffsets } from '../consumer-groups/kafka-offsets.ts'
+import { unknownMember } from '../consumer-groups/membership.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
-import { stage } from '../consumer-groups/staging.ts'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import { unknownClassicMember } from './classic-checks.ts'
 import { type ClassicDescription, describeClassic } from './classic-description.ts'
@@ -66,8 +68,11 @@ export class ClassicRequests {
   leave(groupId: string, leaves: readonly ClassicLeave[], nowMs: number): Result<LeaveResults> {
     const mixed = this.#mixed(groupId, nowMs)
     if (mixed !== null) return this.#table.finish(mixed, leaveMixed(mixed, leaves))
-    const change = this.#changeOf(groupId, leaves[0]?.memberId ?? '', nowMs)
-    if (change instanceof StratalogError) return change
+    const change = this.#changeOf(groupId, '', nowMs)
+    if (change instanceof StratalogError) {
+      if (change.code !== 'UNKNOWN_MEMBER_ID') return change
+      return { ...NOTHING, response: leaves.map(({ memberId }) => unknownClassicMember(groupId, memberId)) }
+    }
     return this.#table.finish(change.pending, leaveAll(change, leaves))
   }
 
@@ -88,7 +93,8 @@ export class ClassicRequests {
 
   /**
    * Sets offsets, forward or back.
-   * @param identity null from outside the group, which must have no members then.
+   * @param identity null from outside the group, which must have no members then. A group without members ignores one with a
+   *   negative generation: librdkafka sends its member id also when the application assigns the partitions.
    * @param transaction with which the offsets are committed, as `OffsetRequests.commit` has it: it moves them forward only.
    */
   commit(
@@ -98,24 +104,41 @@ export class ClassicRequests {
     nowMs: number,
     transaction: TransactionId | null = null,
   ): Result<readonly CommittedOffset[]> {
-    const group = this.#table.findOrCreate(groupId)
+    const isTransactional = transaction !== null
+    const group = this.#table.findOrCreate(groupId, !isTransactional)
     if (group instanceof StratalogError) return group
     const pending = this.#table.pendingOf(group, nowMs)
+    const member = identity !== null && identity.generation < 0 && group.memberCount === 0 ? null : identity
     // Clients of old versions do not say who they are when they commit with a transaction: as in Kafka, that is enough.
-    const outsider = transaction === null ? checkOutsider(group) : null
-    const error = identity === null ? outsider : checkInsider(group, identity, pending)
+    const outsider = isTransactional ? null : checkOutsider(group)
+    const error =
+      (member === null ? outsider : checkInsider(pending, member, isTransactional)) ??
+      checkOffsetCount(groupId, group.offsets.size + commits.length)
     if (error !== null) return error
-    const committed =
-      transaction === null
-        ? setOffsets(pending, commits, identity !== null)
-        : stage(pending, null, identity?.memberId ?? '', transaction, commits)
+    const committed = isTransactional
+      ? stageKafkaOffsets(pending, member?.memberId ?? '', transaction, commits)
+      : setKafkaOffsets(pending, commits, member !== null)
     return this.#table.finish(pending, committed)
+  }
+
+  /** As `OffsetRequests.fetch`. @param caller checked only if the coordinator assigns the group's partitions. */
+  fetch(
+    groupId: string,
+    caller: MemberIdentity | null,
+    partitions: Assignment | null,
+    isStable: boolean,
+  ): Result<readonly CommittedOffset[]> {
+    const group = this.#table.findOrCreate(groupId, true)
+    if (group instanceof StratalogError) return group
+    const error = caller !== null && group.isCoordinated ? checkMemberEpoch(group, caller) : null
+    return error ?? { ...NOTHING, response: fetchKafkaOffsets(group, partitions, isStable) }
   }
 
   /** Errors: GROUP_ID_NOT_FOUND, also for a group with members whose partitions the coordinator assigns. */
   describe(groupId: string): ClassicDescription | StratalogError {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group
+    if (!group.isUsed) return groupNotFound(groupId)
     if (group.members.size === 0) return describeClassic(groupId, group.classic ?? new ClassicGroup(group.epoch))
     const text = `group ${groupId} is not of the classic kind`
     return new StratalogError('GROUP_ID_NOT_FOUND', text)
@@ -152,14 +175,31 @@ function checkOutsider({ groupId, memberCount }: Group): StratalogError | null {
 }
 
 function checkInsider(
-  group: Group,
+  pending: PendingRecords,
   identity: ClassicIdentity,
-  pending: ClassicChange['pending'],
+  isTransactional: boolean,
 ): StratalogError | null {
-  const { classic } = group
-  if (classic !== null) return checkCommitter({ classic, pending }, identity)
+  const { group } = pending
+  const { classic, groupId } = group
+  if (classic !== null) return checkCommitter({ classic, pending }, identity, isTransactional)
+  if (!group.isUsed) return groupNotFound(groupId)
   const { memberId, generation } = identity
-  const isClassic = group.members.get(memberId)?.value.classic !== undefined
-  const member = isClassic ? checkMixed(group, identity) : checkCaller(group, { memberId, memberEpoch: generation })
+  if (group.members.get(memberId)?.value.classic === undefined) {
+    return checkMemberEpoch(group, { memberId, memberEpoch: generation })
+  }
+  const member = checkMixed(group, identity)
   return member instanceof StratalogError ? member : null
+}
+
+/** Kafka reports every wrong epoch as stale, after which clients retry with their current one. */
+function checkMemberEpoch(
+  { groupId, members }: Group,
+  { memberId, memberEpoch }: MemberIdentity,
+): StratalogError | null {
+  const member = members.get(memberId)
+  if (member === undefined) return unknownMember(groupId, memberId)
+  const { current, value } = member
+  if (memberEpoch === current.memberEpoch && !current.away) return null
+  const text = `member ${memberId} presents epoch ${memberEpoch}; its epoch is ${current.memberEpoch}`
+  return new StratalogError(value.classic === undefined ? 'STALE_MEMBER_EPOCH' : 'ILLEGAL_GENERATION', text)
 }

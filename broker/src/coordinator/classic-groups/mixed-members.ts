@@ -41,7 +41,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
   const former = instanceId === null ? undefined : group.members.get(group.instances.get(instanceId) ?? '')
   const known = group.members.get(request.memberId)
   const error =
-    checkSubscription(checked, context.config) ??
+    checkSubscription(checked, context.config, true) ??
     checkIdentity(pending, request, known, former) ??
     checkLost(request, known, subscription)
   if (error !== null) return error

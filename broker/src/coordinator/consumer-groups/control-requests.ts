@@ -3,7 +3,6 @@ import { StratalogError } from '@stratalog/proto'
 import { featureRefusal } from '../../config/feature-levels.ts'
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 import { type ControlsChange, checkControls, hasControls, sameControls } from './group-controls.ts'
-import { checkGroupId } from './group-limits.ts'
 import type { GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import type { PendingRecords } from './pending-records.ts'
@@ -23,7 +22,7 @@ export class ControlRequests {
 
   /** @returns the controls afterwards. Errors: INVALID_GROUP_ID; those of {@link changeControls}. */
   alter(groupId: string, topicId: string, change: ControlsChange, nowMs: number): Result<GroupControls> {
-    const group = this.#table.groups.get(groupId) ?? checkGroupId(groupId) ?? this.#table.create(groupId)
+    const group = this.#table.getOrCreate(groupId)
     if (group instanceof StratalogError) return group
     const pending = this.#table.pendingOf(group, nowMs)
     return this.#table.finish(pending, changeControls(pending, topicId, change) ?? group.queues.controls(topicId))

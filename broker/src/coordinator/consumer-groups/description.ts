@@ -1,4 +1,5 @@
 /** Describes groups for operators. */
+import { groupTiming } from '../../config/group-settings.ts'
 import { describeClassicMembers } from '../classic-groups/classic-description.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
 import type { Group } from './group.ts'
@@ -22,6 +23,7 @@ export function summaryOf(group: Group): GroupSummary {
 
 export function descriptionOf(group: Group, topics: TopicCatalog, nowMs: number): GroupDescription {
   const { classic } = group
+  const { heartbeatIntervalMs } = groupTiming(group.settings, 'consumer')
   const members =
     classic === null
       ? [...group.members.values()].map((member) => memberOf(group, member, nowMs))
@@ -35,6 +37,7 @@ export function descriptionOf(group: Group, topics: TopicCatalog, nowMs: number)
     isClassic: classic !== null,
     members: members.sort((left, right) => (left.memberId < right.memberId ? -1 : 1)),
     offsets: allOffsets(group),
+    ...(heartbeatIntervalMs !== null && { heartbeatIntervalMs }),
   }
 }
 

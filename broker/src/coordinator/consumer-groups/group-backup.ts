@@ -1,6 +1,7 @@
 /** Exports the durable state of groups for a backup, and imports it again. Members and open transactions are not part of it. */
 import { StratalogError } from '@stratalog/proto'
-import { featureRefusal } from '../../config/feature-levels.ts'
+import { featureRefusal, valueRefusal } from '../../config/feature-levels.ts'
+import { firstLevel3Setting } from '../../config/group-settings.ts'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
@@ -8,10 +9,12 @@ import { isFinishedEarly } from '../queues/stored-job.ts'
 import { changeControls } from './control-requests.ts'
 import type { Group } from './group.ts'
 import { bindingBytes, hasControls } from './group-controls.ts'
-import { checkGroupId } from './group-limits.ts'
+import { checkOffsetCount } from './group-limits.ts'
 import { type GroupRecord, type OpenJob, QUEUE_PAGE_OFFSETS } from './group-records.ts'
-import type { GroupTable } from './group-table.ts'
+import { type GroupTable, refuseQueues } from './group-table.ts'
 import type { Result } from './group-types.ts'
+import { setKafkaOffsets } from './kafka-offsets.ts'
+import { checkEmpty } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { refuseReaders } from './queue-requests.ts'
 import { checkPartition } from './topic-catalog.ts'
@@ -52,12 +55,12 @@ export interface ControlsState {
   readonly controls: GroupControls
 }
 
-/** Offsets are imported by an ordinary commit. */
-export type ImportedState = ProtocolState | SettingsState | QueueState | ControlsState
+/** Offsets are imported only if an ordinary commit would refuse them: negative ones, and those of the empty group id. */
+export type ImportedState = ProtocolState | SettingsState | OffsetState | QueueState | ControlsState
 
 export interface GroupStateEntry {
   readonly groupId: string
-  readonly state: ImportedState | OffsetState
+  readonly state: ImportedState
 }
 
 export interface GroupStatePage {
@@ -84,9 +87,9 @@ export class GroupBackup {
    */
   export(after: string, pageBytes: number = PAGE_BYTES): GroupStatePage {
     const entries: GroupStateEntry[] = []
-    const [firstGroupId = ''] = after.split('\0')
+    const [firstGroupKey = ''] = after.split('\0')
     let bytes = 0
-    for (const groupId of [...this.#table.groups.keys()].filter((id) => id >= firstGroupId).sort()) {
+    for (const groupId of [...this.#table.groups.keys()].filter((id) => groupKey(id) >= firstGroupKey).sort()) {
       const keyed = statesOf(this.#table.groups.get(groupId)!).map((state) => ({
         key: keyOf({ groupId, state }),
         state,
@@ -107,7 +110,7 @@ export class GroupBackup {
    * INCONSISTENT_GROUP_PROTOCOL if the group is of another type; INVALID_REQUEST below the feature level of queues.
    */
   import(groupId: string, state: ImportedState, nowMs: number): Result<boolean> {
-    const group = this.#table.groups.get(groupId) ?? checkGroupId(groupId) ?? this.#table.create(groupId)
+    const group = this.#table.getOrCreate(groupId, state.kind === 'offset')
     if (group instanceof StratalogError) return group
     const pending = this.#table.pendingOf(group, nowMs)
     return this.#table.finish(pending, importState(pending, state) ?? pending.records.length > 0)
@@ -158,11 +161,16 @@ function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | 
   }
 }
 
-/** The position of an entry in an export. Group ids contain no control characters, so keys sort by group first. */
+/** The position of an entry in an export. Keys sort by group first. */
 export function keyOf({ groupId, state }: GroupStateEntry): string {
   const topicId = 'topicId' in state ? state.topicId : ''
   const partition = 'partition' in state ? `/${state.partition}` : ''
-  return `${groupId}\0${state.kind}/${topicId}${partition}`
+  return `${groupKey(groupId)}\0${state.kind}/${topicId}${partition}`
+}
+
+/** Escapes the separator of keys, and preserves the order of ids. */
+function groupKey(groupId: string): string {
+  return groupId.replaceAll('\x01', '\x01\x02').replaceAll('\0', '\x01\x01')
 }
 
 function bytesOf(state: GroupStateEntry['state']): number {
@@ -178,11 +186,20 @@ function importState(pending: PendingRecords, state: ImportedState): StratalogEr
       return importProtocol(pending, state)
     case 'settings':
       return importSettings(pending, state)
+    case 'offset':
+      return importOffset(pending, state)
     case 'queue':
       return importQueue(pending, state)
     case 'controls':
       return importControls(pending, state)
   }
+}
+
+function importOffset(pending: PendingRecords, { kind: _, ...commit }: OffsetState): StratalogError | null {
+  const { group } = pending
+  if (group.offsets.get(commit.topicId, commit.partition) !== undefined) return null
+  const refusal = refuseQueues(group) ?? checkEmpty(group) ?? checkOffsetCount(group.groupId, group.offsets.size + 1)
+  return refusal ?? setKafkaOffsets(pending, [commit], false)[0]!.error
 }
 
 function importControls(pending: PendingRecords, { topicId, controls }: ControlsState): StratalogError | null {
@@ -199,7 +216,9 @@ function importProtocol(pending: PendingRecords, { isClassic, protocolType }: Pr
   return null
 }
 
-function importSettings(pending: PendingRecords, { settings }: SettingsState): null {
+function importSettings(pending: PendingRecords, { settings }: SettingsState): StratalogError | null {
+  const gated = pending.context.features.allows('kafka-settings') ? null : firstLevel3Setting(settings)
+  if (gated !== null) return valueRefusal('INVALID_CONFIG', 'kafka-settings', `this value of ${gated}`)
   const { groupId, settings: own } = pending.group
   if (Object.keys(settings).every((name) => own !== null && Object.hasOwn(own, name))) return null
   pending.put({ type: 'group-settings', groupId, value: { settings: { ...settings, ...own } } })

@@ -2,16 +2,22 @@
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { AssignorName, GroupConfig, HeartbeatRequest, OffsetCommit, Subscription } from './group-types.ts'
 
-/** Characters of group, member, instance and client ids, and of racks. */
-export const ID_CHARS_MAX = 255
+/** Of group, member, instance and client ids, and of racks, in UTF-8: the longest string of the Kafka protocol. */
+export const ID_BYTES_MAX = 32_767
+/** Of group ids below feature level 3. */
+const SHORT_ID_CHARS_MAX = 255
+/** Every offset record repeats the group id. This bounds the sum for a group with a longer id. */
+const REPEATED_ID_BYTES_MAX = 64 * 1024 * 1024
 /** Topic names in a subscription. */
 export const SUBSCRIBED_TOPICS_MAX = 10_000
 /** Characters of all topic names of a subscription together: it must fit into one record. */
 export const SUBSCRIBED_CHARS_MAX = 524_288
 export const TOPIC_NAME_CHARS_MAX = 249
-export const TOPIC_PATTERN_CHARS_MAX = 1000
-/** In UTF-8. */
-export const OFFSET_METADATA_BYTES_MAX = 4096
+export const TOPIC_PATTERN_CHARS_MAX = 32_767
+/** Of a pattern with a counted repetition such as `{1000}`, which multiplies the size of the compiled program. */
+const COUNTED_PATTERN_CHARS_MAX = 1000
+/** In UTF-16 code units, as Kafka counts them. */
+export const OFFSET_METADATA_CHARS_MAX = 4096
 /** Offsets of one transaction: they must fit into one record. An estimate. */
 export const TRANSACTION_BYTES_MAX: number = 1024 * 1024
 /** Open transactions with offsets of one group, and the bytes of these. */
@@ -26,6 +32,30 @@ export function checkGroupId(groupId: string): StratalogError | null {
   return checkId('group_id', groupId, 'INVALID_GROUP_ID')
 }
 
+/** Also accepts the empty id, under which Kafka clients may commit offsets without joining. */
+export function checkOptionalGroupId(groupId: string): StratalogError | null {
+  return checkText('group_id', groupId, 'INVALID_GROUP_ID')
+}
+
+/** Whether release 0.2.0 accepts the id. */
+export function isLevel2GroupId(groupId: string): boolean {
+  return groupId !== '' && groupId.length <= SHORT_ID_CHARS_MAX && !/\p{Cc}/u.test(groupId)
+}
+
+/** @param offsetCount the group's committed offsets and those of the request. */
+export function checkOffsetCount(groupId: string, offsetCount: number): StratalogError | null {
+  if (groupId.length <= SHORT_ID_CHARS_MAX) return null
+  const countMax = Math.floor(REPEATED_ID_BYTES_MAX / Buffer.byteLength(groupId))
+  if (offsetCount <= countMax) return null
+  return overLimit(
+    'a group with such a long id, with this commit,',
+    offsetCount,
+    countMax,
+    'INVALID_GROUP_ID',
+    'offsets',
+  )
+}
+
 export function checkMemberIds({
   groupId,
   memberId,
@@ -38,21 +68,26 @@ export function checkMemberIds({
   )
 }
 
-/** Does not check the syntax of the pattern. */
+/**
+ * Does not check the syntax of the pattern.
+ * @param isKafka whether to accept names that no topic can have, as Kafka does.
+ */
 export function checkSubscription(
   subscription: Subscription,
   config: Pick<GroupConfig, 'sessionTimeoutMinMs' | 'sessionTimeoutMaxMs'>,
+  isKafka = false,
 ): StratalogError | null {
   const { topics, topicPattern, clientId, rack, assignor, rebalanceTimeoutMs, sessionTimeoutMs } = subscription
   const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = config
   if (assignor !== '' && !(ASSIGNOR_NAMES as readonly string[]).includes(assignor)) {
     return new StratalogError('UNSUPPORTED_ASSIGNOR', `assignor is ${quoted(assignor)}; it must be uniform or range`)
   }
-  if (topicPattern.length > TOPIC_PATTERN_CHARS_MAX) {
-    return overLimit('topic_pattern', topicPattern.length, TOPIC_PATTERN_CHARS_MAX, 'INVALID_REGULAR_EXPRESSION')
+  const patternCharsMax = /\{\d/.test(topicPattern) ? COUNTED_PATTERN_CHARS_MAX : TOPIC_PATTERN_CHARS_MAX
+  if (topicPattern.length > patternCharsMax) {
+    return overLimit('topic_pattern', topicPattern.length, patternCharsMax, 'INVALID_REGULAR_EXPRESSION')
   }
   return (
-    checkTopics(topics) ??
+    checkTopics(topics, isKafka) ??
     checkText('client_id', clientId) ??
     checkText('rack', rack) ??
     checkTimeout('rebalance_timeout_ms', rebalanceTimeoutMs, 1, REBALANCE_TIMEOUT_MAX_MS) ??
@@ -75,19 +110,21 @@ export function checkCommit(commit: OffsetCommit): StratalogError | null {
     const text = `interruption.end_offset of partition ${partition} is ${endOffset}; it must be 0 (not known) to 2^53 - 1`
     return invalid('interruption.end_offset', text)
   }
-  const bytes = Buffer.byteLength(metadata)
-  return bytes > OFFSET_METADATA_BYTES_MAX
-    ? overLimit('metadata', bytes, OFFSET_METADATA_BYTES_MAX, 'OFFSET_METADATA_TOO_LARGE', 'bytes')
-    : null
+  return checkMetadata(metadata)
 }
 
-function checkTopics(topics: readonly string[]): StratalogError | null {
+export function checkMetadata({ length }: string): StratalogError | null {
+  if (length <= OFFSET_METADATA_CHARS_MAX) return null
+  return overLimit('metadata', length, OFFSET_METADATA_CHARS_MAX, 'OFFSET_METADATA_TOO_LARGE')
+}
+
+function checkTopics(topics: readonly string[], isKafka: boolean): StratalogError | null {
   if (topics.length > SUBSCRIBED_TOPICS_MAX) {
     return overLimit('topics', topics.length, SUBSCRIBED_TOPICS_MAX, 'INVALID_REQUEST', 'names')
   }
   let chars = 0
   for (const name of topics) {
-    if (name.length === 0 || name.length > TOPIC_NAME_CHARS_MAX) {
+    if (!isKafka && (name.length === 0 || name.length > TOPIC_NAME_CHARS_MAX)) {
       return outOfRange('topics: a name', name.length, 1, TOPIC_NAME_CHARS_MAX, 'INVALID_TOPIC', 'characters')
     }
     chars += name.length
@@ -98,19 +135,15 @@ function checkTopics(topics: readonly string[]): StratalogError | null {
 }
 
 function checkId(field: string, id: string, code: ErrorName): StratalogError | null {
-  if (id.length > 0 && id.length <= ID_CHARS_MAX) return checkPlain(field, id, code)
-  return outOfRange(field, id.length, 1, ID_CHARS_MAX, code, 'characters')
+  return id === '' ? outOfRange(field, 0, 1, ID_BYTES_MAX, code, 'bytes') : checkText(field, id, code)
 }
 
-function checkText(field: string, text: string): StratalogError | null {
-  if (text.length > ID_CHARS_MAX) return overLimit(field, text.length, ID_CHARS_MAX, 'INVALID_REQUEST')
-  return checkPlain(field, text, 'INVALID_REQUEST')
-}
-
-/** Refuses control characters and halves of surrogate pairs. */
-function checkPlain(field: string, text: string, code: ErrorName): StratalogError | null {
-  if (!/[\p{Cc}\p{Cs}]/u.test(text)) return null
-  return new StratalogError(code, `${field} holds a control character: ${quoted(text)}`, { metadata: { field } })
+/** Refuses halves of surrogate pairs, because UTF-8 would make different ids equal. */
+function checkText(field: string, text: string, code: ErrorName = 'INVALID_REQUEST'): StratalogError | null {
+  const bytes = Buffer.byteLength(text)
+  if (bytes > ID_BYTES_MAX) return overLimit(field, bytes, ID_BYTES_MAX, code, 'bytes')
+  if (!/\p{Cs}/u.test(text)) return null
+  return new StratalogError(code, `${field} is not valid Unicode: ${quoted(text)}`, { metadata: { field } })
 }
 
 function checkTimeout(field: string, value: number, min: number, max: number): StratalogError | null {
@@ -136,5 +169,5 @@ function outOfRange(
 }
 
 function quoted(text: string): string {
-  return JSON.stringify(text.slice(0, ID_CHARS_MAX))
+  return JSON.stringify(text.slice(0, SHORT_ID_CHARS_MAX))
 }

@@ -81,8 +81,10 @@ export interface Interruption {
 }
 
 export interface OffsetValue {
-  /** Next offset to be read. */
+  /** Next offset to be read. Kafka clients may commit negative values, which mean that the group has no position. */
   readonly offset: number
+  /** A Kafka client committed the largest or smallest int64, and `offset` is the nearest safe integer. */
+  readonly isClamped?: true
   /** Of the last record read; -1 = unknown. */
   readonly leaderEpoch: number
   readonly metadata: string

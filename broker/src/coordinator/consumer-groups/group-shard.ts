@@ -17,7 +17,7 @@ import { GroupBackup } from './group-backup.ts'
 import { checkMemberIds } from './group-limits.ts'
 import { type GroupPosition, positionOf } from './group-progress.ts'
 import type { GroupRecord } from './group-records.ts'
-import { GroupTable, refuseQueues } from './group-table.ts'
+import { GroupTable, groupNotFound } from './group-table.ts'
 import {
   type GroupChange,
   type GroupConfig,
@@ -25,12 +25,20 @@ import {
   type GroupSummary,
   type HeartbeatRequest,
   type HeartbeatResponse,
+  JOIN_EPOCH,
   LEAVE_EPOCH,
   LEAVE_FOR_A_WHILE_EPOCH,
   type Result,
 } from './group-types.ts'
 import { Member } from './member.ts'
-import { handleHeartbeat, leave, removeMembersAt, removeOverdue, removeUnanswered } from './membership.ts'
+import {
+  checkKafkaMember,
+  handleHeartbeat,
+  leave,
+  removeMembersAt,
+  removeOverdue,
+  removeUnanswered,
+} from './membership.ts'
 import { OffsetRequests } from './offset-requests.ts'
 import { checkEmpty, dropGroup, dropTopic, expire, nextExpiryMs } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
@@ -127,10 +135,13 @@ export class GroupShard {
   heartbeat(request: HeartbeatRequest, nowMs: number, arrivedMs: number = nowMs): Result<HeartbeatResponse> {
     const { groupId, memberId, memberEpoch } = request
     if (!Number.isInteger(memberEpoch) || memberEpoch < LEAVE_FOR_A_WHILE_EPOCH) return invalidEpoch(memberEpoch)
-    const known = this.#table.groups.get(groupId)
-    const error = known === undefined ? checkMemberIds(request) : refuseQueues(known)
+    const group = this.#table.findOrCreate(groupId)
+    if (group instanceof StratalogError) return group
+    const error =
+      (group.isGone ? checkMemberIds(request) : null) ??
+      (request.isKafka && memberEpoch !== JOIN_EPOCH ? checkKafkaMember(group, request) : null)
     if (error !== null) return error
-    const pending = this.#table.pendingOf(known ?? this.#table.create(groupId), nowMs)
+    const pending = this.#table.pendingOf(group, nowMs)
     const isLeave = memberEpoch <= LEAVE_EPOCH
     const response = isLeave ? leave(pending, request) : handleHeartbeat(pending, request, arrivedMs)
     const member = pending.group.members.get(memberId)
@@ -143,14 +154,15 @@ export class GroupShard {
     return this.#changeAll(nowMs, (pending) => removeMembersAt(pending, address))
   }
 
-  /** Removes a group without members, and its offsets. */
-  deleteGroup(groupId: string, nowMs: number): Result<null> {
+  /** Removes a group without members, and its offsets. @param keepsSettings as in Kafka, where settings exist apart from their group. */
+  deleteGroup(groupId: string, nowMs: number, keepsSettings = false): Result<null> {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group
+    if (keepsSettings && !group.isUsed && group.staged === null) return groupNotFound(groupId)
     const error = checkEmpty(group)
     if (error !== null) return error
     const pending = this.#table.pendingOf(group, nowMs)
-    dropGroup(pending)
+    dropGroup(pending, keepsSettings)
     return this.#table.finish(pending, null)
   }
 

@@ -1,8 +1,9 @@
 /** The groups of one partition of the offsets topic by id, with their deadlines and the size of their records. */
 import { invariant, StratalogError } from '@stratalog/proto'
+import { valueRefusal } from '../../config/feature-levels.ts'
 import { DeadlineQueue } from './deadline-queue.ts'
 import { Group } from './group.ts'
-import { checkGroupId } from './group-limits.ts'
+import { checkGroupId, checkOptionalGroupId, isLevel2GroupId } from './group-limits.ts'
 import type { GroupRecord } from './group-records.ts'
 import type { GroupChange, Result } from './group-types.ts'
 import type { Member } from './member.ts'
@@ -54,18 +55,25 @@ export class GroupTable {
 
   /** Errors: INVALID_GROUP_ID, GROUP_ID_NOT_FOUND. */
   find(groupId: string): Group | StratalogError {
-    const text = `there is no group ${JSON.stringify(groupId)}`
-    return this.#groups.get(groupId) ?? checkGroupId(groupId) ?? new StratalogError('GROUP_ID_NOT_FOUND', text)
+    return this.#groups.get(groupId) ?? checkOptionalGroupId(groupId) ?? groupNotFound(groupId)
   }
 
-  /** A new group is kept once it has records. Errors: INVALID_GROUP_ID; INCONSISTENT_GROUP_PROTOCOL for one that works on queues. */
-  findOrCreate(groupId: string): Group | StratalogError {
-    invariant(this.isLeading, 'only a leader is asked')
-    const group = this.#groups.get(groupId)
-    return (group === undefined ? checkGroupId(groupId) : refuseQueues(group)) ?? group ?? this.create(groupId)
+  /** As {@link getOrCreate}. Errors: also INCONSISTENT_GROUP_PROTOCOL for a group that works on queues. */
+  findOrCreate(groupId: string, allowsEmptyId = false): Group | StratalogError {
+    const group = this.getOrCreate(groupId, allowsEmptyId)
+    return group instanceof StratalogError ? group : (refuseQueues(group) ?? group)
   }
 
-  create(groupId: string): Group {
+  /** A new group is kept once it has records. Errors: INVALID_GROUP_ID. */
+  getOrCreate(groupId: string, allowsEmptyId = false): Group | StratalogError {
+    const { features } = this.context
+    if (groupId === '' && !allowsEmptyId) return checkGroupId(groupId)!
+    const known = this.#groups.get(groupId) ?? checkOptionalGroupId(groupId)
+    if (known !== null) return known
+    if (!isLevel2GroupId(groupId) && !features.allows('kafka-groups')) {
+      const subject = 'a group id that is empty, has more than 255 characters or has a control character'
+      return valueRefusal('INVALID_GROUP_ID', 'kafka-groups', subject)
+    }
     const group = new Group(groupId)
     group.takeLead(0)
     return group
@@ -162,4 +170,8 @@ export function refuseQueues({ groupId, queues }: Group): StratalogError | null 
   if (queues.size === 0) return null
   const text = `group ${groupId} works on a queue: it takes jobs, and neither has members nor commits offsets`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group to read the topic.' })
+}
+
+export function groupNotFound(groupId: string): StratalogError {
+  return new StratalogError('GROUP_ID_NOT_FOUND', `there is no group ${JSON.stringify(groupId)}`)
 }

@@ -96,6 +96,8 @@ export interface HeartbeatRequest {
   readonly stalls: readonly Stall[]
   /** Address and port. */
   readonly address: string
+  /** A ConsumerGroupHeartbeat: it gets Kafka's errors, and its member always has the group's session timeout. */
+  readonly isKafka?: boolean
 }
 
 export interface HeartbeatResponse {
@@ -190,4 +192,6 @@ export interface GroupDescription {
   readonly members: readonly MemberDescription[]
   /** By topic id, then partition. */
   readonly offsets: readonly CommittedOffset[]
+  /** Present if the group's settings override the broker's. */
+  readonly heartbeatIntervalMs?: number
 }

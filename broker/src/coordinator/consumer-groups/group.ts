@@ -98,6 +98,11 @@ export class Group {
     return this.#value !== null
   }
 
+  /** Whether the coordinator assigns its partitions, or did so for its last members. Leader only. */
+  get isCoordinated(): boolean {
+    return this.classic === null && (this.hasRecord || this.members.size > 0)
+  }
+
   get state(): GroupStateName {
     if (this.classic !== null) return this.classic.summaryState
     if (this.members.size === 0) return 'empty'

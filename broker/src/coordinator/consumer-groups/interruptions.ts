@@ -23,7 +23,7 @@ export function recordInterruptions(pending: PendingRecords, { current }: Member
     for (const [topicId, list] of partitions) {
       for (const partition of list) {
         const before = offsets.get(topicId, partition)
-        if (before === undefined || before.interruption?.underWay === false) continue
+        if (before === undefined || before.offset < 0 || before.interruption?.underWay === false) continue
         const { count, endOffset } = before.interruption ?? { count: 0, endOffset: 0 }
         const value = { ...before, interruption: { count: Math.min(count + 1, COUNT_MAX), endOffset, underWay: false } }
         pending.putOffset(topicId, partition, value)

@@ -5,6 +5,8 @@
  * its joining. In the latter two cases it gets the same answer again, and nothing changes.
  */
 import { StratalogError } from '@stratalog/proto'
+import { groupTiming } from '../../config/group-settings.ts'
+import { fencedInstance } from '../classic-groups/classic-checks.ts'
 import { becomeCoordinated, checkCoordinated, maybeBecomeClassic } from '../classic-groups/conversions.ts'
 import { EMPTY_ASSIGNMENT } from './assignment.ts'
 import type { Group } from './group.ts'
@@ -70,7 +72,16 @@ export function leave(pending: PendingRecords, request: HeartbeatRequest): Heart
     pending.events.push(`member ${memberId} of group ${groupId} left`)
     if (!maybeBecomeClassic(pending)) assignPartitions(pending, true)
   }
-  return { memberEpoch, heartbeatIntervalMs: pending.context.config.heartbeatIntervalMs, assignment: null, holdMs: 0 }
+  return { memberEpoch, heartbeatIntervalMs: heartbeatIntervalOf(pending), assignment: null, holdMs: 0 }
+}
+
+/** Errors that Kafka returns to a member that claims to have joined: GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
+export function checkKafkaMember(group: Group, { memberId, instanceId }: HeartbeatRequest): StratalogError | null {
+  const { groupId } = group
+  if (!group.isCoordinated) return new StratalogError('GROUP_ID_NOT_FOUND', `there is no consumer group ${groupId}`)
+  const holder = group.instances.get(instanceId) ?? memberId
+  if (holder !== memberId) return fencedInstance(groupId, memberId, instanceId)
+  return group.members.has(memberId) ? null : unknownMember(groupId, memberId)
 }
 
 /** Removes those of the members whose deadline has passed. */
@@ -189,10 +200,29 @@ function stay(
     const error = resubscribe(pending, member, { ...request, subscription })
     if (error !== null) return error
   }
+  if (request.isKafka) followSessionTimeout(pending, member)
   member.recordHeartbeat(arrivedMs)
   member.stalls = request.stalls
   if (pending.group.unsettled.has(member)) reconcile(pending, member, request.memberEpoch, request.owned)
   return responseTo(pending, request, member)
+}
+
+/** Applies a changed setting. The member's epoch stays, because the member cannot send a value that would undo this. */
+function followSessionTimeout(pending: PendingRecords, { groupId, memberId, value }: Member): void {
+  const sessionTimeoutMs = sessionTimeoutOf(pending)
+  if (value.sessionTimeoutMs === sessionTimeoutMs) return
+  pending.put({ type: 'member', groupId, memberId, value: { ...value, sessionTimeoutMs } })
+}
+
+/** For members that have none of their own. */
+function sessionTimeoutOf({ group, context: { config } }: PendingRecords): number {
+  const { sessionTimeoutMs } = groupTiming(group.settings, 'consumer')
+  if (sessionTimeoutMs === null) return config.sessionTimeoutMs
+  return Math.min(Math.max(sessionTimeoutMs, config.sessionTimeoutMinMs), config.sessionTimeoutMaxMs)
+}
+
+function heartbeatIntervalOf({ group, context }: PendingRecords): number {
+  return groupTiming(group.settings, 'consumer').heartbeatIntervalMs ?? context.config.heartbeatIntervalMs
 }
 
 function resubscribe(pending: PendingRecords, member: Member, request: HeartbeatRequest): StratalogError | null {
@@ -217,7 +247,7 @@ export function changeValue(pending: PendingRecords, member: Member, value: Memb
 }
 
 function checkedValue(
-  { context }: PendingRecords,
+  pending: PendingRecords,
   request: HeartbeatRequest,
   instanceId: string | null = request.instanceId === '' ? null : request.instanceId,
 ): MemberValue | StratalogError {
@@ -227,11 +257,11 @@ function checkedValue(
       metadata: { field: 'subscription' },
     })
   }
-  const { config, patterns } = context
+  const { config, patterns } = pending.context
   const { topicPattern } = subscription
   const error =
     checkMemberIds(request) ??
-    checkSubscription(subscription, config) ??
+    checkSubscription(subscription, config, request.isKafka) ??
     (topicPattern === '' ? null : patterns.check(topicPattern))
   if (error !== null) return error
   return {
@@ -242,7 +272,7 @@ function checkedValue(
     topics: sortedNames(subscription.topics),
     topicPattern: topicPattern === '' ? null : topicPattern,
     rebalanceTimeoutMs: subscription.rebalanceTimeoutMs || config.rebalanceTimeoutMs,
-    sessionTimeoutMs: subscription.sessionTimeoutMs || config.sessionTimeoutMs,
+    sessionTimeoutMs: subscription.sessionTimeoutMs || sessionTimeoutOf(pending),
     assignor: subscription.assignor === '' ? null : subscription.assignor,
   }
 }
@@ -270,9 +300,9 @@ function staticMember(group: Group, instanceId: string | null): Member | null {
 }
 
 /** A static member can be replaced when it has left for a while, or missed several heartbeats. */
-function checkReleased({ context, nowMs }: PendingRecords, former: Member): StratalogError | null {
-  const silentMs = nowMs - former.lastHeartbeatMs
-  if (former.current.away || silentMs >= SILENT_HEARTBEATS * context.config.heartbeatIntervalMs) return null
+function checkReleased(pending: PendingRecords, former: Member): StratalogError | null {
+  const silentMs = pending.nowMs - former.lastHeartbeatMs
+  if (former.current.away || silentMs >= SILENT_HEARTBEATS * heartbeatIntervalOf(pending)) return null
   const text = `instance id ${former.value.instanceId} is in use by member ${former.memberId}, whose last heartbeat came ${silentMs} ms ago`
   return new StratalogError('UNRELEASED_INSTANCE_ID', text, { metadata: { memberId: former.memberId } })
 }
@@ -322,11 +352,11 @@ export function removeMember(pending: PendingRecords, member: Member): void {
   pending.put({ type: 'current', ...keys })
 }
 
-function responseTo({ context }: PendingRecords, request: HeartbeatRequest, member: Member): HeartbeatResponse {
+function responseTo(pending: PendingRecords, request: HeartbeatRequest, member: Member): HeartbeatResponse {
   const { memberEpoch, assigned } = member.current
   const { sessionTimeoutMs } = member.value
   // A member with a short session timeout must send heartbeats more often.
-  const settledMs = Math.min(context.config.heartbeatIntervalMs, Math.floor(sessionTimeoutMs / HEARTBEATS_A_SESSION))
+  const settledMs = Math.min(heartbeatIntervalOf(pending), Math.floor(sessionTimeoutMs / HEARTBEATS_A_SESSION))
   const heartbeatIntervalMs = member.isSettled() ? settledMs : Math.ceil(settledMs / UNSETTLED_SPEED_UP)
   if (request.memberEpoch !== memberEpoch) return { memberEpoch, heartbeatIntervalMs, assignment: assigned, holdMs: 0 }
   const holdMs = Math.min(heartbeatIntervalMs, Math.floor(sessionTimeoutMs * HOLD_SHARE))

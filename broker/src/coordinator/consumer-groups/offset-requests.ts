@@ -2,6 +2,7 @@
 import { StratalogError } from '@stratalog/proto'
 import type { Outcome, TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
+import { checkOffsetCount } from './group-limits.ts'
 import type { GroupTable } from './group-table.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit, Result, StagedListing } from './group-types.ts'
 import { checkCaller, checkEmpty, commit, deleteOffsets, fetch, setOffsets } from './offsets.ts'
@@ -31,7 +32,8 @@ export class OffsetRequests {
     if (group instanceof StratalogError) return group
     const member = checkCaller(group, caller)
     if (member instanceof StratalogError) return member
-    const error = member === null ? checkEmpty(group) : null
+    const error =
+      (member === null ? checkEmpty(group) : null) ?? checkOffsetCount(groupId, group.offsets.size + commits.length)
     if (error !== null) return error
     const pending = this.#table.pendingOf(group, nowMs)
     const hasInterruptions = pending.context.features.allows('interruptions')
@@ -49,7 +51,7 @@ export class OffsetRequests {
    * @param isStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
    */
   fetch(groupId: string, caller: MemberIdentity | null, partitions: Assignment | null, isStable = false): Offsets {
-    const group = this.#table.findOrCreate(groupId)
+    const group = this.#table.findOrCreate(groupId, caller === null)
     if (group instanceof StratalogError) return group
     const member = checkCaller(group, group.classic === null ? caller : null)
     if (member instanceof StratalogError) return member
@@ -100,7 +102,7 @@ export class OffsetRequests {
   reset(groupId: string, resets: readonly OffsetCommit[], nowMs: number): Offsets {
     const group = this.#table.findOrCreate(groupId)
     if (group instanceof StratalogError) return group
-    const error = checkEmpty(group)
+    const error = checkEmpty(group) ?? checkOffsetCount(groupId, group.offsets.size + resets.length)
     if (error !== null) return error
     const pending = this.#table.pendingOf(group, nowMs)
     return this.#table.finish(pending, setOffsets(pending, resets))

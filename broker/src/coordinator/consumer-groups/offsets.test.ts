@@ -90,8 +90,8 @@ test('one bad partition does not stop the others', () => {
       at(1, 0, -1),
       at(1, 0, 2 ** 53),
       at(1, 0, 1, { leaderEpoch: -2 }),
-      at(1, 0, 1, { metadata: 'é'.repeat(2049) }),
-      at(1, 0, 1, { metadata: 'é'.repeat(2048) }),
+      at(1, 0, 1, { metadata: 'é'.repeat(4097) }),
+      at(1, 0, 1, { metadata: 'é'.repeat(4096) }),
     ),
   )
   assert.deepEqual(
@@ -158,7 +158,7 @@ test('what was never committed is -1, in a group that is not there too', () => {
   const fixture = new ShardFixture([ORDERS])
   assert.equal(offsetOf(fixture, 1, 0), -1)
   assert.deepEqual(ok(fixture.shard.offsets.fetch('g', null, null)).response, [])
-  refused(fixture.shard.offsets.fetch('', null, null), 'INVALID_GROUP_ID')
+  refused(fixture.shard.offsets.fetch('x'.repeat(32_768), null, null), 'INVALID_GROUP_ID')
   assert.equal(fixture.shard.groupCount, 0)
 })
 
@@ -276,15 +276,15 @@ test('offsets of a topic that a new coordinator does not know are kept until its
 test('ids at and over their limits', () => {
   const fixture = new ShardFixture([ORDERS])
   const request = { subscription: subscribe(['orders']) }
-  const longest = 'x'.repeat(255)
+  const longest = 'x'.repeat(32_767)
   assert.ok(!(fixture.beat(longest, { ...request, instanceId: longest, groupId: longest }) instanceof StratalogError))
   refused(
     fixture.beat('a', { ...request, groupId: `${longest}x` }),
     'INVALID_GROUP_ID',
-    /256 characters; it must be 1 to 255/,
+    /32768 bytes; it may have 32767/,
   )
   refused(fixture.beat('a', { ...request, groupId: '' }), 'INVALID_GROUP_ID')
-  refused(fixture.beat('a', { ...request, groupId: 'a\nb' }), 'INVALID_GROUP_ID', /control character/)
+  refused(fixture.beat('a', { ...request, groupId: 'a\ud800' }), 'INVALID_GROUP_ID', /not valid Unicode/)
   refused(fixture.beat(`${longest}x`, request), 'INVALID_REQUEST', /member_id/)
   refused(fixture.beat('', request), 'INVALID_REQUEST', /member_id/)
   refused(fixture.beat('a', { ...request, instanceId: `${longest}x` }), 'INVALID_REQUEST', /instance_id/)

@@ -18,6 +18,8 @@ import type { PendingRecords } from './pending-records.ts'
 import { isSubscribed } from './subscriptions.ts'
 import { checkPartition, type TopicCatalog } from './topic-catalog.ts'
 
+export type CommitCheck = (commit: OffsetCommit) => StratalogError | null
+
 /** Checks the member's epoch. A caller from outside the group is null. */
 export function checkCaller(group: Group, caller: MemberIdentity | null): Member | null | StratalogError {
   if (caller === null) return null
@@ -67,29 +69,35 @@ export function checkMemberCommit(
   { group, context }: PendingRecords,
   member: Member | null,
   each: OffsetCommit,
+  check: CommitCheck = checkCommit,
 ): StratalogError | null {
-  return checkCommit(each) ?? checkCommitted(context.topics, each) ?? checkOwner(group, member, each)
+  return check(each) ?? checkCommitted(context.topics, each) ?? checkOwner(group, member, each)
 }
 
 /**
  * Sets offsets forward or back. From outside the group this also takes the place of what transactions have staged there.
  *
  * @param isMember whether the group has members, so that an equal offset need not be kept from expiring.
+ * @param check validates the fields of a commit.
  */
 export function setOffsets(
   pending: PendingRecords,
   commits: readonly OffsetCommit[],
   isMember = false,
+  check: CommitCheck = checkCommit,
 ): readonly CommittedOffset[] {
-  const { topics } = pending.context
+  const { topics, features } = pending.context
   return commits.map((each) => {
     const { topicId, partition } = each
     const former = pending.group.offsets.get(topicId, partition)
-    const error = checkCommit(each) ?? checkCommitted(topics, each)
+    const error = check(each) ?? checkCommitted(topics, each)
     if (error !== null) return answer(topicId, partition, former, error)
     if (isMember && former !== undefined && isSame(former, each)) return answer(topicId, partition, former)
     if (!isMember) unstage(pending, topicId, partition)
-    return answer(topicId, partition, write(pending, each))
+    if (each.offset >= 0 || features.allows('kafka-groups')) return answer(topicId, partition, write(pending, each))
+    // Release 0.2.0 cannot read a negative offset. To clients a deleted one means the same: no position.
+    if (former !== undefined) pending.putOffset(topicId, partition, null)
+    return answer(topicId, partition, undefined)
   })
 }
 
@@ -148,15 +156,18 @@ export function dropTopic(pending: PendingRecords, topicId: string): void {
   for (const record of queues.removals(topicId)) pending.put(record)
 }
 
-/** Removes the group with all that it has read. */
-export function dropGroup(pending: PendingRecords): void {
+/** Removes the group with all that it has read. @param keepsSettings for a later group with the same id, as in Kafka. */
+export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void {
   const { group } = pending
   for (const [topicId, partition] of [...group.offsets]) pending.putOffset(topicId, partition, null)
   for (const record of group.staged?.removals(() => true) ?? []) pending.put(record)
   for (const record of group.queues.removals(null)) pending.put(record)
-  const { groupId } = group
-  if (group.settings !== null) pending.put({ type: 'group-settings', groupId, value: null })
-  if (group.hasRecord) pending.put({ type: 'group', groupId, value: null })
+  const { groupId, settings, hasRecord } = group
+  if (settings !== null && !keepsSettings) pending.put({ type: 'group-settings', groupId, value: null })
+  if (!hasRecord) return
+  // This record also removes the settings.
+  pending.put({ type: 'group', groupId, value: null })
+  if (settings !== null && keepsSettings) pending.put({ type: 'group-settings', groupId, value: { settings } })
 }
 
 /**
@@ -170,7 +181,7 @@ export function expire(pending: PendingRecords): void {
   for (const [topicId, partition, value] of [...group.offsets]) {
     if (expiryMs(group, retentionMs, value.committedAtMs) <= nowMs) pending.putOffset(topicId, partition, null)
   }
-  if (isOnlyRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending)
+  if (isOnlyRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending, true)
 }
 
 /** Whether the group has its own record, and no position in any topic. */
@@ -213,9 +224,12 @@ export function isChange(
   return leaderEpoch !== former.leaderEpoch || metadata !== former.metadata
 }
 
-function isSame(former: OffsetValue, { offset, leaderEpoch, metadata, interruption }: OffsetCommit): boolean {
+function isSame(
+  former: OffsetValue,
+  { offset, leaderEpoch, metadata, interruption, isClamped }: OffsetCommit,
+): boolean {
   const isSamePlace = offset === former.offset && leaderEpoch === former.leaderEpoch && metadata === former.metadata
-  return isSamePlace && sameInterruption(former.interruption, interruption)
+  return isSamePlace && isClamped === former.isClamped && sameInterruption(former.interruption, interruption)
 }
 
 function sameInterruption(left: Interruption | undefined, right: Interruption | undefined): boolean {
@@ -229,6 +243,7 @@ function write(pending: PendingRecords, { topicId, partition, ...rest }: OffsetC
   return value
 }
 
+/** Reports every negative offset or leader epoch as -1, which is all that our own protocols know. */
 export function answer(
   topicId: string,
   partition: number,
@@ -238,7 +253,8 @@ export function answer(
   if (value === undefined) {
     return { topicId, partition, offset: -1, leaderEpoch: -1, metadata: '', committedAtMs: -1, error }
   }
-  return { topicId, partition, ...value, error }
+  const { isClamped: _, offset, leaderEpoch, ...rest } = value
+  return { topicId, partition, offset: Math.max(-1, offset), leaderEpoch: Math.max(-1, leaderEpoch), ...rest, error }
 }
 
 function checkCommitted(topics: TopicCatalog, { topicId, partition }: OffsetCommit): StratalogError | null {

@@ -213,7 +213,13 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   if (key.target) return { type: 'target', ...memberKey(key.target), value: value && targetValue(value) }
   if (key.current) return { type: 'current', ...memberKey(key.current), value: value && currentValue(value) }
   if (key.offset) {
-    return { type: 'offset', ...partitionKey(key.offset), value: value && offsetValue(value) }
+    // The only record whose group id may be empty.
+    return {
+      type: 'offset',
+      groupId: key.offset.groupId ?? '',
+      ...placeOf(key.offset),
+      value: value && offsetValue(value),
+    }
   }
   if (key.groupSettings) {
     const settings = value && SettingsMessage.decode(value).settings
@@ -278,12 +284,12 @@ function jobDispatch(bytes: Uint8Array): JobDispatch {
   return { topicId: topicIdOf(topicId), partition, producerId: countOf(producerId, 'producer id'), sequence, jobIds }
 }
 
-function partitionKey({ groupId, topicId, partition }: stratalog.v1.OffsetKey.$Properties) {
-  return {
-    groupId: idOf(groupId),
-    topicId: topicIdOf(topicId ?? NO_BYTES),
-    partition: countOf(partition, 'partition'),
-  }
+function partitionKey(key: stratalog.v1.OffsetKey.$Properties) {
+  return { groupId: idOf(key.groupId), ...placeOf(key) }
+}
+
+function placeOf({ topicId, partition }: stratalog.v1.OffsetKey.$Properties) {
+  return { topicId: topicIdOf(topicId ?? NO_BYTES), partition: countOf(partition, 'partition') }
 }
 
 function queueEndValue(bytes: Uint8Array): { readonly endOffset: number } {
@@ -407,9 +413,11 @@ function offsetValue(bytes: Uint8Array): OffsetValue {
 }
 
 function offsetOf(message: stratalog.v1.OffsetValue): OffsetValue {
-  const { offset, leaderEpoch, metadata, committedAtMs, interruption } = message
+  const { offset, leaderEpoch, metadata, committedAtMs, interruption, isClamped } = message
+  if (!Number.isSafeInteger(offset)) throw corrupt(`offset is ${offset}`)
   return {
-    offset: countOf(offset, 'offset'),
+    offset,
+    ...(isClamped && { isClamped }),
     leaderEpoch,
     metadata,
     committedAtMs: countOf(committedAtMs, 'time'),

@@ -2,7 +2,7 @@
  * Jobs that are done once a transaction is committed, as the log of their group has them. The queue keeps others from them meanwhile, and knows
  * first how the transaction has ended: see JobDispatch.endStaged.
  */
-import type { StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { StagedJobs, StagedValue } from './group-records.ts'
 import type { GroupTable } from './group-table.ts'
@@ -28,7 +28,8 @@ export class StagedJobRequests {
 
   /** Whether the transaction may stage one more job. Errors: INVALID_REQUEST, PRODUCER_FENCED, OVERLOADED. */
   check(groupId: string, transaction: TransactionId): StratalogError | null {
-    const group = this.#table.groups.get(groupId) ?? this.#table.create(groupId)
+    const group = this.#table.getOrCreate(groupId)
+    if (group instanceof StratalogError) return group
     const { producerId, producerEpoch } = transaction
     const present = group.staged?.get(producerId, producerEpoch) ?? NOTHING
     return checkStaging(this.#table, group, transaction) ?? checkRoom(group, transaction, present)

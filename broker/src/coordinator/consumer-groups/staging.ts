@@ -22,7 +22,7 @@ import { STAGED_BYTES_MAX, STAGED_TRANSACTIONS_MAX, TRANSACTION_BYTES_MAX } from
 import type { OffsetValue, StagedValue } from './group-records.ts'
 import type { CommittedOffset, OffsetCommit, StagedListing } from './group-types.ts'
 import type { Member } from './member.ts'
-import { answer, checkMemberCommit, fetch, isChange } from './offsets.ts'
+import { answer, type CommitCheck, checkMemberCommit, fetch, isChange } from './offsets.ts'
 import { PartitionMap } from './partition-map.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { bytesOf } from './record-bytes.ts'
@@ -44,6 +44,7 @@ export function stage(
   memberId: string,
   transaction: TransactionId,
   commits: readonly OffsetCommit[],
+  check?: CommitCheck,
 ): readonly CommittedOffset[] | StratalogError {
   const { group, nowMs } = pending
   const { groupId, offsets: committed } = group
@@ -57,7 +58,7 @@ export function stage(
   let isChanged = false
   const answers = commits.map((each) => {
     const { topicId, partition, ...rest } = each
-    const refusal = checkMemberCommit(pending, member, each)
+    const refusal = checkMemberCommit(pending, member, each, check)
     if (refusal !== null) return answer(topicId, partition, committed.get(topicId, partition), refusal)
     const former = staged.get(topicId, partition)
     const present = former ?? committed.get(topicId, partition)

@@ -60,7 +60,8 @@ for (const [pattern, why] of [
   ['a\\1', /invalid escape/],
   ['(?=x)', /Perl syntax/],
   ['((a{1,1000}){1,1000}){1,1000}', /too large/],
-  ['x'.repeat(1001), /1001 characters; it may have 1000/],
+  ['x'.repeat(32_768), /32768 characters; it may have 32767/],
+  ['x{999}'.repeat(167), /1002 characters; it may have 1000/],
 ] as const) {
   test(`the pattern ${pattern.slice(0, 30)} is refused`, () => {
     const fixture = new ShardFixture([ORDERS])
@@ -100,9 +101,9 @@ test('ten thousand topics can be subscribed to, one more cannot', () => {
 test('what a subscription may hold', () => {
   const fixture = new ShardFixture([ORDERS])
   const tooMuch: [Partial<Subscription>, RegExp][] = [
-    [{ clientId: 'x'.repeat(256) }, /client_id has 256/],
-    [{ rack: 'x'.repeat(256) }, /rack has 256/],
-    [{ clientId: 'a\u0007' }, /control character/],
+    [{ clientId: 'x'.repeat(32_768) }, /client_id has 32768/],
+    [{ rack: 'x'.repeat(32_768) }, /rack has 32768/],
+    [{ clientId: 'a\ud800' }, /not valid Unicode/],
     [{ sessionTimeoutMs: 999 }, /session_timeout_ms has 999 ms; it must be 1000 to 1800000/],
     [{ sessionTimeoutMs: 1_800_001 }, /session_timeout_ms/],
     [{ rebalanceTimeoutMs: -1 }, /rebalance_timeout_ms/],

@@ -13,6 +13,8 @@ const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
 /** Above this number all patterns are forgotten, and matched again when they are needed. */
 const PATTERN_COUNT_MAX = 1000
+/** The same for the characters of all patterns. */
+const PATTERN_CHARS_MAX = 1_000_000
 
 interface Entry {
   readonly expression: RE2JS
@@ -22,6 +24,7 @@ interface Entry {
 export class TopicPatterns {
   readonly #entries = new Map<string, Entry>()
   #topics: TopicCatalog
+  #chars = 0
 
   constructor(topics: TopicCatalog) {
     this.#topics = topics
@@ -53,7 +56,11 @@ export class TopicPatterns {
     if (expression instanceof StratalogError) return expression
     const names = new Set<string>()
     for (const topic of this.#topics.byName.values()) if (isMatch(expression, topic)) names.add(topic.name)
-    if (this.#entries.size >= PATTERN_COUNT_MAX) this.#entries.clear()
+    if (this.#entries.size >= PATTERN_COUNT_MAX || this.#chars >= PATTERN_CHARS_MAX) {
+      this.#entries.clear()
+      this.#chars = 0
+    }
+    this.#chars += pattern.length
     const entry = { expression, names }
     this.#entries.set(pattern, entry)
     return entry

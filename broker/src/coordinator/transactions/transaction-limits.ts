@@ -7,9 +7,10 @@ import type { Participant, TransactionId } from './transaction-types.ts'
 
 /** Transactions for which a client may get producer ids at once. */
 export const INIT_COUNT_MAX = 100
-/** Partitions and groups of a transaction: with the longest ids, their record has less than 1 MiB. */
+/** Partitions and groups of a transaction, and the bytes of the groups' ids: their record has less than 1 MiB. */
 export const PARTICIPANT_COUNT_MAX = 10_000
 export const GROUP_COUNT_MAX = 500
+const GROUP_ID_BYTES_MAX = 384 * 1024
 const TRANSACTIONAL_ID_CHARS_MAX = 1000
 
 export function checkInit(
@@ -72,11 +73,17 @@ export function checkParticipants(participants: readonly Participant[]): Stratal
     return invalid('partitions', text, PARTICIPANT_COUNT_MAX)
   }
   let groupCount = 0
+  let idBytes = 0
   for (const participant of participants) {
     if (participant.kind !== 'group') continue
     const error = checkGroupId(participant.groupId)
     if (error !== null) return error
     groupCount++
+    idBytes += Buffer.byteLength(participant.groupId)
+  }
+  if (idBytes > GROUP_ID_BYTES_MAX) {
+    const text = `the group ids of a transaction have ${idBytes} bytes; they may have ${GROUP_ID_BYTES_MAX}`
+    return invalid('group_ids', text, GROUP_ID_BYTES_MAX)
   }
   if (groupCount <= GROUP_COUNT_MAX) return null
   return invalid('group_ids', `a transaction has ${groupCount} groups; it may have ${GROUP_COUNT_MAX}`, GROUP_COUNT_MAX)

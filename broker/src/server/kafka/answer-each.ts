@@ -2,7 +2,7 @@
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { runBounded } from '../../runtime/run-bounded.ts'
-import { kafkaErrorCode } from './error-codes.ts'
+import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
 
 const CONCURRENCY_MAX = 32
 
@@ -33,7 +33,7 @@ export interface ErrorFields {
 export function errorFields(error: StratalogError): ErrorFields {
   // The broker that is asked is stopping: clients look for another one that takes changes.
   const errorCode = error.code === 'SHUTTING_DOWN' ? KAFKA_ERRORS.NOT_CONTROLLER : kafkaErrorCode(error)
-  return { errorCode, errorMessage: error.message }
+  return { errorCode, errorMessage: errorMessageOf(error) }
 }
 
 /** The answer, or the error alone for a caller without the right to the cluster that such a request needs. */

@@ -1,6 +1,6 @@
 /** Errors as Kafka clients get them. Our codes below 1000 are Kafka's own; this is the only place that translates the others. */
 import { KAFKA_ERRORS, type KafkaErrorName } from '@stratalog/kafka'
-import { ERRORS, type ErrorName, isStratalogError } from '@stratalog/proto'
+import { ERRORS, type ErrorName, isStratalogError, messageOf } from '@stratalog/proto'
 
 /** Codes that Kafka does not have: its clients try again after the first four. */
 const TRANSLATED: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
@@ -29,6 +29,13 @@ const TRANSLATED_FOR_TRANSACTIONS: Readonly<Partial<Record<ErrorName, KafkaError
   TRANSACTION_ABORTED: 'PRODUCER_FENCED',
 }
 const OWN_CODES_MIN = 1000
+/** At three bytes per character this fits into a string of the protocol. */
+const MESSAGE_CHARS_MAX = 10_000
+
+/** Truncated, because a message may quote an id that is as long as a string of the protocol can be. */
+export function errorMessageOf(error: unknown): string {
+  return messageOf(error).slice(0, MESSAGE_CHARS_MAX)
+}
 
 export function kafkaErrorCode(error: unknown): number {
   if (!isStratalogError(error)) return KAFKA_ERRORS.UNKNOWN_SERVER_ERROR

@@ -7,7 +7,7 @@
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
 import { type GroupStateEntry, type ImportedState, keyOf } from '../../coordinator/consumer-groups/group-backup.ts'
-import { ID_CHARS_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
+import { ID_BYTES_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import { isFinishedEarly } from '../../coordinator/queues/stored-job.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -187,13 +187,14 @@ function withoutOwners(jobs: readonly StoredJob[]): readonly StoredJob[] {
 function checkState(state: ImportedState): void {
   switch (state.kind) {
     case 'protocol':
-      checkRange('length of protocol_type', state.protocolType.length, ID_CHARS_MAX)
+      checkRange('length of protocol_type', Buffer.byteLength(state.protocolType), ID_BYTES_MAX)
       return
     case 'settings':
       for (const [name, value] of Object.entries(state.settings)) checkGroupSetting(name, value)
       return
+    case 'offset':
     case 'controls':
-      // Checked by the coordinator, like any change of controls.
+      // Checked by the coordinator, like any commit or change of controls.
       return
     case 'queue': {
       checkRange('end_offset', state.endOffset)

@@ -74,13 +74,6 @@ export function entryMessage({ groupId, state }: GroupStateEntry): EntryMessage 
   }
 }
 
-function entryOf(message: EntryMessage): GroupStateEntry {
-  if (!message.offset) return groupImportOf(message)
-  const { topicId, partition, offset, leaderEpoch, metadata } = v1.GroupOffset.create(message.offset)
-  const state = { kind: 'offset', topicId: hexOf(topicId), partition, offset, leaderEpoch, metadata } as const
-  return { groupId: message.groupId ?? '', state }
-}
-
 /** Errors: INVALID_REQUEST. */
 export function groupImportOf(message: Omit<EntryMessage, 'state'>): GroupImport {
   const groupId = message.groupId ?? ''
@@ -89,11 +82,16 @@ export function groupImportOf(message: Omit<EntryMessage, 'state'>): GroupImport
     return { groupId, state: { kind: 'protocol', isClassic, protocolType } }
   }
   if (message.settings) return { groupId, state: { kind: 'settings', settings: { ...message.settings.settings } } }
+  if (message.offset) {
+    const { topicId, partition, offset, leaderEpoch, metadata } = v1.GroupOffset.create(message.offset)
+    return { groupId, state: { kind: 'offset', topicId: hexOf(topicId), partition, offset, leaderEpoch, metadata } }
+  }
   if (message.controls) {
     const { topicId, controls } = v1.GroupQueueControls.create(message.controls)
     return { groupId, state: { kind: 'controls', topicId: hexOf(topicId), controls: controlsOf(controls) } }
   }
-  if (!message.queue) throw invalidField('state', 'state is missing; it must be protocol, settings, queue or controls')
+  if (!message.queue)
+    throw invalidField('state', 'state is missing; it must be protocol, settings, offset, queue or controls')
   const { topicId, partition, endOffset, openOffsets, attempts, notBeforeMs } = v1.QueueProgress.create(message.queue)
   if (attempts.length !== openOffsets.length || notBeforeMs.length !== openOffsets.length) {
     const text = `attempts and not_before_ms must each have ${openOffsets.length} entries, as open_offsets has`
@@ -145,7 +143,7 @@ export const EXPORT_GROUPS: PeerRequestType<GroupExport, GroupStatePage> = {
     },
     decode: (bytes) => {
       const { entries, next } = v1.ExportGroupsResponse.decode(bytes)
-      return { entries: entries.map(entryOf), after: next?.after ?? null }
+      return { entries: entries.map(groupImportOf), after: next?.after ?? null }
     },
   },
 }

@@ -1,18 +1,38 @@
 /** What was set for single groups. Their coordinators keep it with them. */
 import * as v from '@badrap/valita'
+import { StratalogError } from '@stratalog/proto'
+import type { DescribedSetting } from '../../config/described-setting.ts'
+import { featureGate, valueRefusal } from '../../config/feature-levels.ts'
+import {
+  checkGroupSetting,
+  checkGroupTiming,
+  describeGroupSettings,
+  firstLevel3Setting,
+} from '../../config/group-settings.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
+import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { GroupLocator } from '../group-locator.ts'
+import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
 
 type Texts = Readonly<Record<string, string>>
 
 export interface GroupSettingsOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'read' | 'run' | 'actives'>
+  readonly coordinator: Pick<GroupCoordinator, 'read' | 'run' | 'actives' | 'config'>
+  readonly image: () => MetadataImage
   readonly coordinators: CoordinatorRequests
   readonly locator: Pick<GroupLocator, 'placeOf' | 'survey'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+}
+
+/** One operation of IncrementalAlterConfigs. */
+interface Operation {
+  readonly key: string
+  readonly operation: 'set' | 'unset' | 'append' | 'subtract'
+  readonly value: string | null
 }
 
 const TIMEOUT_MS = 10_000
@@ -55,8 +75,16 @@ export class GroupSettings {
     })
   }
 
-  /** Errors: INVALID_GROUP_ID; those of the coordinator. */
+  /** Sorted by name, with defaults. Errors: those of {@link of}. */
+  async describe(groupId: string, brokerSettings: readonly DescribedSetting[]): Promise<readonly DescribedSetting[]> {
+    return describeGroupSettings(await this.of(groupId), brokerSettings)
+  }
+
+  /** Errors: INVALID_REQUEST for an empty id, INVALID_GROUP_ID; those of the coordinator. */
   async of(groupId: string): Promise<Texts> {
+    if (groupId === '') throw invalidField('resource_name', 'the group id is empty; groups have no default resource')
+    const error = checkGroupId(groupId)
+    if (error !== null) throw error
     const { locator, coordinators } = this.#options
     // Before the first group there is no coordinator, and whoever only asks needs none.
     if (locator.placeOf(groupId) === null) return {}
@@ -73,8 +101,39 @@ export class GroupSettings {
     return groups.map(({ groupId }) => groupId)
   }
 
-  /** Errors: INVALID_GROUP_ID; INVALID_REQUEST below the feature level; those of the coordinator. */
-  async change(groupId: string, change: SettingsChange): Promise<void> {
-    await this.#options.coordinators.ask(groupId, CHANGE_GROUP_SETTINGS, { groupId, ...change })
+  /** Applies all operations or none. Errors: INVALID_CONFIG, INVALID_REQUEST; those of {@link of}. */
+  async change(groupId: string, operations: readonly Operation[], validateOnly: boolean): Promise<void> {
+    const { coordinator, coordinators, image } = this.#options
+    const { set, unset } = changeOf(operations)
+    const before = await this.of(groupId)
+    const kept = Object.entries(before).filter(([name]) => !unset.includes(name))
+    checkGroupTiming(before, { ...Object.fromEntries(kept), ...set }, coordinator.config)
+    // Checked here because the coordinator may run release 0.2.0.
+    const gated = featureGate(() => image().featureLevel).allows('kafka-settings') ? null : firstLevel3Setting(set)
+    if (gated !== null) throw valueRefusal('INVALID_CONFIG', 'kafka-settings', `this value of ${gated}`)
+    if (!validateOnly) await coordinators.ask(groupId, CHANGE_GROUP_SETTINGS, { groupId, set, unset })
   }
+}
+
+function changeOf(operations: readonly Operation[]): SettingsChange {
+  const seen = new Set<string>()
+  for (const { key, operation, value } of operations) {
+    if (seen.has(key)) throw invalidOperation('INVALID_REQUEST', key, 'is changed twice')
+    seen.add(key)
+    if (operation !== 'unset' && value === null) {
+      throw invalidOperation('INVALID_REQUEST', key, 'has no value; delete it to restore the default')
+    }
+  }
+  const set: Record<string, string> = {}
+  const unset: string[] = []
+  for (const { key, operation, value } of operations) {
+    if (operation === 'unset') unset.push(key)
+    else if (operation === 'set') set[key] = checkGroupSetting(key, value!)
+    else throw invalidOperation('INVALID_CONFIG', key, 'of a group can only be set or deleted')
+  }
+  return { set, unset }
+}
+
+function invalidOperation(code: 'INVALID_REQUEST' | 'INVALID_CONFIG', key: string, reason: string): StratalogError {
+  return new StratalogError(code, `${key} ${reason}`, { metadata: { key } })
 }

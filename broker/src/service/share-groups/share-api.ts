@@ -182,7 +182,7 @@ export class ShareApi {
   async deleteGroup(context: RequestContext, groupId: string): Promise<void> {
     this.#options.access.assert(context, 'delete', 'group', groupId)
     this.#options.host.assertEmpty(groupId)
-    await this.#options.groups.delete(context, groupId)
+    await this.#options.groups.delete(context, groupId, true)
   }
 
   close(): void {

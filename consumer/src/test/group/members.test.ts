@@ -343,6 +343,6 @@ describe('a subscription by pattern', () => {
     await assert.rejects(world.join({ topicPattern: '(' }), { code: 'INVALID_REGULAR_EXPRESSION' })
     await assert.rejects(world.join({ topicPattern: 'x'.repeat(1_001) }), /1,?000/)
     await assert.rejects(world.join({ group: '' }), { code: 'INVALID_REQUEST' })
-    await assert.rejects(world.join({ group: 'x'.repeat(256) }), { code: 'INVALID_REQUEST' })
+    await assert.rejects(world.join({ group: 'x'.repeat(32_768) }), { code: 'INVALID_REQUEST' })
   })
 })

@@ -205,14 +205,17 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
   const { signal } = options
   const importState = (state: stratalog.v1.ImportGroupStateRequest.$Properties): Promise<unknown> =>
     client.call(BackupService.importGroupState, { groupId, ...state }, { signal })
-  if (offsets.length > 0) {
-    // Leader epochs are those of the old cluster.
-    const commits = offsets.map(({ topic, partition, offset, metadata }) => {
-      return { topic, partition, offset, metadata, topicId: targets.get(topic)!.topicId }
-    })
+  // Leader epochs are those of the old cluster.
+  const all = offsets.map(({ topic, partition, offset, metadata }) => {
+    return { topic, partition, offset, metadata, topicId: targets.get(topic)!.topicId }
+  })
+  const isKafkaOnly = ({ offset }: { readonly offset: number }): boolean => offset < 0 || groupId === ''
+  const commits = all.filter((each) => !isKafkaOnly(each))
+  if (commits.length > 0) {
     for (const { error } of await client.admin.commitOffsets(groupId, commits, { signal }))
       if (error !== null) throw error
   }
+  for (const offset of all.filter(isKafkaOnly)) await importState({ offset: { ...offset, leaderEpoch: -1 } })
   if (protocol !== null) await importState({ protocol })
   if (Object.keys(settings).length > 0) await importState({ settings: { settings } })
   for (const { topic, partition, endOffset, openJobs } of queues) {

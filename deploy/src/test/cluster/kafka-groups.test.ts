@@ -94,7 +94,7 @@ class Member {
       joined.leader === this.memberId
         ? [{ memberId: this.memberId, assignment: encode(ConsumerProtocolAssignment, all) }]
         : []
-    const { errorCode, assignment } = await this.client.call(SyncGroup, 5, { ...this.identity, assignments })
+    const { errorCode, assignment } = await this.client.call(SyncGroup, 4, { ...this.identity, assignments })
     assert.equal(errorCode, 0)
     const reader = new KafkaReader(assignment)
     const { assignedPartitions } = ConsumerProtocolAssignment.read(reader, reader.int16())

@@ -1,15 +1,14 @@
 /** ConsumerGroupHeartbeat, ConsumerGroupDescribe: groups whose partitions the coordinator assigns (KIP-848), as for our own consumers. */
 import { randomUUID } from 'node:crypto'
 import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, type ConsumerGroupHeartbeatRequest } from '@stratalog/kafka'
-import { messageOf } from '@stratalog/proto'
 import type { CoordinatedMember, TopicPartitions } from '../../../service/classic-group-api.ts'
 import type { GroupApi, GroupHeartbeat } from '../../../service/group-api.ts'
 import { type Access, authorizedOperations } from '../authorized-operations.ts'
-import { coordinatorErrorCode } from '../error-codes.ts'
+import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { checkHeartbeat, JOIN_EPOCH } from './group-heartbeat-checks.ts'
 import { hostOf } from './groups.ts'
 
-const JOIN_EPOCH = 0
 /** At least so many: the answer does not name the session time-out. */
 const HEARTBEATS_PER_SESSION = 3
 
@@ -25,20 +24,25 @@ interface Services {
 }
 
 export function consumerGroupHandlers(services: Services): readonly KafkaHandler[] {
-  return [heartbeatHandler(services.groups), describeHandler(services)]
+  return [heartbeatHandler(services), describeHandler(services)]
 }
 
-function heartbeatHandler(groups: GroupApi): KafkaHandler {
+function heartbeatHandler({ groups, access }: Services): KafkaHandler {
   return kafkaHandler(ConsumerGroupHeartbeat, [0, 1], async (context, request) => {
     // In version 0 the coordinator names the member.
     const memberId = request.memberId === '' && request.memberEpoch === JOIN_EPOCH ? randomUUID() : request.memberId
     try {
+      const invalid = checkHeartbeat(request, context.apiVersion)
+      if (invalid !== null) {
+        access.assert(context, 'read', 'group', request.groupId)
+        throw invalid
+      }
       const result = await groups.heartbeat(context, heartbeatOf(request, memberId, context.clientId))
       const { memberEpoch, heartbeatIntervalMs, assignment } = result
       context.heartbeatsWithin(heartbeatIntervalMs * HEARTBEATS_PER_SESSION)
       return { memberId, memberEpoch, heartbeatIntervalMs, assignment: assignmentOf(assignment?.partitions) }
     } catch (error) {
-      return { errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
+      return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
     }
   })
 }
@@ -59,6 +63,7 @@ function heartbeatOf(request: ConsumerGroupHeartbeatRequest, memberId: string, c
       }),
     },
     stalls: [],
+    isKafka: true,
     // The client's commits would wait behind the answer, on the same connection.
     maxWaitMs: 0,
   }
@@ -101,7 +106,7 @@ function describeHandler({ groups, access }: Services): KafkaHandler {
             : {}),
         }
       } catch (error) {
-        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
+        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
       }
     }
     return { groups: await Promise.all(groupIds.map(describe)) }

@@ -14,6 +14,8 @@ const SKIP_ASSIGNMENT_VERSION = 9
 const NULL_PROTOCOL_VERSION = 7
 /** From this version on several members can leave at once, and each gets an answer. */
 const LEAVES_VERSION = 3
+/** From this version on SyncGroup must name the protocol. */
+const SYNC_PROTOCOL_VERSION = 5
 const WAITS = { waits: true } as const
 
 export function groupMemberHandlers(groups: ClassicGroupApi): readonly KafkaHandler[] {
@@ -29,12 +31,12 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
       context.heartbeatsWithin(sessionTimeoutMs)
       try {
         const joining = groups.join(context, {
-          ...{ groupId, memberId, instanceId: groupInstanceId, protocolType, sessionTimeoutMs },
+          ...{ groupId, memberId, instanceId: instanceIdOf(request), protocolType, sessionTimeoutMs },
           // Version 0 has no time of its own for it.
           rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
           // The request's bytes are a view of its frame, and these are kept.
           protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
-          takesIdFirst: context.apiVersion >= ID_FIRST_VERSION,
+          takesIdFirst: context.apiVersion >= ID_FIRST_VERSION && groupInstanceId === null,
           canSkipAssignment: context.apiVersion >= SKIP_ASSIGNMENT_VERSION,
         })
         const answer = await whileAuthorized(context, joining)
@@ -63,6 +65,9 @@ function syncHandler(groups: ClassicGroupApi): KafkaHandler {
     [0, 5],
     async (context, request) => {
       const { groupId, protocolType, protocolName, assignments } = request
+      if (context.apiVersion >= SYNC_PROTOCOL_VERSION && (protocolType === null || protocolName === null)) {
+        return { errorCode: KAFKA_ERRORS.INCONSISTENT_GROUP_PROTOCOL }
+      }
       try {
         const syncing = groups.sync(context, {
           ...{ groupId, ...identityOf(request), protocolType, protocol: protocolName },
@@ -95,13 +100,17 @@ function leaveHandler(groups: ClassicGroupApi): KafkaHandler {
     const isSingle = context.apiVersion < LEAVES_VERSION
     const leaves = isSingle
       ? [{ memberId, instanceId: null }]
-      : members.map((each) => ({ memberId: each.memberId, instanceId: each.groupInstanceId }))
+      : members.map((each) => ({ memberId: each.memberId, instanceId: instanceIdOf(each) }))
     try {
       const errors = await groups.leave(context, groupId, leaves)
       if (isSingle) return { errorCode: codeOf(errors[0]) }
       return {
         members: leaves.map((leave, i) => {
-          return { memberId: leave.memberId, groupInstanceId: leave.instanceId, errorCode: codeOf(errors[i]) }
+          return {
+            memberId: leave.memberId,
+            groupInstanceId: members[i]!.groupInstanceId,
+            errorCode: codeOf(errors[i]),
+          }
         }),
       }
     } catch (error) {
@@ -121,7 +130,12 @@ function identityOf(request: {
   readonly groupInstanceId: string | null
   readonly generationId: number
 }): ClassicIdentity {
-  return { memberId: request.memberId, instanceId: request.groupInstanceId, generation: request.generationId }
+  return { memberId: request.memberId, instanceId: instanceIdOf(request), generation: request.generationId }
+}
+
+/** A member with an empty instance id is dynamic. */
+export function instanceIdOf({ groupInstanceId }: { readonly groupInstanceId: string | null }): string | null {
+  return groupInstanceId === '' ? null : groupInstanceId
 }
 
 function codeOf(error: StratalogError | null | undefined): number {

@@ -15,11 +15,14 @@ import type { ClassicGroupApi, ClassicIdentity, NamedOffset, OffsetResult } from
 import type { GroupApi } from '../../../service/group-api.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { instanceIdOf } from './group-members.ts'
 
 /** From this version on several groups are asked for at once, each with its own answer. */
 const GROUPS_VERSION = 8
 /** From this version on clients know offsets that are not stable yet, and ask for them again. */
 const UNSTABLE_VERSION = 7
+/** From this version on a commit to an unknown group fails with GROUP_ID_NOT_FOUND. */
+const UNKNOWN_GROUP_VERSION = 9
 const COORDINATOR_IS_ELSEWHERE: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.NOT_COORDINATOR,
   KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,
@@ -35,6 +38,7 @@ function commitHandler(groups: ClassicGroupApi): KafkaHandler {
       request,
       (identity, offsets) => groups.commitOffsets(context, request.groupId, identity, offsets),
       coordinatorErrorCode,
+      context.apiVersion >= UNKNOWN_GROUP_VERSION,
     ),
   )
 }
@@ -42,12 +46,21 @@ function commitHandler(groups: ClassicGroupApi): KafkaHandler {
 /** What OffsetCommit and TxnOffsetCommit have in common. */
 type CommitRequest = Pick<OffsetCommitRequest, 'memberId' | 'groupInstanceId' | 'generationIdOrMemberEpoch' | 'topics'>
 
-/** @param commit gives one result for each offset, in their order. @returns the answer to either request. */
+/**
+ * @param commit gives one result for each offset, in their order.
+ * @param knowsUnknownGroup whether the client expects GROUP_ID_NOT_FOUND; others get ILLEGAL_GENERATION.
+ * @returns the response to either request.
+ */
 export async function commitOffsets(
   request: CommitRequest,
   commit: (identity: ClassicIdentity | null, offsets: readonly NamedOffset[]) => Promise<readonly OffsetResult[]>,
-  codeOf: (error: unknown) => number,
+  errorCodeOf: (error: unknown) => number,
+  knowsUnknownGroup = false,
 ): Promise<Draft<OffsetCommitResponse>> {
+  const codeOf = (error: unknown): number =>
+    isStratalogError(error, 'GROUP_ID_NOT_FOUND') && !knowsUnknownGroup
+      ? KAFKA_ERRORS.ILLEGAL_GENERATION
+      : errorCodeOf(error)
   const offsets = request.topics.flatMap(({ name, topicId, partitions }) =>
     partitions.map((each): NamedOffset => {
       return {
@@ -74,9 +87,10 @@ export async function commitOffsets(
 
 /** Null for a client that is not in the group: one that chooses its partitions itself, or an operator's tool. */
 function committerOf(request: CommitRequest): ClassicIdentity | null {
-  const { memberId, groupInstanceId, generationIdOrMemberEpoch } = request
-  if (generationIdOrMemberEpoch < 0 && memberId === '' && groupInstanceId === null) return null
-  return { memberId, instanceId: groupInstanceId, generation: generationIdOrMemberEpoch }
+  const { memberId, generationIdOrMemberEpoch } = request
+  const instanceId = instanceIdOf(request)
+  if (generationIdOrMemberEpoch < 0 && memberId === '' && instanceId === null) return null
+  return { memberId, instanceId, generation: generationIdOrMemberEpoch }
 }
 
 interface WantedTopic {
@@ -113,7 +127,7 @@ async function fetchGroup(
   },
 ): Promise<FetchedGroup> {
   const { groupId, memberId, memberEpoch, topics, requireStable } = request
-  const member = memberId === null || memberEpoch < 0 ? null : { memberId, memberEpoch }
+  const member = memberId === null && memberEpoch < 0 ? null : { memberId: memberId ?? '', memberEpoch }
   try {
     const partitions = topics?.map(({ name, topicId, partitionIndexes }) => {
       return { ...topicOf(name, topicId), partitions: [...partitionIndexes] }
@@ -193,7 +207,7 @@ function deleteHandler(groups: GroupApi): KafkaHandler {
       return { ...topicOf(name, NO_UUID), partitions: partitions.map(({ partitionIndex }) => partitionIndex) }
     })
     try {
-      const results = await groups.deleteOffsets(context, groupId, named)
+      const results = await groups.deleteOffsets(context, groupId, named, true)
       const codes = new Map(results.map(({ topic, partition, error }) => [`${topic}/${partition}`, error]))
       return {
         topics: topics.map(({ name, partitions }) => ({

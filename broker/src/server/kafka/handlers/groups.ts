@@ -7,14 +7,14 @@ import {
   KAFKA_ERRORS,
   ListGroups,
 } from '@stratalog/kafka'
-import { messageOf, StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import type { LeaderEndpoint } from '../../../service/broker-addresses.ts'
 import type { ClassicDescription, GroupSummary } from '../../../service/classic-group-api.ts'
 import type { GroupApi } from '../../../service/group-api.ts'
 import type { ShareApi } from '../../../service/share-groups/share-api.ts'
 import type { TransactionServices } from '../../../service/transactions/transaction-services.ts'
 import { type Access, authorizedOperations } from '../authorized-operations.ts'
-import { coordinatorErrorCode } from '../error-codes.ts'
+import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 /** From this version on several coordinators are looked for at once. */
@@ -66,7 +66,7 @@ function findHandler({ groups, transactions }: Services): KafkaHandler {
         return { key: id, nodeId: leaderId, host, port, errorCode: 0, errorMessage: null }
       } catch (error) {
         const errorCode = coordinatorErrorCode(error)
-        return { key: id, nodeId: -1, host: '', port: -1, errorCode, errorMessage: messageOf(error) }
+        return { key: id, nodeId: -1, host: '', port: -1, errorCode, errorMessage: errorMessageOf(error) }
       }
     }
     if (context.apiVersion >= KEYS_VERSION) return { coordinators: await Promise.all(coordinatorKeys.map(find)) }
@@ -133,7 +133,7 @@ function describeHandler({ groups, access }: Services): KafkaHandler {
         if (context.apiVersion < UNKNOWN_GROUP_VERSION) {
           return isUnknown ? { groupId, groupState, ...operationsOn(groupId) } : { groupId, groupState, errorCode }
         }
-        return { groupId, groupState, errorCode, errorMessage: messageOf(error) }
+        return { groupId, groupState, errorCode, errorMessage: errorMessageOf(error) }
       }
     }
     return { groups: await Promise.all(request.groups.map(describe)) }
@@ -147,7 +147,7 @@ function deleteHandler(shares: ShareApi): KafkaHandler {
         await shares.deleteGroup(context, groupId)
         return { groupId }
       } catch (error) {
-        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
+        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
       }
     }
     return { results: await Promise.all(groupsNames.map(remove)) }

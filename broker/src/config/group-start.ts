@@ -1,0 +1,28 @@
+/** Parses `share.auto.offset.reset`. */
+
+/** Where a group starts in a topic: at one of its ends, or with the records of the last `lastMs` milliseconds. */
+export type GroupStart = 'earliest' | 'latest' | { readonly lastMs: number }
+
+const PREFIX = 'by_duration:'
+/** Days, hours, minutes and seconds of ISO 8601, each with an optional sign, as Java accepts them. */
+const DURATION =
+  /^([+-]?)P(?=.)(?:([+-]?\d+)D)?(?:T(?=.)(?:([+-]?\d+)H)?(?:([+-]?\d+)M)?(?:([+-]?\d+(?:[.,]\d{0,9})?)S)?)?$/i
+/** The durations that release 0.2.0 can parse. */
+const LEVEL_2_DURATION = /^P(?:\d{1,5}D)?(?:T(?:\d{1,5}H)?(?:\d{1,6}M)?(?:\d{1,8}(?:\.\d{1,3})?S)?)?$/i
+const SECONDS_MAX = 2 ** 63
+
+/** Null for invalid text and for negative durations. */
+export function parseGroupStart(text: string): GroupStart | null {
+  if (text === 'earliest' || text === 'latest') return text
+  const match = text.startsWith(PREFIX) ? DURATION.exec(text.slice(PREFIX.length)) : null
+  if (match === null) return null
+  const [days, hours, minutes, seconds] = match.slice(2).map((part) => Number(part?.replace(',', '.') ?? 0))
+  const total = (match[1] === '-' ? -1 : 1) * (((days! * 24 + hours!) * 60 + minutes!) * 60 + seconds!)
+  if (!(total >= 0 && total < SECONDS_MAX)) return null
+  return { lastMs: Math.min(Math.round(Math.abs(total) * 1000), Number.MAX_SAFE_INTEGER) }
+}
+
+/** @param text a valid value. */
+export function isLevel2Start(text: string): boolean {
+  return !text.startsWith(PREFIX) || LEVEL_2_DURATION.test(text.slice(PREFIX.length))
+}

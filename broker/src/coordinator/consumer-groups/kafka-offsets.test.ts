@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { featureGate } from '../../config/feature-levels.ts'
+import { GroupShard } from './group-shard.ts'
+import type { OffsetCommit } from './group-types.ts'
+import { decodeRecord, encodeRecord } from './record-codec.ts'
+import { at, CONFIG, ok, refused, ShardFixture, topic } from './test/shard-fixture.ts'
+
+const ORDERS = topic('orders', 1, 2)
+const TRANSACTION = { producerId: 7, producerEpoch: 0 }
+
+function atLevel(featureLevel: number): ShardFixture {
+  const fixture = new ShardFixture([ORDERS])
+  fixture.shard = new GroupShard(
+    CONFIG,
+    featureGate(() => featureLevel),
+  )
+  fixture.shard.takeLead(fixture.topics, fixture.nowMs)
+  return fixture
+}
+
+function commit({ shard, nowMs }: ShardFixture, groupId: string, ...commits: OffsetCommit[]) {
+  return shard.classic.commit(groupId, null, commits, nowMs)
+}
+
+function fetched({ shard }: ShardFixture, groupId = 'g'): number[][] {
+  const { response } = ok(shard.classic.fetch(groupId, null, null, false))
+  return response.map(({ offset, leaderEpoch }) => [offset, leaderEpoch])
+}
+
+test('any offset and leader epoch survive a failover', () => {
+  for (const offset of [-1, -2, -1001, Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]) {
+    const fixture = atLevel(3)
+    const { records } = ok(commit(fixture, '', at(1, 0, offset, { leaderEpoch: -7 })))
+    const decoded = records.map(encodeRecord).map(({ key, value }) => decodeRecord(key, value))
+    assert.deepEqual(decoded, records)
+    fixture.failOver(records)
+    assert.deepEqual(fetched(fixture, ''), [[offset, -7]])
+  }
+})
+
+test('our own protocols see a negative offset as none, and can commit over it', () => {
+  const fixture = atLevel(3)
+  ok(commit(fixture, 'g', at(1, 0, 5), at(1, 0, -2, { leaderEpoch: -7 })))
+  const [own] = fixture.describe().offsets
+  assert.deepEqual([own?.offset, own?.leaderEpoch], [-1, -1])
+  ok(fixture.commit(null, at(1, 0, 0)))
+  assert.deepEqual(fetched(fixture), [[0, 1]])
+})
+
+test('below feature level 3 a negative offset deletes the committed one, and unusual ids are refused', () => {
+  const fixture = atLevel(2)
+  ok(commit(fixture, 'g', at(1, 0, 5), at(1, 1, 6)))
+  const { records, response } = ok(commit(fixture, 'g', at(1, 0, -2)))
+  assert.deepEqual([records.map(({ value }) => value), response[0]?.error], [[null], null])
+  assert.deepEqual(fetched(fixture), [[6, 1]])
+  const staged = ok(fixture.shard.classic.commit('g', null, [at(1, 0, -2)], fixture.nowMs, TRANSACTION))
+  refused(staged.response[0]?.error, 'INVALID_REQUEST', /feature level 3/)
+  for (const groupId of ['', 'g'.repeat(256), 'a\nb']) {
+    refused(commit(fixture, groupId, at(1, 0, 1)), 'INVALID_GROUP_ID', /feature level 3/)
+  }
+})
+
+test('a negative epoch may commit with any member id, but only while the group has no members', () => {
+  const fixture = atLevel(3)
+  const commitAs = (generation: number) => {
+    const identity = { memberId: 'generated', instanceId: 'static', generation }
+    return fixture.shard.classic.commit('g', identity, [at(1, 0, 1)], fixture.nowMs)
+  }
+  refused(commitAs(0), 'GROUP_ID_NOT_FOUND')
+  ok(commitAs(-1))
+  refused(commitAs(0), 'UNKNOWN_MEMBER_ID')
+  fixture.join('a', ['orders'])
+  refused(commitAs(-1), 'UNKNOWN_MEMBER_ID')
+  fixture.leave('a')
+  ok(commitAs(-1))
+})
+
+test('a long group id limits the offsets of a commit, because each record repeats it', () => {
+  const fixture = atLevel(3)
+  const commits = Array.from({ length: 2049 }, () => at(1, 0, 1))
+  refused(commit(fixture, 'g'.repeat(32_767), ...commits), 'INVALID_GROUP_ID', /2049 offsets; it may have 2048/)
+  ok(commit(fixture, 'g', ...commits))
+})
+
+test('a backup has every group once, whatever its id, and restores negative offsets', () => {
+  const [source, target] = [atLevel(3), atLevel(3)]
+  const groupIds = ['', 'a', 'a\0', 'a\0b', 'a\x01', 'ab']
+  for (const groupId of groupIds) ok(commit(source, groupId, at(1, 0, -2)))
+  const exported = []
+  for (let after: string | null = ''; after !== null; ) {
+    const page = source.shard.backup.export(after, 1)
+    exported.push(...page.entries)
+    after = page.after
+  }
+  assert.deepEqual(
+    exported.map(({ groupId }) => groupId),
+    groupIds,
+  )
+  for (const { groupId, state } of exported) {
+    assert.equal(ok(target.shard.backup.import(groupId, state, target.nowMs)).response, true)
+    assert.equal(ok(target.shard.backup.import(groupId, state, target.nowMs)).response, false)
+    assert.deepEqual(fetched(target, groupId), [[-2, 1]])
+  }
+})

@@ -1,0 +1,56 @@
+/** Offsets as Kafka clients commit and fetch them: any int64 and any leader epoch are stored and returned unchanged. */
+import type { StratalogError } from '@stratalog/proto'
+import { valueRefusal } from '../../config/feature-levels.ts'
+import type { TransactionId } from '../transactions/transaction-types.ts'
+import type { Assignment } from './assignment.ts'
+import type { Group } from './group.ts'
+import { checkMetadata } from './group-limits.ts'
+import type { CommittedOffset, OffsetCommit } from './group-types.ts'
+import { type CommitCheck, fetch, setOffsets } from './offsets.ts'
+import type { PendingRecords } from './pending-records.ts'
+import { fetchStable, stage } from './staging.ts'
+
+/** See {@link setOffsets}. Offsets may be infinite, which is how the codec represents the limits of int64. */
+export function setKafkaOffsets(
+  pending: PendingRecords,
+  commits: readonly OffsetCommit[],
+  isMember: boolean,
+): readonly CommittedOffset[] {
+  return setOffsets(pending, commits.map(clamped), isMember, ({ metadata }) => checkMetadata(metadata))
+}
+
+/** See {@link stage}. */
+export function stageKafkaOffsets(
+  pending: PendingRecords,
+  memberId: string,
+  transaction: TransactionId,
+  commits: readonly OffsetCommit[],
+): readonly CommittedOffset[] | StratalogError {
+  const check: CommitCheck = ({ offset, metadata }) => {
+    if (offset >= 0 || pending.context.features.allows('kafka-groups')) return checkMetadata(metadata)
+    return valueRefusal('INVALID_REQUEST', 'kafka-groups', 'a negative offset in a transaction')
+  }
+  return stage(pending, null, memberId, transaction, commits.map(clamped), check)
+}
+
+/** See {@link fetch} and {@link fetchStable}. */
+export function fetchKafkaOffsets(
+  group: Group,
+  partitions: Assignment | null,
+  isStable: boolean,
+): readonly CommittedOffset[] {
+  return (isStable ? fetchStable(group, partitions) : fetch(group, partitions)).map((each) => {
+    const stored = each.error === null ? group.offsets.get(each.topicId, each.partition) : undefined
+    return stored === undefined ? each : { ...each, offset: kafkaOffsetOf(stored), leaderEpoch: stored.leaderEpoch }
+  })
+}
+
+/** The offset that the client committed. */
+export function kafkaOffsetOf({ offset, isClamped }: Pick<OffsetCommit, 'offset' | 'isClamped'>): number {
+  return isClamped ? offset * Number.POSITIVE_INFINITY : offset
+}
+
+function clamped(commit: OffsetCommit): OffsetCommit {
+  if (Number.isSafeInteger(commit.offset)) return commit
+  return { ...commit, offset: Math.sign(commit.offset) * Number.MAX_SAFE_INTEGER, isClamped: true }
+}
