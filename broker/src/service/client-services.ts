@@ -37,6 +37,7 @@ import { JobApi } from './job-api.ts'
 import { LeaderErrorDelay } from './leader-error-delay.ts'
 import { LeaderErrors } from './leader-errors.ts'
 import { LoginApi, type LoginRules } from './login-api.ts'
+import { InternalTopicReads } from './offsets-topic/internal-topic-reads.ts'
 import { PartitionList } from './partition-list.ts'
 import { ProduceApi } from './produce-api.ts'
 import { QueueApi } from './queue-api.ts'
@@ -226,7 +227,8 @@ export class ClientServices {
     const coordinators = new CoordinatorRequests(this.groups.locator, options.requests)
     const groupSettings = new GroupSettings({ ...options, coordinators, locator: this.groups.locator })
     this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
-    this.fetch = new FetchApi({ ...shared, nameError: (error) => nameError(error, 'a read') })
+    const internalTopics = new InternalTopicReads(metadata)
+    this.fetch = new FetchApi({ ...shared, internalTopics, nameError: (error) => nameError(error, 'a read') })
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
     const answers = new JobAnswers({ ...options, access, quotas, produce: this.produce })
     this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })

@@ -22,6 +22,7 @@ import {
   type SplitAnswer,
   type SplitQuery,
 } from './offset-queries.ts'
+import type { InternalTopicReads } from './offsets-topic/internal-topic-reads.ts'
 import { type BatchQuery, type FetchablePartition, failedBatches, type PartitionBatches } from './partition-fetch.ts'
 import { type FetchPosition, PartitionReader, type ReadablePartition } from './partition-reader.ts'
 import { type Reader, RecordFetcher, type RecordFetcherOptions } from './plain-records/fetch-records.ts'
@@ -69,6 +70,7 @@ export interface FetchApiOptions
     Pick<RecordQueriesOptions, 'image'>,
     Pick<ReplicaSelectorOptions, 'rack' | 'selectsReplicas'> {
   readonly access: AccessControl
+  readonly internalTopics: Pick<InternalTopicReads, 'present'>
   readonly registry: {
     get(topic: string, partition: number, topicId?: Uint8Array): LocalPartition | StratalogError
   }
@@ -315,7 +317,7 @@ export class FetchApi {
       return { partitions: queries.map((query) => failedBatches(noFollower(query))), release: () => undefined }
     }
     let release = (): void => undefined
-    const { access } = this.#options
+    const { access, internalTopics } = this.#options
     const { version } = access
     const rights = this.#rightsTo('read', context)
     const woken: BatchQuery[] = []
@@ -330,16 +332,17 @@ export class FetchApi {
         const answer = await this.#batches.fetch(context, part, stop)
         release = answer.release
         wokenAnswers = answer.partitions.slice(allowed.length)
-        return answer.partitions
+        return answer.partitions.slice(0, allowed.length)
       },
       (_, error) => failedBatches(error),
     )
-    if (woken.length === 0) return { partitions, release }
+    if (woken.length === 0) return await internalTopics.present(context, queries, { partitions, release })
     const checked = woken.map(({ topic }, index) => {
       const refusal = rights.refusal(topic)
       return refusal === null ? wokenAnswers[index]! : failedBatches(refusal)
     })
-    return { partitions: [...partitions, ...checked], release }
+    const all = { partitions: [...partitions, ...checked], release }
+    return await internalTopics.present(context, [...queries, ...woken], all)
   }
 
   /** To be called when the broker stops: answers requests that wait for records with what there is. */

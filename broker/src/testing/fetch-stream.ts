@@ -183,6 +183,7 @@ export function open(
     quotas,
     registry: { get: (topic) => partitions.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') },
     image: () => EMPTY_IMAGE,
+    internalTopics: { present: (_context, _queries, stored) => stored },
     rack: '',
     selectsReplicas: true,
     errors: { of: (error) => error, otherLeaderOf: () => null },

@@ -30,6 +30,15 @@ test('a topic that is made again under its name is another', () => {
   assert.deepEqual(answer.assignment, parts(7, 0))
 })
 
+test('a pattern matches an internal topic only if it spells out its name', () => {
+  const assigned = (topicPattern: string) => {
+    const fixture = new ShardFixture([ORDERS, topic('__consumer_offsets', 2, 1)])
+    return [...fixture.join('a', [], { topicPattern }).assignment!.keys()].sort()
+  }
+  assert.deepEqual(assigned('.*'), [topicId(1)])
+  assert.deepEqual(assigned('(orders)|(__consumer_offsets)'), [topicId(1), topicId(2)])
+})
+
 test('names may come before their topics', () => {
   const fixture = new ShardFixture([])
   const a = fixture.join('a', ['orders'])

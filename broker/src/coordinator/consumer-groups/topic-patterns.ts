@@ -67,8 +67,9 @@ export class TopicPatterns {
   }
 }
 
+/** An internal topic matches only a pattern that spells out its name, so that `.*` does not subscribe to it. */
 function isMatch(expression: RE2JS, topic: TopicSummary): boolean {
-  return isMatchable(topic) && expression.testExact(topic.name)
+  return (isMatchable(topic) || expression.pattern().includes(topic.name)) && expression.testExact(topic.name)
 }
 
 function compiled(pattern: string): RE2JS | StratalogError {

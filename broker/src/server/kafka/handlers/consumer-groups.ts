@@ -3,11 +3,11 @@ import { randomUUID } from 'node:crypto'
 import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, type ConsumerGroupHeartbeatRequest } from '@stratalog/kafka'
 import type { CoordinatedMember, TopicPartitions } from '../../../service/classic-group-api.ts'
 import type { GroupApi, GroupHeartbeat } from '../../../service/group-api.ts'
+import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import { type Access, authorizedOperations } from '../authorized-operations.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { checkHeartbeat, JOIN_EPOCH } from './group-heartbeat-checks.ts'
-import { hostOf } from './groups.ts'
 
 /** At least so many: the answer does not name the session time-out. */
 const HEARTBEATS_PER_SESSION = 3

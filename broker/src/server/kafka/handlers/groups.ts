@@ -11,6 +11,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { LeaderEndpoint } from '../../../service/broker-addresses.ts'
 import type { ClassicDescription, GroupSummary } from '../../../service/classic-group-api.ts'
 import type { GroupApi } from '../../../service/group-api.ts'
+import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import type { ShareApi } from '../../../service/share-groups/share-api.ts'
 import type { TransactionServices } from '../../../service/transactions/transaction-services.ts'
 import { type Access, authorizedOperations } from '../authorized-operations.ts'
@@ -152,9 +153,4 @@ function deleteHandler(shares: ShareApi): KafkaHandler {
     }
     return { results: await Promise.all(groupsNames.map(remove)) }
   })
-}
-
-/** Kafka's tools show the host as Java writes it. @param address with its port. */
-export function hostOf(address: string): string {
-  return `/${address.replace(/:\d+$/, '')}`
 }

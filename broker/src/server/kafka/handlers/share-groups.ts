@@ -1,11 +1,11 @@
 /** ShareGroupHeartbeat, ShareGroupDescribe: who reads the topics of a share group (KIP-932). */
 import { ShareGroupDescribe, ShareGroupHeartbeat } from '@stratalog/kafka'
 import { messageOf } from '@stratalog/proto'
+import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import type { ShareApi, ShareMember } from '../../../service/share-groups/share-api.ts'
 import { type Access, authorizedOperations } from '../authorized-operations.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { hostOf } from './groups.ts'
 
 const LEAVE_EPOCH = -1
 /** At least so many: the answer does not name the session time-out. */

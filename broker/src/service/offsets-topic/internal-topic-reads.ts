@@ -1,0 +1,74 @@
+/** Fetches of internal topics by Kafka clients, which must never receive our record formats under Kafka's topic names. */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { socketCost } from '../../runtime/read-charge.ts'
+import type { BatchAnswer } from '../batch-fetcher.ts'
+import { type BatchQuery, failedBatches, type PartitionBatches } from '../partition-fetch.ts'
+import type { RequestContext } from '../request-context.ts'
+import { OffsetsTranslator, type OffsetsTranslatorOptions } from './offsets-translator.ts'
+
+export class InternalTopicReads {
+  readonly #translator: OffsetsTranslator
+
+  constructor(options: OffsetsTranslatorOptions) {
+    this.#translator = new OffsetsTranslator(options)
+  }
+
+  /**
+   * Translates `__consumer_offsets` and refuses other internal topics. The translation is charged to the fetch memory.
+   * @param queries one for each partition of `stored`, which the result replaces.
+   */
+  present(
+    context: RequestContext,
+    queries: readonly BatchQuery[],
+    stored: BatchAnswer,
+  ): BatchAnswer | Promise<BatchAnswer> {
+    return queries.some(({ topic }) => isInternalTopic(topic)) ? this.#presentAll(context, queries, stored) : stored
+  }
+
+  async #presentAll(
+    { connection }: RequestContext,
+    queries: readonly BatchQuery[],
+    stored: BatchAnswer,
+  ): Promise<BatchAnswer> {
+    const reservation = connection.fetchAccount.open()
+    const costOf = socketCost(connection.isEncrypted)
+    const release = (): void => {
+      stored.release()
+      reservation.release()
+    }
+    try {
+      const partitions: PartitionBatches[] = []
+      for (const [index, found] of stored.partitions.entries()) {
+        const presented = await this.#presentOne(queries[index]!, found)
+        if (presented !== found) for (const { length } of presented.chunks) reservation.add(costOf(length))
+        partitions.push(presented)
+      }
+      reservation.markSending()
+      return { partitions, release }
+    } catch (error) {
+      release()
+      throw error
+    }
+  }
+
+  async #presentOne(query: BatchQuery, found: PartitionBatches): Promise<PartitionBatches> {
+    if (found.error !== null || !isInternalTopic(query.topic)) return found
+    if (query.topic !== OFFSETS_TOPIC) return failedBatches(refusalOf(query))
+    if (found.chunks.length === 0) return found
+    try {
+      const { batches, isComplete } = await this.#translator.translate(found.chunks, query.offset)
+      return { ...found, chunks: [batches], isCaughtUp: found.isCaughtUp && isComplete }
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      return failedBatches(error)
+    }
+  }
+}
+
+/** Kafka's consumers report this error to the application instead of retrying. */
+function refusalOf({ topic, partition }: BatchQuery): StratalogError {
+  const text = `Kafka clients cannot read ${topic}, because its records are not in Kafka's format`
+  return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text, { topic, partition })
+}

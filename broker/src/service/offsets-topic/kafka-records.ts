@@ -1,0 +1,84 @@
+/** Encodes stored records of `__consumer_offsets` as Kafka's group coordinator writes them. */
+import { type Draft, KafkaWriter, type MessageType } from '@stratalog/kafka'
+import { GroupMetadataKey, GroupMetadataValue, OffsetCommitKey, OffsetCommitValue } from '@stratalog/kafka/records'
+import { type ClassicValue, NO_BYTES } from '../../coordinator/classic-groups/classic-value.ts'
+import type { CoordinatorRecord } from '../../coordinator/consumer-groups/group-records.ts'
+import { kafkaOffsetOf } from '../../coordinator/consumer-groups/kafka-offsets.ts'
+import type { EncodedRecord } from '../../coordinator/consumer-groups/record-codec.ts'
+
+/** The first two bytes of a key. */
+const OFFSET_COMMIT_TYPE = 1
+const GROUP_METADATA_TYPE = 2
+/** The last version without tagged fields, which every lag monitor can read. */
+const VALUE_VERSION = 3
+
+/** A tombstone that changes nothing, because the empty group id never has members. */
+export const NO_OP_RECORD: EncodedRecord = { key: groupKey(''), value: null }
+
+/**
+ * Staged offsets have no counterpart: a transaction that commits writes them again as ordinary offsets.
+ *
+ * @param topic the name of an offset's topic; null if it is unknown.
+ * @param timestampMs of the stored record.
+ * @returns null for records that Kafka clients do not receive.
+ */
+export function kafkaRecordOf(
+  record: CoordinatorRecord,
+  topic: string | null,
+  timestampMs: number,
+): EncodedRecord | null {
+  if (record.type === 'offset' && topic !== null) return offsetRecord(record, topic)
+  if (record.type !== 'group') return null
+  const { groupId, value } = record
+  if (value === null) return { key: groupKey(groupId), value: null }
+  return value.classic === undefined ? null : { key: groupKey(groupId), value: groupValue(value.classic, timestampMs) }
+}
+
+/** Kafka reports a client's host as Java prints it. @param address with its port. */
+export function hostOf(address: string): string {
+  return `/${address.replace(/:\d+$/, '')}`
+}
+
+function offsetRecord(record: Extract<CoordinatorRecord, { type: 'offset' }>, topic: string): EncodedRecord {
+  const { groupId: group, partition, value } = record
+  const key = encode(OFFSET_COMMIT_TYPE, OffsetCommitKey, 0, { group, topic, partition })
+  if (value === null) return { key, value: null }
+  const { leaderEpoch, metadata, committedAtMs: commitTimestamp } = value
+  const commit = { offset: kafkaOffsetOf(value), leaderEpoch, metadata, commitTimestamp }
+  return { key, value: encode(VALUE_VERSION, OffsetCommitValue, VALUE_VERSION, commit) }
+}
+
+function groupKey(group: string): Buffer {
+  return encode(GROUP_METADATA_TYPE, GroupMetadataKey, 0, { group })
+}
+
+function groupValue(
+  { protocolType, generation, protocol, leaderId, members }: ClassicValue,
+  timestampMs: number,
+): Buffer {
+  return encode(VALUE_VERSION, GroupMetadataValue, VALUE_VERSION, {
+    protocolType,
+    generation,
+    protocol,
+    leader: leaderId,
+    currentStateTimestamp: timestampMs,
+    members: members.map((member) => ({
+      memberId: member.memberId,
+      groupInstanceId: member.instanceId,
+      clientId: member.clientId,
+      clientHost: hostOf(member.address),
+      rebalanceTimeout: member.rebalanceTimeoutMs,
+      sessionTimeout: member.sessionTimeoutMs,
+      subscription: member.protocols.find(({ name }) => name === protocol)?.metadata ?? NO_BYTES,
+      assignment: member.assignment,
+    })),
+  })
+}
+
+/** @param prefix the type of a key, or the version of a value. */
+function encode<Message>(prefix: number, type: MessageType<Message>, version: number, message: Draft<Message>): Buffer {
+  const writer = new KafkaWriter()
+  writer.int16(prefix)
+  type.write(writer, version, message)
+  return Buffer.concat(writer.finish())
+}

@@ -1,0 +1,147 @@
+/**
+ * Translates batches of `__consumer_offsets` into Kafka's format.
+ *
+ * Every record keeps its offset, timestamp and leader epoch. Those without a counterpart become gaps, as after compaction. The last
+ * record of a read is never a gap, because clients would fetch it again, and monitors wait for it before they report.
+ */
+import { setImmediate } from 'node:timers/promises'
+import { StratalogError } from '@stratalog/proto'
+import {
+  decodeBatchSync,
+  iterateBatches,
+  type LogRecord,
+  RecordBatchBuilder,
+  stampBatch,
+} from '@stratalog/proto/records'
+import type { CoordinatorRecord } from '../../coordinator/consumer-groups/group-records.ts'
+import { decodeRecord, type EncodedRecord } from '../../coordinator/consumer-groups/record-codec.ts'
+import { GroupRecordError } from '../../coordinator/consumer-groups/record-error.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import { kafkaRecordOf, NO_OP_RECORD } from './kafka-records.ts'
+
+export interface OffsetsTranslatorOptions {
+  readonly image: () => Pick<MetadataImage, 'topicsById'>
+  readonly lookup: Pick<TopicLookup, 'catchUp'>
+}
+
+export interface Translation {
+  readonly batches: Buffer
+  /** False if records at the end were left for the next fetch. */
+  readonly isComplete: boolean
+}
+
+/** Where a record is in the log. */
+interface Position extends Pick<LogRecord, 'offset' | 'timestamp'> {
+  readonly leaderEpoch: number
+}
+
+const RECORDS_PER_TURN = 1000
+const REMEMBERED_TOPICS_MAX = 10_000
+const INITIAL_BATCH_BYTES = 256
+
+export class OffsetsTranslator {
+  readonly #options: OffsetsTranslatorOptions
+  /** Names by topic id, for the tombstones that follow a topic's deletion. Null = it was deleted before any client read its offsets. */
+  readonly #names = new Map<string, string | null>()
+  #turnRecordCount = 0
+
+  constructor(options: OffsetsTranslatorOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Stops once the result is as large as `chunks`, so that the limits of the fetch are exceeded by one record at most.
+   * @param chunks whole batches. Errors: CORRUPT_MESSAGE.
+   */
+  async translate(chunks: readonly Buffer[], startOffset: number): Promise<Translation> {
+    const bytesMax = chunks.reduce((sum, { length }) => sum + length, 0)
+    const output = new BatchWriter()
+    let gap: Position | null = null
+    for (const { key, value, ...position } of recordsIn(chunks)) {
+      if (position.offset < startOffset) continue
+      if (output.sizeBytes >= bytesMax) return { batches: output.finish(), isComplete: false }
+      const record = decode(key, value, position.offset)
+      if (record.type === 'offset' && this.#isUnknown(record.topicId)) await this.#options.lookup.catchUp()
+      const translated = kafkaRecordOf(record, this.#topicOf(record), position.timestamp)
+      if (translated !== null) output.append(position, translated)
+      gap = translated === null ? position : null
+      if (++this.#turnRecordCount % RECORDS_PER_TURN === 0) await setImmediate()
+    }
+    if (gap !== null) output.append(gap, NO_OP_RECORD)
+    return { batches: output.finish(), isComplete: true }
+  }
+
+  /** The topic may be deleted, or newer than this broker's metadata. */
+  #isUnknown(topicId: string): boolean {
+    return !this.#names.has(topicId) && !this.#options.image().topicsById.has(topicId)
+  }
+
+  /** Null for a commit to a deleted topic: its tombstone may not be translatable, so the offset would stay indefinitely. */
+  #topicOf(record: CoordinatorRecord): string | null {
+    if (record.type !== 'offset') return null
+    const { topicId, value } = record
+    const name = this.#options.image().topicsById.get(topicId)?.name ?? null
+    const remembered = this.#names.get(topicId) ?? null
+    if (!this.#names.has(topicId) && this.#names.size >= REMEMBERED_TOPICS_MAX) {
+      this.#names.delete(this.#names.keys().next().value!)
+    }
+    this.#names.set(topicId, name ?? remembered)
+    return value === null ? (name ?? remembered) : name
+  }
+}
+
+/** Writes one batch for each run of consecutive offsets. */
+class BatchWriter {
+  readonly #batches: Buffer[] = []
+  #open: { readonly builder: RecordBatchBuilder; readonly first: Position } | null = null
+  #closedBytes = 0
+
+  get sizeBytes(): number {
+    return this.#closedBytes + (this.#open?.builder.sizeBytes ?? 0)
+  }
+
+  append(position: Position, record: EncodedRecord): void {
+    if (this.#open !== null) {
+      const { builder, first } = this.#open
+      const isNext = position.offset === first.offset + builder.recordCount
+      if (!isNext || position.leaderEpoch !== first.leaderEpoch) this.#close()
+    }
+    this.#open ??= { builder: new RecordBatchBuilder({ initialBytes: INITIAL_BATCH_BYTES }), first: position }
+    this.#open.builder.append({ ...record, timestamp: position.timestamp })
+  }
+
+  finish(): Buffer {
+    this.#close()
+    return Buffer.concat(this.#batches)
+  }
+
+  #close(): void {
+    if (this.#open === null) return
+    const { builder, first } = this.#open
+    const batch = builder.buildSync()
+    stampBatch(batch, 0, first.offset, first.leaderEpoch)
+    this.#batches.push(batch)
+    this.#closedBytes += batch.length
+    this.#open = null
+  }
+}
+
+function* recordsIn(chunks: readonly Buffer[]): Generator<Position & Pick<LogRecord, 'key' | 'value'>> {
+  for (const chunk of chunks) {
+    for (const { position, header } of iterateBatches(chunk)) {
+      for (const { offset, timestamp, key, value } of decodeBatchSync(chunk, position)) {
+        yield { offset, timestamp, leaderEpoch: header.leaderEpoch, key, value }
+      }
+    }
+  }
+}
+
+function decode(key: Buffer | null, value: Buffer | null, offset: number): CoordinatorRecord {
+  try {
+    return decodeRecord(key ?? Buffer.alloc(0), value)
+  } catch (cause) {
+    if (!(cause instanceof GroupRecordError)) throw cause
+    throw new StratalogError('CORRUPT_MESSAGE', `offset ${offset}: ${cause.message}`, { cause })
+  }
+}
