@@ -13,8 +13,8 @@ import {
   type OffsetForLeaderEpochResponse,
 } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { NamedPartition } from '../../../service/batch-appender.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
-import type { ClusterApi } from '../../../service/cluster-api.ts'
 import type { FetchApi } from '../../../service/fetch-api.ts'
 import type { RecordOffset, RecordOffsetQuery } from '../../../service/record-offsets.ts'
 import { answerEach } from '../answer-each.ts'
@@ -41,11 +41,12 @@ const POSITIONS: ReadonlyMap<number, readonly [Position, number]> = new Map([
 /** Older clients do not know OFFSET_NOT_AVAILABLE. */
 const NOT_AVAILABLE_SINCE = 5
 
-export function offsetHandlers({ fetch, cluster }: OffsetServices): readonly KafkaHandler[] {
+export function offsetHandlers(services: OffsetServices): readonly KafkaHandler[] {
+  const { fetch } = services
   return [
     kafkaHandler(ListOffsets, [1, 11], (context, request) => listOffsets(fetch, context, request)),
     kafkaHandler(OffsetForLeaderEpoch, [2, 4], (context, request) => epochEnds(fetch, context, request)),
-    kafkaHandler(DeleteRecords, [0, 2], (context, request) => deleteRecords(cluster, context, request)),
+    kafkaHandler(DeleteRecords, [0, 2], (context, request) => deleteRecords(services, context, request)),
   ]
 }
 
@@ -136,7 +137,7 @@ async function epochEnds(
 }
 
 async function deleteRecords(
-  cluster: ClusterApi,
+  { fetch, cluster }: OffsetServices,
   context: KafkaContext,
   request: DeleteRecordsRequest,
 ): Promise<Draft<DeleteRecordsResponse>> {
@@ -146,7 +147,9 @@ async function deleteRecords(
       async ({ partitionIndex, offset }) => {
         // Below -1, which stands for the end, there is nothing.
         if (offset < -1) return { partitionIndex, lowWatermark: -1, errorCode: KAFKA_ERRORS.OFFSET_OUT_OF_RANGE }
-        const deletion = { topic, partition: partitionIndex, topicId: ANY_TOPIC_ID, beforeOffset: offset }
+        const named = { topic, partition: partitionIndex, topicId: ANY_TOPIC_ID }
+        await assertNotLedElsewhere(fetch, context, named)
+        const deletion = { ...named, beforeOffset: offset }
         const { logStartOffset } = await cluster.deleteRecords(context, { ...deletion, validateOnly: false })
         return { partitionIndex, lowWatermark: logStartOffset }
       },
@@ -155,4 +158,11 @@ async function deleteRecords(
     return { name: topic, partitions: answers }
   })
   return { topics: await Promise.all(topics) }
+}
+
+/** Kafka clients find the leader themselves, so their request is not forwarded. Errors: NOT_LEADER_OR_FOLLOWER. */
+async function assertNotLedElsewhere(fetch: FetchApi, context: KafkaContext, named: NamedPartition): Promise<void> {
+  const query: RecordOffsetQuery = { ...named, leaderEpoch: -1, position: 'earliest', isolation: 'uncommitted' }
+  const [start] = await fetch.recordOffsets(context, [query])
+  if (isStratalogError(start, 'NOT_LEADER_OR_FOLLOWER')) throw start
 }
