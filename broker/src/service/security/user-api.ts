@@ -124,15 +124,14 @@ export class UserApi {
   }
 }
 
-/** From the password as its salt has changed it, which is as secret as the password. Errors: UNACCEPTABLE_CREDENTIAL. */
+/** The salted password is as secret as the password. As in Kafka, it may have any length. Errors: UNACCEPTABLE_CREDENTIAL. */
 export function verifierOfSalted(
   mechanism: ScramMechanism,
   saltedPassword: Buffer,
   salted: Pick<ScramVerifier, 'salt' | 'iterations'>,
 ): ScramVerifier {
-  if (saltedPassword.length === KEY_BYTES[mechanism]) return scramVerifierOf(mechanism, saltedPassword, salted)
-  const text = `a salted password of ${mechanism} has ${KEY_BYTES[mechanism]} bytes, not ${saltedPassword.length}`
-  throw new StratalogError('UNACCEPTABLE_CREDENTIAL', text)
+  if (saltedPassword.length === 0) throw new StratalogError('UNACCEPTABLE_CREDENTIAL', 'the salted password is empty')
+  return scramVerifierOf(mechanism, saltedPassword, salted)
 }
 
 function recordsOf({ user, credentials }: UserChange, image: SecurityImage): SecurityRecord[] {

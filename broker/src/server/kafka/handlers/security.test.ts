@@ -182,6 +182,7 @@ test('each user of a request has its own error, and the others are changed', asy
     await upsertion('few', 1, 'x', { iterations: 4095 }),
     await upsertion('many', 1, 'x', { iterations: 16385 }),
     await upsertion('short', 2, 'x', { saltedPassword: Buffer.alloc(32) }),
+    await upsertion('empty', 2, 'x', { saltedPassword: Buffer.alloc(0) }),
     await upsertion('unsalted', 1, 'x', { salt: Buffer.alloc(0) }),
     await upsertion('twice', 1, 'x'),
     await upsertion('twice', 1, 'y'),
@@ -196,13 +197,20 @@ test('each user of a request has its own error, and the others are changed', asy
     '': UNACCEPTABLE_CREDENTIAL,
     few: UNACCEPTABLE_CREDENTIAL,
     many: UNACCEPTABLE_CREDENTIAL,
-    short: UNACCEPTABLE_CREDENTIAL,
+    short: KAFKA_ERRORS.NONE,
+    empty: UNACCEPTABLE_CREDENTIAL,
     unsalted: UNACCEPTABLE_CREDENTIAL,
     twice: DUPLICATE_RESOURCE,
     odd: UNSUPPORTED_SASL_MECHANISM,
     good: KAFKA_ERRORS.NONE,
   })
-  const removal = { deletions: [{ name: 'good', mechanism: 1 }], upsertions: [] }
+  const removal = {
+    deletions: [
+      { name: 'good', mechanism: 1 },
+      { name: 'short', mechanism: 2 },
+    ],
+    upsertions: [],
+  }
   assert.equal((await call(AlterUserScramCredentials, 0, removal)).results[0]!.errorCode, KAFKA_ERRORS.NONE)
   assert.equal(core.controller.image.security.credentials.size, 0)
   await core.stop()
