@@ -138,6 +138,15 @@ export class ReplicaApi {
     return { path: dataDirectory ?? '', disk: cluster.disk, partitions }
   }
 
+  /**
+   * For requests that move replicas between directories. A broker has only one, so a move either changes nothing or is impossible.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED.
+   */
+  directoryForMoves(context: RequestContext): LogDirectory {
+    this.#options.access.assertOnCluster(context, 'alter')
+    return this.logDirectory(context)
+  }
+
   /** The replicas of the metadata log. Errors: LEADER_NOT_AVAILABLE. */
   async quorum(context: RequestContext): Promise<QuorumDescription> {
     const { cluster, clock, controller, access } = this.#options

@@ -9,6 +9,7 @@ import { fetchHandlers } from './handlers/fetch.ts'
 import { groupMemberHandlers } from './handlers/group-members.ts'
 import { groupOffsetHandlers } from './handlers/group-offsets.ts'
 import { groupHandlers } from './handlers/groups.ts'
+import { logDirHandlers } from './handlers/log-dirs.ts'
 import { metadataHandlers } from './handlers/metadata.ts'
 import { offsetHandlers } from './handlers/offsets.ts'
 import { produceHandlers } from './handlers/produce.ts'
@@ -37,6 +38,7 @@ export function kafkaHandlers({ services, identity }: KafkaServices): readonly K
     ...topicHandlers(services),
     ...configHandlers(services),
     ...replicaHandlers(services),
+    ...logDirHandlers(services.replicas),
     ...groupHandlers(services),
     ...groupMemberHandlers(services.groups.classic),
     ...groupOffsetHandlers(services.groups),

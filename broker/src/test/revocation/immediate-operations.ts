@@ -35,6 +35,7 @@ export const IMMEDIATE_KAFKA: readonly string[] = names(`
   ShareGroupDescribe DescribeShareGroupOffsets AlterShareGroupOffsets DeleteShareGroupOffsets CreateTopics
   DeleteTopics CreatePartitions ListTransactions DescribeTransactions DescribeProducers WriteTxnMarkers EndTxn
   AddPartitionsToTxn AddOffsetsToTxn TxnOffsetCommit DescribeUserScramCredentials AlterUserScramCredentials
+  AlterReplicaLogDirs
 `)
 
 export const IMMEDIATE_HTTP: readonly string[] = names(`

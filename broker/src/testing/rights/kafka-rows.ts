@@ -5,6 +5,7 @@ import {
   AlterClientQuotas,
   AlterConfigs,
   AlterPartitionReassignments,
+  AlterReplicaLogDirs,
   AlterShareGroupOffsets,
   AlterUserScramCredentials,
   type Api,
@@ -258,6 +259,9 @@ const REPLICAS: readonly KafkaRow[] = [
   ]),
   row([ElectLeaders, 2], { topicPartitions: [{ topic: TOPIC, partitions: [0] }] }, [need(31, 'alter cluster')]),
   row([ElectLeaders, 2, 'for all partitions'], { topicPartitions: null }, [need(31, 'alter cluster')]),
+  row([AlterReplicaLogDirs, 2], { dirs: [{ path: '/other', topics: [{ name: TOPIC, partitions: [0] }] }] }, [
+    need(31, 'alter cluster'),
+  ]),
   row([DescribeLogDirs, 4], { topics: null }, [need(31, 'describe cluster')]),
   row([DescribeQuorum, 2], { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }, [
     need(31, 'describe cluster'),

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   AlterPartitionReassignments,
+  AlterReplicaLogDirs,
   DescribeLogDirs,
   DescribeQuorum,
   ElectLeaders,
@@ -14,6 +15,7 @@ import { FakeFileSystem } from '../../../testing/fake-file-system.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/kafka-calls.ts'
 import { ManualClock } from '../../../testing/manual-clock.ts'
 import { MemoryStore } from '../../../testing/memory-store.ts'
+import { logDirHandlers } from './log-dirs.ts'
 import { replicaHandlers } from './replicas.ts'
 
 async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {
@@ -22,7 +24,7 @@ async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {
     store: new MemoryStore(),
     clock: new ManualClock(),
   })
-  return { core, call: kafkaCalls(replicaHandlers(core.clients)) }
+  return { core, call: kafkaCalls([...replicaHandlers(core.clients), ...logDirHandlers(core.clients.replicas)]) }
 }
 
 test('partitions that cannot move, or do not, say why', async () => {
@@ -108,5 +110,19 @@ test('DescribeQuorum tells who keeps the metadata', async () => {
   const unknown = [{ topicName: 'orders', partitions: [{ partitionIndex: 0 }] }]
   const { topics: answered } = await call(DescribeQuorum, 2, { topics: unknown })
   assert.equal(answered[0]!.partitions[0]!.errorCode, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION)
+  await core.stop()
+})
+
+test('AlterReplicaLogDirs accepts only the directory that holds the replica', async () => {
+  const { core, call } = await started()
+  await core.createTopic('orders')
+  const { logDir } = (await call(DescribeLogDirs, 5, { topics: null })).results[0]!
+  const dirs = [logDir, '/other'].map((path) => ({ path, topics: [{ name: 'orders', partitions: [0, 1] }] }))
+  const { results } = await call(AlterReplicaLogDirs, 2, { dirs })
+  const { NONE, REPLICA_NOT_AVAILABLE, LOG_DIR_NOT_FOUND } = KAFKA_ERRORS
+  assert.deepEqual(
+    results.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode)),
+    [NONE, REPLICA_NOT_AVAILABLE, LOG_DIR_NOT_FOUND, LOG_DIR_NOT_FOUND],
+  )
   await core.stop()
 })
