@@ -255,6 +255,12 @@ export class ActiveCoordinator {
     return this.#options.shard.queuePositions(groupId, nowMs)
   }
 
+  /** Null for an invalid group id. */
+  settingsOf(groupId: string): Readonly<Record<string, string>> | null {
+    const settings = this.#options.shard.queues.settings(groupId)
+    return settings instanceof StratalogError ? null : settings
+  }
+
   controlsOf(groupId: string, topicId: string): GroupControls {
     return this.#options.shard.controls.of(groupId, topicId)
   }

@@ -128,7 +128,7 @@ class Session {
       isRenewAck,
       topics,
     })
-    return answer.errorCode || answer.responses[0]!.partitions[0]!.errorCode
+    return answer.errorCode || (answer.responses[0]!.partitions[0]?.errorCode ?? 0)
   }
 }
 
@@ -258,6 +258,40 @@ test('settings of a group are the same through every broker', async (t) => {
   assert.deepEqual([setting!.value, setting!.configSource], ['5000', 8])
   const { configResources } = await client.call(ListConfigResources, 1, { resourceTypes: [GROUP_RESOURCE] })
   assert.ok(configResources.some(({ resourceName }) => resourceName === 'settings'))
+})
+
+test("a group's settings limit deliveries and renewals", async (t) => {
+  const [, open] = await begin(t, 'strict', 2)
+  const first = await open('first')
+  assert.deepEqual((await first.fetch(1)).runs, [[0, 0, 1]])
+  assert.equal(await configure(t, 'strict', 'share.delivery.count.limit', '2'), 0)
+  assert.equal(await configure(t, 'strict', 'share.renew.acknowledge.enable', 'false'), 0)
+  assert.equal(await first.acknowledge({}, -1), 0)
+  const second = await open('second')
+  assert.deepEqual((await second.fetch(1)).runs, [[0, 0, 2]])
+  assert.equal(await second.acknowledge({ 0: RENEW! }), KAFKA_ERRORS.INVALID_RECORD_STATE)
+  assert.equal(await second.acknowledge({}, -1), 0)
+  assert.deepEqual((await (await open('third')).fetch(2)).runs, [[1, 1, 1]])
+})
+
+test("a silent member is removed after its group's session timeout", async (t) => {
+  assert.equal(await configure(t, 'silent', 'share.session.timeout.ms', '1500'), 0)
+  const client = await coordinatorOf(t, 'silent')
+  const join = { groupId: 'silent', memberId: 'm', subscribedTopicNames: ['none'] }
+  assert.equal((await client.call(ShareGroupHeartbeat, 1, join)).heartbeatIntervalMs, 500)
+  await waitFor(async () => {
+    return (await client.call(ShareGroupDescribe, 1, { groupIds: ['silent'] })).groups[0]!.members.length === 0
+  }, 'the removal')
+})
+
+test('an internal topic is neither assigned nor read', async (t) => {
+  const client = await coordinatorOf(t, 'internal')
+  const join = { groupId: 'internal', memberId: 'm', subscribedTopicNames: ['__consumer_offsets'] }
+  assert.deepEqual((await client.call(ShareGroupHeartbeat, 1, join)).assignment?.topicPartitions, [])
+  const [topic] = (await client.call(Metadata, 12, { topics: [{ name: '__consumer_offsets' }] })).topics
+  const place = { topicId: topic!.topicId, leaderId: topic!.partitions[0]!.leaderId }
+  const { partition } = await new Session(client, place, 'internal', 'm').fetch(1)
+  assert.equal(partition!.errorCode, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION)
 })
 
 test('a member that subscribes before its topic exists receives the first records', async (t) => {

@@ -12,7 +12,7 @@ import {
   type ShareGroupHeartbeatRequest,
 } from '@stratalog/kafka'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
-import { type Acknowledgement, awaitCoordinator, partitionWith, ShareMember, startAtEarliest } from './share-member.ts'
+import { type Acknowledgement, awaitCoordinator, configureGroup, partitionWith, ShareMember } from './share-member.ts'
 import { batchOf, createTopic, produce } from './topics.ts'
 
 const [GAP, ACCEPT, RELEASE, RENEW] = [0, 1, 2, 4] as const
@@ -30,9 +30,13 @@ async function filledTopic(target: RequestTarget, name: string, partitionCount =
 }
 
 /** The only member of a group that reads a {@link filledTopic} of the same name from its start. */
-async function reader(target: RequestTarget, name: string): Promise<[ShareMember, string]> {
+async function reader(
+  target: RequestTarget,
+  name: string,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<[ShareMember, string]> {
   const topicId = await filledTopic(target, name)
-  await startAtEarliest(target, name)
+  await configureGroup(target, name, { 'share.auto.offset.reset': 'earliest', ...settings })
   const member = await ShareMember.open(target, name, topicId)
   await member.join(name)
   return [member, topicId]
@@ -230,6 +234,11 @@ const fetching: readonly RequestCase[] = [
     },
     'a session knows only the records that it holds',
   ),
+  requestCase('ShareAcknowledge: a group can forbid renewals', async (target) => {
+    using member = (await reader(target, 'share-strict', { 'share.renew.acknowledge.enable': 'false' }))[0]
+    await member.records()
+    return await member.acknowledge([[0, 0, RENEW]], { isRenewAck: true })
+  }),
   requestCase('ShareAcknowledge: invalid fields', async (target) => {
     using member = (await reader(target, 'share-acks'))[0]
     await member.records()

@@ -38,8 +38,12 @@ export async function awaitCoordinator({ connection }: RequestTarget, groupId: s
   })
 }
 
-export async function startAtEarliest({ connection }: RequestTarget, groupId: string): Promise<void> {
-  const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }]
+export async function configureGroup(
+  { connection }: RequestTarget,
+  groupId: string,
+  settings: Readonly<Record<string, string>>,
+): Promise<void> {
+  const configs = Object.entries(settings).map(([name, value]) => ({ name, configOperation: 0, value }))
   const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }]
   await connection.ask(IncrementalAlterConfigs, 1, { resources })
 }

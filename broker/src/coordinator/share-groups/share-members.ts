@@ -114,6 +114,12 @@ export class ShareMembers {
     return changed
   }
 
+  /** Replaces the deadline that its last heartbeat has set. */
+  expireAt(memberId: string, deadlineMs: number): void {
+    const member = this.#members.get(memberId)
+    if (member !== undefined) this.#members.set(memberId, { ...member, deadlineMs })
+  }
+
   remove(memberId: string): void {
     this.#members.delete(memberId)
   }

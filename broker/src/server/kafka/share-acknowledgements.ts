@@ -1,9 +1,9 @@
 /** What a share consumer says of the records that it has, as results of jobs. */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
-import { isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { JobResult, ShareApi } from '../../service/share-groups/share-api.ts'
-import { kafkaErrorCode } from './error-codes.ts'
+import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
 import type { SharePlace, ShareSession } from './share-sessions.ts'
 
 export interface AcknowledgedTopic {
@@ -81,6 +81,7 @@ function resultsOf(
       const held = session.find(place, offset)
       if (held === null) return KAFKA_ERRORS.INVALID_RECORD_STATE
       const outcome = OUTCOMES[acknowledgeTypes[acknowledgeTypes.length === 1 ? 0 : offset - firstOffset]!]!
+      if (outcome.kind === 'extend' && !session.allowsRenew) return KAFKA_ERRORS.INVALID_RECORD_STATE
       const { epoch, attempt } = held
       results.push({ delivery: { partition: place.partition, offset, epoch, attempt }, outcome })
     }
@@ -106,7 +107,8 @@ async function settle(
   partitions: readonly Acknowledged[],
 ): Promise<readonly AcknowledgedPartition[]> {
   const name = nameOf(topicId)
-  if (isStratalogError(name)) return partitions.map((place) => refused(place, kafkaErrorCode(name), name.message))
+  if (isStratalogError(name))
+    return partitions.map((place) => refused(place, kafkaErrorCode(name), errorMessageOf(name)))
   const results = partitions.flatMap((partition) => partition.results)
   try {
     const errors = (await shares.settle(context, session.groupId, name, results)).values()
@@ -115,7 +117,7 @@ async function settle(
       const ended: number[] = []
       for (const { delivery, outcome } of place.results) {
         const error = errors.next().value ?? null
-        if (error !== null) failed ??= refused(place, kafkaErrorCode(error), error.message)
+        if (error !== null) failed ??= refused(place, kafkaErrorCode(error), errorMessageOf(error))
         if (error === null && outcome.kind === 'extend') {
           session.extend(place, delivery.offset, nowMs() + session.lockMs)
         } else {
@@ -127,7 +129,7 @@ async function settle(
     })
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    return partitions.map((place) => refused(place, kafkaErrorCode(error), messageOf(error)))
+    return partitions.map((place) => refused(place, kafkaErrorCode(error), errorMessageOf(error)))
   }
 }
 

@@ -118,6 +118,7 @@ export class ShareDelivery {
     const taken = await unlessInterrupted(interruption, taking)
     if (taken !== null) {
       this.#session.lockMs = taken.lockMs
+      this.#session.allowsRenew = taken.allowsRenew ?? true
       return recordsOf(topics, taken)
     }
     // Adds the errors of the lost topics to the response.

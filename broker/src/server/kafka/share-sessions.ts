@@ -41,6 +41,8 @@ export class ShareSession {
   isClosed = false
   /** How long records are the member's own, as the coordinator said last. */
   lockMs = 30_000
+  /** Whether the member may renew its locks, as the coordinator reported last. */
+  allowsRenew = true
   /** The most records to acquire for one response. It follows what fits, because records that do not fit must be given back. */
   countMax: number = Number.POSITIVE_INFINITY
   /** Resolves when the coordinator has the records that the last response gave back, so that newer ones do not overtake them. */

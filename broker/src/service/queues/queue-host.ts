@@ -4,7 +4,7 @@
  */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { GroupStart } from '../../config/group-settings.ts'
+import { type GroupStart, shareGroupConfig } from '../../config/group-settings.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
 import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
@@ -62,6 +62,9 @@ interface Hosted {
   readonly topic: QueueTopic
   /** The metadata that the queue's rules follow. */
   followed: TopicImage
+  readonly groupId: string
+  /** The group's `share.delivery.count.limit` that they follow. */
+  deliveryLimit: number | null
   /** By partition: jobs below it are deleted. */
   deletedEnds: readonly number[]
   /** When more of them are, at the earliest. */
@@ -133,9 +136,10 @@ export class QueueHost {
       return await this.open({ queue: name, groupId })
     }
     const topic = { name, topicId, partitionCount: partitions.length }
+    const deliveryLimit = deliveryLimitOf(active, groupId)
     const queue = Queue.open({
       ...{ topic, groupId, active, read, warn, clock, random: Math.random },
-      rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults)),
+      rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
       savesDeliveries: this.#options.savesDeliveries ?? false,
       bury: async (dead, content) => {
@@ -146,7 +150,8 @@ export class QueueHost {
       },
       onDiscarded: this.#discardReporter({ queue: name, groupId }),
     }).then((opened) => this.#options.openQueues.add(active, groupId, topicId, opened))
-    this.#hosted.set(key, { active, queue, topic, followed, deletedEnds: partitions.map(() => 0), nextDeletionMs: 0 })
+    const deletedEnds = partitions.map(() => 0)
+    this.#hosted.set(key, { active, queue, topic, followed, groupId, deliveryLimit, deletedEnds, nextDeletionMs: 0 })
     queue.catch(() => {
       if (this.#hosted.get(key)?.queue === queue) this.#hosted.delete(key)
     })
@@ -234,7 +239,8 @@ export class QueueHost {
     }
   }
 
-  #isOutdated({ followed }: Hosted): boolean {
+  #isOutdated({ followed, active, groupId, deliveryLimit }: Hosted): boolean {
+    if (deliveryLimitOf(active, groupId) !== deliveryLimit) return true
     return (this.#options.image().topicsById.get(followed.topicId) ?? followed) !== followed
   }
 
@@ -244,7 +250,8 @@ export class QueueHost {
     hosted.followed = image().topicsById.get(hosted.topic.topicId) ?? hosted.followed
     const { name, configs, partitions } = hosted.followed
     const config = resolveTopicConfig(configs, topicDefaults)
-    queue.follow(rulesOf(name, config), partitions.length)
+    hosted.deliveryLimit = deliveryLimitOf(hosted.active, hosted.groupId)
+    queue.follow(rulesOf(name, config, hosted.deliveryLimit), partitions.length)
     return config
   }
 
@@ -297,10 +304,19 @@ function fixedBudget(bytesMax: number): DeliveryBudget {
   }
 }
 
+function deliveryLimitOf(active: ActiveCoordinator, groupId: string): number | null {
+  const settings = active.settingsOf(groupId)
+  return settings === null ? null : shareGroupConfig(settings).deliveryCountLimit
+}
+
 /** Nobody looks after the dead letters of dead letters. */
-function rulesOf(name: string, { queueAttemptsMax, queueTtlMs, queueOrder, queuePriorities }: QueueConfig): QueueRules {
+function rulesOf(
+  name: string,
+  { queueAttemptsMax, queueTtlMs, queueOrder, queuePriorities }: QueueConfig,
+  deliveryLimit: number | null,
+): QueueRules {
   const [isDead, isByKey] = [isDeadLetterQueue(name), queueOrder === 'key']
   const ttlMs = isDead || queueTtlMs < 0 ? Number.POSITIVE_INFINITY : queueTtlMs
-  const attemptsMax = isDead ? Number.POSITIVE_INFINITY : queueAttemptsMax
+  const attemptsMax = isDead ? Number.POSITIVE_INFINITY : (deliveryLimit ?? queueAttemptsMax)
   return { ...BACKOFF, attemptsMax, ttlMs, isByKey, hasPriorities: queuePriorities === 'yes' }
 }

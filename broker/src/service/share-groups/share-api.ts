@@ -6,7 +6,8 @@
  * The leader therefore asks the coordinator which records the member may have, and sends the batches from its own log.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { AssignedTopic, ShareHeartbeat, ShareMember } from '../../coordinator/share-groups/share-members.ts'
+import type { AssignedTopic, ShareHeartbeat } from '../../coordinator/share-groups/share-members.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
@@ -22,7 +23,7 @@ import { cancellableTake, type TakeSender } from '../queues/take-cancellation.ts
 import type { Quotas } from '../quotas.ts'
 import type { RequestContext } from '../request-context.ts'
 import { type BatchLimit, type JobBatches, readJobBatches } from './job-batches.ts'
-import type { DescribedShareGroup, ShareHost, TopicProgress } from './share-host.ts'
+import type { DescribedShareGroup, HeartbeatResult, ShareHost, TopicProgress } from './share-host.ts'
 import { type SharedJobs, TAKE_SHARED, type TakeShared } from './share-messages.ts'
 
 export type { DeliveryId } from '../../coordinator/queues/queue-types.ts'
@@ -70,15 +71,11 @@ export class ShareApi {
     this.#options = options
   }
 
-  get heartbeatIntervalMs(): number {
-    return this.#options.host.heartbeatIntervalMs
-  }
-
   /** On the group's coordinator. Errors: NOT_COORDINATOR; see {@link ShareHost.heartbeat}. */
   async heartbeat(
     context: RequestContext,
     request: Omit<ShareHeartbeat, 'clientId' | 'address'>,
-  ): Promise<ShareMember | null> {
+  ): Promise<HeartbeatResult> {
     const { access, groups, host } = this.#options
     const { groupId, topics } = request
     access.assert(context, 'read', 'group', groupId)
@@ -201,6 +198,11 @@ export class ShareApi {
 
   /** Why this broker does not send a partition's records, with its leader; null if it does. */
   refusalOf({ name, topicId }: NamedTopic, partition: number): StratalogError | null {
+    // Their stored batches are not in Kafka's format.
+    if (isInternalTopic(name)) {
+      const text = `share groups cannot read the internal topic ${name}`
+      return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name, partition })
+    }
     const found = this.#partition(name, topicId, partition)
     const fault = isStratalogError(found) ? found : found.records.fault()
     return fault === null ? null : this.#options.errors.of(fault)

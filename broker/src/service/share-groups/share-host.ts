@@ -17,6 +17,7 @@ import {
   type ShareMember,
   ShareMembers,
 } from '../../coordinator/share-groups/share-members.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
@@ -38,6 +39,13 @@ export interface DescribedShareGroup {
   readonly members: readonly ShareMember[]
 }
 
+export interface HeartbeatResult {
+  /** Null when it has left. */
+  readonly member: ShareMember | null
+  readonly heartbeatIntervalMs: number
+  readonly sessionTimeoutMs: number
+}
+
 export interface TopicProgress {
   /** 32 hexadecimal digits. */
   readonly topicId: string
@@ -55,6 +63,7 @@ interface ShareGroup {
 }
 
 const SWEEP_MS = 1000
+const HEARTBEATS_PER_SESSION_MIN = 3
 const AWAITED_COUNT_MAX = 1000
 /** How long the first records of a take, whose locks are running, wait for those of further topics. */
 const GATHER_MS = 20
@@ -74,24 +83,27 @@ export class ShareHost {
     )
   }
 
-  get heartbeatIntervalMs(): number {
-    return this.#options.coordinator.heartbeatIntervalMs
-  }
-
   close(): void {
     this.#stopSweeping()
   }
 
-  /** @returns null for a member that has left. Errors: those of the coordinator, of {@link ShareMembers.heartbeat} and of {@link QueueHost.open}. */
-  async heartbeat(request: ShareHeartbeat): Promise<ShareMember | null> {
+  /** Errors: those of the coordinator, of {@link ShareMembers.heartbeat} and of {@link QueueHost.open}. */
+  async heartbeat(request: ShareHeartbeat): Promise<HeartbeatResult> {
+    const { coordinator, clock } = this.#options
     const { groupId, memberId } = request
     const group = this.#groupOf(groupId)
-    const member = group.members.heartbeat(request, this.#options.clock.monotonicMs())
+    const member = group.members.heartbeat(request, clock.monotonicMs())
     if (member instanceof StratalogError) throw member
-    if (member === null) return null
     try {
+      const own = shareGroupConfig(await this.#settingsOf(groupId))
+      const sessionTimeoutMs = own.sessionTimeoutMs ?? coordinator.config.sessionTimeoutMs
+      const intervalMaxMs = Math.floor(sessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN)
+      const heartbeatIntervalMs = Math.min(own.heartbeatIntervalMs ?? coordinator.heartbeatIntervalMs, intervalMaxMs)
+      if (member === null) return { member, heartbeatIntervalMs, sessionTimeoutMs }
+      group.members.expireAt(memberId, clock.monotonicMs() + sessionTimeoutMs)
       if (request.memberEpoch === JOIN_EPOCH) await this.#assertNoConsumerGroup(groupId)
-      return group.members.assign(memberId, await this.#beginTopics(groupId, group, member))
+      const topics = await this.#beginTopics(groupId, group, member)
+      return { member: group.members.assign(memberId, topics), heartbeatIntervalMs, sessionTimeoutMs }
     } catch (error) {
       if (request.memberEpoch === JOIN_EPOCH) group.members.remove(memberId)
       throw error
@@ -103,6 +115,7 @@ export class ShareHost {
     const { topics } = this.#options.coordinator
     const assigned: AssignedTopic[] = []
     for (const name of [...member.topics].sort()) {
+      if (isInternalTopic(name)) continue
       const topic = topics.byName.get(name)
       if (topic === undefined) {
         if (group.awaited.size < AWAITED_COUNT_MAX) group.awaited.add(name)
@@ -215,8 +228,8 @@ export class ShareHost {
 
   #topicOf(name: string): AssignedTopic {
     const topic = this.#options.coordinator.topics.byName.get(name)
-    if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name })
-    return topic
+    if (topic !== undefined && !isInternalTopic(name)) return topic
+    throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name })
   }
 
   /** Empty for a group that does not work on queues. */
@@ -287,7 +300,7 @@ export class ShareHost {
       return { queue, partitions, mayDeadLetter }
     })
     const settings = await this.#settingsOf(groupId)
-    const { lockMs } = shareGroupConfig(settings)
+    const { lockMs, allowsRenew } = shareGroupConfig(settings)
     const open = ({ queue }: { readonly queue: string }): Promise<Queue> => {
       return this.#options.queues.openToWork({ queue, groupId }, this.#startOf({ queue, groupId }, settings))
     }
@@ -322,6 +335,7 @@ export class ShareHost {
     if (left === count && errors.length > 0) throw errors[0]
     return {
       lockMs,
+      allowsRenew,
       topics: taken.map((deliveries) => ({ epoch: deliveries[0]?.epoch ?? 0, runs: runsOf(deliveries) })),
     }
   }

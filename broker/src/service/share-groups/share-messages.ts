@@ -29,6 +29,8 @@ export interface JobRun {
 export interface SharedJobs {
   /** How long they are the member's own. */
   readonly lockMs: number
+  /** The group's `share.renew.acknowledge.enable`. Release 0.2.0 neither sends nor reads it. */
+  readonly allowsRenew?: boolean | undefined
   /** In the order of the request. */
   readonly topics: readonly {
     /** Of the coordinator. */
@@ -60,6 +62,10 @@ export const TAKE_SHARED: PeerRequestType<TakeShared, SharedJobs> = {
     }),
   ),
   answer: jsonBody(
-    v.object({ lockMs: v.number(), topics: v.array(v.object({ epoch: v.number(), runs: v.array(run) })) }),
+    v.object({
+      lockMs: v.number(),
+      allowsRenew: v.boolean().optional(),
+      topics: v.array(v.object({ epoch: v.number(), runs: v.array(run) })),
+    }),
   ),
 }

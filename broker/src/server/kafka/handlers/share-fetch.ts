@@ -16,11 +16,11 @@ import {
   type ShareFetchRequest,
   type ShareFetchResponse,
 } from '@stratalog/kafka'
-import { isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import { revocationOf } from '../../../service/request-context.ts'
 import { MEMBER_ID_CHARS_MAX } from '../../../service/share-groups/share-api.ts'
-import { kafkaErrorCode } from '../error-codes.ts'
+import { errorMessageOf, kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { NamedLeaders } from '../named-topic.ts'
 import { type AcknowledgedPartition, acknowledge } from '../share-acknowledgements.ts'
@@ -133,7 +133,7 @@ class ShareRequest {
     try {
       shares.assertMember(this.#context, groupId)
     } catch (error) {
-      return { errorCode: kafkaErrorCode(error), errorMessage: messageOf(error) }
+      return { errorCode: kafkaErrorCode(error), errorMessage: errorMessageOf(error) }
     }
     // The connection may end at any time: then others get what the member had.
     shareSessions.onEnd((ended) => void this.#release(ended))
@@ -171,12 +171,12 @@ class ShareRequest {
     } catch (error) {
       if (!isStratalogError(error)) throw error
       // The coordinator is changing, or its queue was closed: the client retries.
-      if (!error.retriable) return { errorCode: kafkaErrorCode(error), errorMessage: error.message }
+      if (!error.retriable) return { errorCode: kafkaErrorCode(error), errorMessage: errorMessageOf(error) }
     }
     // After the end of its session the client gets no error: it may re-authenticate on this connection.
     const revocation = revocationOf(this.#context)
     if (revocation?.code !== 'GROUP_AUTHORIZATION_FAILED') return null
-    return { errorCode: kafkaErrorCode(revocation), errorMessage: revocation.message }
+    return { errorCode: kafkaErrorCode(revocation), errorMessage: errorMessageOf(revocation) }
   }
 
   /** Other members may receive the session's records immediately. */
@@ -191,7 +191,7 @@ class ShareRequest {
       : kafkaErrorCode(error)
     this.#answer(topicId, partition, {
       errorCode: KNOWN_TO_CONSUMERS.has(code) ? code : KAFKA_ERRORS.UNKNOWN_SERVER_ERROR,
-      errorMessage: messageOf(error),
+      errorMessage: errorMessageOf(error),
       currentLeader: { leaderId: -1, leaderEpoch: -1 },
       ...this.#leaders.fieldsOf(error),
     })

@@ -1,15 +1,12 @@
 /** ShareGroupHeartbeat, ShareGroupDescribe: who reads the topics of a share group (KIP-932). */
 import { ShareGroupDescribe, ShareGroupHeartbeat } from '@stratalog/kafka'
-import { messageOf } from '@stratalog/proto'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import type { ShareApi, ShareMember } from '../../../service/share-groups/share-api.ts'
 import { type Access, authorizedOperations } from '../authorized-operations.ts'
-import { coordinatorErrorCode } from '../error-codes.ts'
+import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 const LEAVE_EPOCH = -1
-/** At least so many: the answer does not name the session time-out. */
-const HEARTBEATS_PER_SESSION = 3
 /** Kafka's only one, which gives each partition to several members as well. */
 const ASSIGNOR = 'simple'
 
@@ -25,11 +22,16 @@ export function shareGroupHandlers(services: Services): readonly KafkaHandler[] 
 function heartbeatHandler(shares: ShareApi): KafkaHandler {
   return kafkaHandler(ShareGroupHeartbeat, [1, 1], async (context, request) => {
     const { groupId, memberId, memberEpoch, rackId: rack, subscribedTopicNames: topics } = request
-    const { heartbeatIntervalMs } = shares
     try {
-      const member = await shares.heartbeat(context, { groupId, memberId, memberEpoch, rack, topics })
+      const { member, heartbeatIntervalMs, sessionTimeoutMs } = await shares.heartbeat(context, {
+        groupId,
+        memberId,
+        memberEpoch,
+        rack,
+        topics,
+      })
       if (member === null) return { memberId, memberEpoch: LEAVE_EPOCH, heartbeatIntervalMs }
-      context.heartbeatsWithin(heartbeatIntervalMs * HEARTBEATS_PER_SESSION)
+      context.heartbeatsWithin(sessionTimeoutMs)
       const { epoch, assigned } = member
       const topicPartitions = assigned.map(({ topicId, partitionCount }) => {
         return { topicId, partitions: partitionsOf(partitionCount) }
@@ -38,7 +40,7 @@ function heartbeatHandler(shares: ShareApi): KafkaHandler {
       const assignment = epoch === memberEpoch && topics === null ? null : { topicPartitions }
       return { memberId, memberEpoch: epoch, heartbeatIntervalMs, assignment }
     } catch (error) {
-      return { errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
+      return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
     }
   })
 }
@@ -56,7 +58,7 @@ function describeHandler({ shares, access }: Services): KafkaHandler {
             : {}),
         }
       } catch (error) {
-        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
+        return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
       }
     }
     return { groups: await Promise.all(groupIds.map(describe)) }

@@ -6,10 +6,10 @@ import {
   KAFKA_ERRORS,
   NO_UUID,
 } from '@stratalog/kafka'
-import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { OffsetChange, ShareApi } from '../../../service/share-groups/share-api.ts'
 import { NO_ERROR } from '../answer-each.ts'
-import { coordinatorErrorCode } from '../error-codes.ts'
+import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 /** From this version on clients are told how many records are not done. */
@@ -48,7 +48,7 @@ async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId,
       topics: all.map(({ topicName, partitions }) => {
         const topic = found.get(topicName) ?? { topicId: NO_UUID, partitions: [] }
         if (isStratalogError(topic)) {
-          const error = { errorCode: coordinatorErrorCode(topic), errorMessage: topic.message }
+          const error = { errorCode: coordinatorErrorCode(topic), errorMessage: errorMessageOf(topic) }
           const failed = (partitions ?? []).map((partitionIndex) => ({ partitionIndex, startOffset: -1, ...error }))
           return { topicName, partitions: failed }
         }
@@ -65,7 +65,7 @@ async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId,
       }),
     }
   } catch (error) {
-    return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
+    return { groupId, errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
   }
 }
 
@@ -111,12 +111,14 @@ async function respond<Result>(
     const groupError = changes.map(errorOf).find(({ errorCode }) => OF_THE_GROUP.has(errorCode))
     return groupError ?? { responses: changes.map(resultOf) }
   } catch (error) {
-    return { errorCode: coordinatorErrorCode(error), errorMessage: messageOf(error) }
+    return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }
   }
 }
 
 function errorOf(change: OffsetChange): ErrorFields {
-  return isStratalogError(change) ? { errorCode: coordinatorErrorCode(change), errorMessage: change.message } : NO_ERROR
+  return isStratalogError(change)
+    ? { errorCode: coordinatorErrorCode(change), errorMessage: errorMessageOf(change) }
+    : NO_ERROR
 }
 
 function idOf(change: OffsetChange): { readonly topicId?: string } {
