@@ -30,6 +30,14 @@ async function topic(name: string, partitionCount: number, configs: Record<strin
   return name
 }
 
+test('partitions that were added through the same client can be used immediately', async () => {
+  const name = await topic('grown', 1)
+  await using producer = createProducer(client)
+  await producer.send({ topic: name, value: 'before' })
+  await client.admin.addPartitions(name, 3)
+  assert.equal((await producer.send({ topic: name, value: 'after', partition: 2 })).partition, 2)
+})
+
 test('a record comes back as it was sent: key, value, headers, timestamp, nulls', async () => {
   const name = await topic('whole-records', 1)
   await using producer = createProducer(client)

@@ -82,6 +82,7 @@ import type {
 } from './group-types.ts'
 import { leaderCall } from './leader-call.ts'
 import { checkedText } from './option-check.ts'
+import type { MetadataCache } from './metadata-cache.ts'
 import { producePlain } from './plain-produce.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 import { SecurityAdmin } from './security-admin.ts'
@@ -89,13 +90,15 @@ import { sendChange, sendChangeOnce } from './send-change.ts'
 import { expectTopic, type TopicMetadata, toTopicMetadata } from './topic-metadata.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
 
+type AdminCaller = RpcCaller & { readonly groups: GroupCaller; readonly metadata?: Pick<MetadataCache, 'applyTopic'> }
+
 export class AdminClient {
   readonly security: SecurityAdmin
   readonly balance: BalanceAdmin
   readonly transactions: TransactionAdmin
-  readonly #client: RpcCaller & { readonly groups: GroupCaller }
+  readonly #client: AdminCaller
 
-  constructor(client: RpcCaller & { readonly groups: GroupCaller }) {
+  constructor(client: AdminCaller) {
     this.#client = client
     this.security = new SecurityAdmin(client)
     this.balance = new BalanceAdmin(client)
@@ -137,7 +140,9 @@ export class AdminClient {
     checkRequest('alterTopicConfig', change)
     const { set = {}, unset = [], validateOnly = false } = change
     const request = { name, set, unset: [...unset], validateOnly }
-    return expectTopic((await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)).topic)
+    const topic = expectTopic((await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)).topic)
+    if (!validateOnly) this.#client.metadata?.applyTopic(topic)
+    return topic
   }
 
   /**
@@ -167,7 +172,9 @@ export class AdminClient {
   /** Raises the number of partitions to `partitionCount`, the new total. Keys may then go to other partitions. */
   async addPartitions(name: string, partitionCount: number, options: CallOptions = {}): Promise<TopicMetadata> {
     const response = await sendChangeOnce(this.#client, AdminService.addPartitions, { name, partitionCount }, options)
-    return expectTopic(response.topic)
+    const topic = expectTopic(response.topic)
+    this.#client.metadata?.applyTopic(topic)
+    return topic
   }
 
   async describeTopicConfig(name: string, options: CallOptions = {}): Promise<ConfigEntry[]> {

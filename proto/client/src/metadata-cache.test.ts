@@ -101,6 +101,15 @@ test('of a topic with thousands of partitions only those in question are describ
   assert.equal(cache.peek('a')?.partitions.length, 3)
 })
 
+test('added partitions stay known when a broker that lags describes the topic', async () => {
+  const old = topicOf('a', 1)
+  const { cache } = setUp(() => new Map([['a', old]]))
+  await cache.topic('a')
+  cache.applyTopic({ ...old, partitions: [old.partitions[0]!, { ...old.partitions[0]!, partition: 1 }] })
+  await cache.refresh(['a'])
+  assert.equal(cache.peek('a')?.partitions.length, 2)
+})
+
 test('a partition without a leader is LEADER_NOT_AVAILABLE, and listeners hear of changes', async () => {
   const { cache, calls } = setUp(() => new Map([['a', topicOf('a', null)]]))
   const heard: string[] = []

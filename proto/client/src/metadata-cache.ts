@@ -182,6 +182,14 @@ export class MetadataCache {
     return leader !== null && this.applyLeader(topic, partition, { leader, leaderEpoch: hint!.leaderEpoch })
   }
 
+  /** Takes over a topic that this client has just changed, if it is known. */
+  applyTopic(topic: TopicMetadata): void {
+    const known = this.#topics.get(topic.name)
+    if (known === undefined) return
+    this.#topics.set(topic.name, newerLeaders(known, topic))
+    this.#notify(topic.name)
+  }
+
   /** Calls `listener` when a topic or its error may have changed. Returns a function that stops this. */
   onChange(listener: (topic: string) => void): () => void {
     this.#listeners.add(listener)
@@ -259,13 +267,11 @@ function withLaterLeaders(known: TopicMetadata, answer: TopicMetadata): TopicMet
   return { ...known, partitions }
 }
 
-/** The new answer, but with the known leaders where those have a higher epoch. */
+/** The new response, but with the known leaders where those have a higher epoch, and with added partitions that it does not know yet. */
 function newerLeaders(known: TopicMetadata | undefined, fresh: TopicMetadata): TopicMetadata {
   if (known === undefined || !known.topicId.equals(fresh.topicId)) return fresh
-  return {
-    ...fresh,
-    partitions: fresh.partitions.map((entry) => newerLeader(known.partitions[entry.partition], entry)),
-  }
+  const described = fresh.partitions.map((entry) => newerLeader(known.partitions[entry.partition], entry))
+  return { ...fresh, partitions: [...described, ...known.partitions.slice(described.length)] }
 }
 
 /** What is known, with the partitions of an answer that has only some. */
