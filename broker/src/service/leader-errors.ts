@@ -55,6 +55,15 @@ export class LeaderErrors {
     return renamed('LEADER_NOT_AVAILABLE', `${name} has no leader at the moment${reason}`, error, nobody)
   }
 
+  /** Where a client that may have been redirected here continues: the leader, else any other replica. Null on a broker without a rack. */
+  fallbackReplicaOf(topic: string, partition: number): number | null {
+    const { image, brokerId } = this.#options
+    if (!image().brokers.get(brokerId)?.rack) return null
+    const replicas = image().topicsByName.get(topic)?.partitions[partition]?.replicas ?? []
+    const other = replicas.find((replica) => replica.brokerId !== brokerId)
+    return other === undefined ? null : (this.otherLeaderOf(topic, partition) ?? other.brokerId)
+  }
+
   /** The broker that leads a partition; null when this one does, or no leader is known. */
   otherLeaderOf(topic: string, partition: number): number | null {
     const { image, cluster, brokerId } = this.#options

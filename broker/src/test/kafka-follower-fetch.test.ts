@@ -52,5 +52,8 @@ test('a client is redirected to the follower in its rack, and back when that is 
 
   cluster.cut(follower)
   assert.equal(await fetch(follower, follower, 2), 'NOT_LEADER_OR_FOLLOWER')
+  const topics = [{ topic: 't', partitions: [{ partition: 0 }] }]
+  const { responses } = await clients[follower - 1]!.call(Fetch, 11, { rackId: String(follower), topics })
+  assert.ok(![-1, follower].includes(responses[0]!.partitions[0]!.preferredReadReplica), 'version 11 names another replica')
   await waitFor(async () => (await fetch(leader, follower, 0)) === 'records', 'the leader to notice')
 })

@@ -11,13 +11,15 @@ import { hasValidIsolation, isolationOf } from '../isolation.ts'
 import { NamedLeaders } from '../named-topic.ts'
 import { wantedPartitions } from '../wanted-partitions.ts'
 
-export type FetchServices = Pick<ClientServices, 'fetchSessions' | 'addresses'>
+export type FetchServices = Pick<ClientServices, 'fetchSessions' | 'addresses' | 'errors'>
 
 type PartitionAnswer = Draft<FetchResponse['responses'][number]['partitions'][number]>
 
 /** In versions below, these fields do not exist. */
 const LEADERS_SINCE = 12
 const ENDPOINTS_SINCE = 16
+/** The version of librdkafka 2.0, which stays with a follower after NOT_LEADER_OR_FOLLOWER unless the response also names another replica. */
+const REDIRECTED_ERRORS_VERSION = 11
 
 /** Consumers stop at any other. */
 const KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
@@ -40,7 +42,7 @@ export function fetchHandlers(services: FetchServices): readonly KafkaHandler[] 
 }
 
 async function fetch(
-  { fetchSessions, addresses }: FetchServices,
+  { fetchSessions, addresses, errors }: FetchServices,
   context: KafkaContext,
   request: FetchRequest,
 ): Promise<Draft<FetchResponse>> {
@@ -68,8 +70,14 @@ async function fetch(
   const leaders = new NamedLeaders(addresses, context)
   // After an expiry the client may re-authenticate on this connection, so it gets no error, but no records either.
   const hasAuthenticationExpired = revocationOf(context) !== null
+  const ignoresFollowerErrors = context.apiVersion === REDIRECTED_ERRORS_VERSION && request.rackId !== ''
   const responseOf = ({ wanted, found }: FetchedPartition): PartitionAnswer => {
-    if (found.error !== null) return refusalOf(wanted, found.error, context, leaders)
+    if (found.error !== null) {
+      const refusal = refusalOf(wanted, found.error, context, leaders)
+      const needsRedirect = ignoresFollowerErrors && refusal.errorCode === KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER
+      if (!needsRedirect) return refusal
+      return { ...refusal, preferredReadReplica: errors.fallbackReplicaOf(wanted.topicKey, wanted.partition) ?? -1 }
+    }
     const shown = hasAuthenticationExpired ? { ...found, chunks: [], aborted: [] } : found
     return batchesOf(wanted.partition, shown, isolation === 'committed')
   }
