@@ -30,6 +30,27 @@ test('commit news that is carried comes with the next heartbeat at the latest', 
   assert.deepEqual(commitsOf(group), [2, 2, 2])
 })
 
+test('a follower that is named gets each commit by itself, until the leader changes', () => {
+  const group = new MemoryGroup({ voters: [1, 2, 3], raft: CARRIED })
+  group.elect(1)
+  group.tickAll()
+  group.at(1).node.announceCommitsTo(3)
+  group.propose(1, 'a')
+  group.settle()
+  assert.deepEqual(commitsOf(group), [2, 1, 2])
+  for (const [from, to] of [
+    [1, 2],
+    [2, 1],
+  ] as const) {
+    group.at(from).node.transferLeadership(to)
+    group.settle()
+  }
+  group.tickAll()
+  group.propose(1, 'b')
+  group.settle()
+  assert.deepEqual(commitsOf(group), [5, 4, 4])
+})
+
 test('a change of the members is told at once all the same', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: CARRIED })
   group.elect(1)
