@@ -54,6 +54,11 @@ test('a client is redirected to the follower in its rack, and back when that is 
   assert.equal(await fetch(follower, follower, 2), 'NOT_LEADER_OR_FOLLOWER')
   const topics = [{ topic: 't', partitions: [{ partition: 0 }] }]
   const { responses } = await clients[follower - 1]!.call(Fetch, 11, { rackId: String(follower), topics })
-  assert.ok(![-1, follower].includes(responses[0]!.partitions[0]!.preferredReadReplica), 'version 11 names another replica')
+  assert.ok(
+    ![-1, follower].includes(responses[0]!.partitions[0]!.preferredReadReplica),
+    'version 11 names another replica',
+  )
+  const { brokers } = await clients[follower - 1]!.call(Metadata, 12, { topics: [] })
+  assert.equal(brokers.length, 3, 'the client can still find the other brokers')
   await waitFor(async () => (await fetch(leader, follower, 0)) === 'records', 'the leader to notice')
 })

@@ -81,8 +81,8 @@ import type {
   TopicPartitionsSelection,
 } from './group-types.ts'
 import { leaderCall } from './leader-call.ts'
-import { checkedText } from './option-check.ts'
 import type { MetadataCache } from './metadata-cache.ts'
+import { checkedText } from './option-check.ts'
 import { producePlain } from './plain-produce.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 import { SecurityAdmin } from './security-admin.ts'
@@ -140,7 +140,9 @@ export class AdminClient {
     checkRequest('alterTopicConfig', change)
     const { set = {}, unset = [], validateOnly = false } = change
     const request = { name, set, unset: [...unset], validateOnly }
-    const topic = expectTopic((await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)).topic)
+    const topic = expectTopic(
+      (await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)).topic,
+    )
     if (!validateOnly) this.#client.metadata?.applyTopic(topic)
     return topic
   }

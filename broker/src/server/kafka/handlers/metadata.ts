@@ -60,9 +60,11 @@ async function metadata(
     : await locator.find(context, references, request.allowAutoTopicCreation)
   // After the topics, so that no leader is missing among the brokers.
   const { brokers, clusterId, controllerId } = locator.members(context)
+  // Clients forget the brokers that are not listed, so a broker that is cut off would trap them.
+  const isCutOff = 2 * brokers.filter(({ isUp }) => isUp).length < brokers.length
   return {
     brokers: brokers
-      .filter(({ isUp }) => isUp)
+      .filter(({ isUp }) => isUp || isCutOff)
       .map(({ brokerId, host, port, rack }) => ({ nodeId: brokerId, host, port, rack: rack || null })),
     clusterId,
     controllerId,
