@@ -31,7 +31,7 @@ export interface BrokerCoreLimits {
   /** ms from the end of a check to the start of the next one of the same replica. */
   readonly scrubIntervalMs: Live<number>
   /** ms between two searches for work. */
-  readonly compactionBackoffMs: number
+  readonly compactionBackoffMs: Live<number>
   /** Bytes read and written; 0 = no limit. */
   readonly compactionBytesPerSecond: Live<number>
   /** Size of the map of keys. */
@@ -44,6 +44,8 @@ export interface BrokerCoreLimits {
 
 export interface GroupSettings {
   readonly config: GroupConfig
+  readonly transactionTimeoutMaxMs: Live<number>
+  readonly transactionalIdExpirationMs: Live<number>
   /** For the offsets topic, if this broker has it created. */
   readonly partitionCount: number
   /** Smallest growth of a partition between two checkpoints. */

@@ -36,7 +36,7 @@ function coreLimits({ settings }: DynamicSettings): BrokerCoreLimits {
     retentionCheckMs: settings['retention.check.ms'],
     scrubBytesPerSecond: () => settings['log.scrub.bytes.per.second'],
     scrubIntervalMs: () => settings['log.scrub.interval.ms'],
-    compactionBackoffMs: settings['log.cleaner.backoff.ms'],
+    compactionBackoffMs: () => settings['log.cleaner.backoff.ms'],
     compactionBytesPerSecond: () => settings['log.cleaner.io.max.bytes.per.second'],
     compactionMapBytes: () => settings['log.cleaner.dedupe.buffer.size'],
     diskReserveBytes: settings['disk.reserve.bytes'] === -1 ? null : settings['disk.reserve.bytes'],
@@ -86,6 +86,8 @@ function groupSettings({ settings }: DynamicSettings): GroupSettings {
         return settings['group.initial.rebalance.delay.ms']
       },
     },
+    transactionTimeoutMaxMs: () => settings['transaction.max.timeout.ms'],
+    transactionalIdExpirationMs: () => settings['transactional.id.expiration.ms'],
     partitionCount: settings['offsets.topic.partitions'],
     checkpointBytesMin: settings['offsets.topic.checkpoint.bytes'],
   }

@@ -1258,6 +1258,9 @@ export namespace stratalog {
             /** ConfigEntry documentation. */
             documentation: string;
 
+            /** ConfigEntry note. */
+            note: string;
+
             /**
              * Creates a new ConfigEntry instance using the specified properties.
              * @param [properties] Properties to set
@@ -1301,6 +1304,9 @@ export namespace stratalog {
 
                 /** ConfigEntry documentation */
                 documentation?: (string|null);
+
+                /** ConfigEntry note */
+                note?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -24230,4 +24236,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 3664a3b63b6f7cc7e89bedaa8ad907198333d2c3ea60ed47ef676f06a729c5d8
+// Seal: 2c938c1c6aa7881c027f633c6c2c7713f9a1225cf3ea5a6999168bdf160a3d3a

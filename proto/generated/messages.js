@@ -1655,6 +1655,7 @@ ConfigEntry.prototype.key = "";
 ConfigEntry.prototype.value = "";
 ConfigEntry.prototype.source = 0;
 ConfigEntry.prototype.documentation = "";
+ConfigEntry.prototype.note = "";
 ConfigEntry.create = function(properties) {
 return new ConfigEntry(properties);
 };
@@ -1673,6 +1674,8 @@ if (message.source != null && $Object.hasOwnProperty.call(message, "source") && 
 writer.uint32(/* id 3, wireType 0 =*/24).int32(message.source);
 if (message.documentation != null && $Object.hasOwnProperty.call(message, "documentation") && message.documentation !== "")
 writer.uint32(/* id 4, wireType 2 =*/34).string(message.documentation);
+if (message.note != null && $Object.hasOwnProperty.call(message, "note") && message.note !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.note);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -1739,6 +1742,15 @@ if ((value = reader.stringVerify()).length)
 message.documentation = value;
 else
 delete message.documentation;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.note = value;
+else
+delete message.note;
 continue;
 }
 }
@@ -32863,4 +32875,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 69226ac42a80aefbbe2172f02319a6348d69856da09c8cfbe49014419b9ff9ff
+// Seal: e1ca523e4f1e1182c4489b04744ca9d055746ee5b5bc16f1dd71c5fda7339337

@@ -161,7 +161,7 @@ export const ERRORS = {
     whatToDo: 'End the transaction first; records outside of it need another producer.' },
   INVALID_TRANSACTION_TIMEOUT: { code: 50, scope: 'any', grpcStatus: 'INVALID_ARGUMENT', retriable: false,
     text: 'The time for a transaction is out of range.',
-    whatToDo: 'Choose one of at most 15 minutes.' },
+    whatToDo: 'Choose one within the broker setting transaction.max.timeout.ms, one hour by default.' },
   CONCURRENT_TRANSACTIONS: { code: 51, scope: 'any', grpcStatus: 'UNAVAILABLE', retriable: true,
     text: 'The last transaction of this producer is still being ended.',
     whatToDo: 'Repeat it: that takes milliseconds (the client library does).' },

@@ -1,9 +1,12 @@
 /** The settings of a broker as clients see them: values, where they come from, and whether they can be changed while it runs. */
+
 import type { DescribedSetting, SettingOrigin, SettingSource, SettingType } from './described-setting.ts'
-import { DELETE_TOPIC_ENABLE, KAFKA_NAMES } from './kafka-setting-names.ts'
+import { inertBrokerSetting } from './kafka-dynamic-settings.ts'
+import { DELETE_TOPIC_ENABLE, kafkaSettingName } from './kafka-setting-names.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
 import type { Setting } from './setting.ts'
-import type { StoredSettings } from './stored-settings.ts'
+import { type StoredSettings, storedValue, topicDefaultType } from './stored-settings.ts'
+import { withNote } from './topic-settings.ts'
 
 const SECRET = /password|secret|token/
 
@@ -21,10 +24,11 @@ export function describeBrokerSettings(
 ): DescribedSetting[] {
   const table = allSettings()
   const own = effective.map(({ name, value: given, source }): DescribedSetting => {
-    const { kind, doc, isChangeable, schema, default: fallback } = table.get(name)!
+    const setting = table.get(name)!
+    const { kind, doc, isChangeable, schema, default: fallback } = setting
     const changed = (id: number | 'all'): string | undefined => {
-      const text = isChangeable ? stored.get(id)?.get(name) : undefined
-      return text !== undefined && schema.try(text).ok ? text : undefined
+      const text = stored.get(id)?.get(name)
+      return text !== undefined && storedValue(name, setting, text) !== undefined ? text : undefined
     }
     const values: readonly (readonly [SettingSource, unknown])[] = [
       ['dynamic-broker', changed(settings['broker.id'])],
@@ -37,22 +41,49 @@ export function describeBrokerSettings(
       value === undefined ? [] : [{ name, value: String(value), source: from }],
     )
     const inForce = origins[0]!
+    const isLimited = inForce.source.startsWith('dynamic') && !schema.try(inForce.value).ok
     return {
       name,
       value: isSecret ? null : inForce.value,
       source: inForce.source,
       isReadOnly: !isChangeable,
-      type: TYPES[kind],
-      documentation: doc,
+      type: topicDefaultType(name)?.kafkaType ?? TYPES[kind],
+      documentation: withNote(doc, isLimited ? `in effect: ${storedValue(name, setting, inForce.value)}` : ''),
       origins: isSecret ? [] : origins,
     }
   })
-  const byName = new Map(own.map((setting) => [setting.name, setting]))
-  const aliases = [...KAFKA_NAMES].map(([name, ourName]): DescribedSetting => {
-    return { ...byName.get(ourName)!, name, documentation: `Kafka's name of ${ourName}.` }
-  })
   const deletable = fixedSetting(DELETE_TOPIC_ENABLE, 'true', 'default', 'boolean', 'Topics can always be deleted.')
-  return [...own, ...aliases, deletable].sort((a, b) => (a.name < b.name ? -1 : 1))
+  const inert = storedInertSettings(stored, settings['broker.id'])
+  return withKafkaNames([...own, ...inert, deletable])
+}
+
+/** By name, with a copy of each setting that has another name in Kafka. */
+export function withKafkaNames(settings: readonly DescribedSetting[]): DescribedSetting[] {
+  const aliases = settings.flatMap((setting): DescribedSetting[] => {
+    const name = kafkaSettingName(setting.name)
+    const documentation = `Kafka's name of ${setting.name}. ${setting.documentation}`
+    return name === setting.name ? [] : [{ ...setting, name, documentation }]
+  })
+  return [...settings, ...aliases].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** Kafka's settings without an effect that are set for this broker or for all. */
+function storedInertSettings(stored: StoredSettings, brokerId: number): DescribedSetting[] {
+  const scopes = [
+    ['dynamic-broker', stored.get(brokerId)],
+    ['dynamic-default', stored.get('all')],
+  ] as const
+  return [...new Set(scopes.flatMap(([, values]) => [...(values?.keys() ?? [])]))].flatMap((name) => {
+    const setting = inertBrokerSetting(name)
+    if (setting === undefined) return []
+    const origins = [
+      ...scopes.map(([source, values]) => ({ name, value: values?.get(name) ?? null, source })),
+      { name, value: setting.default, source: 'default' },
+    ].filter((origin): origin is SettingOrigin => origin.value !== null)
+    const { value, source } = origins[0]!
+    const { type, documentation } = setting
+    return [{ name, value, source, isReadOnly: false, type: type.kafkaType, documentation, origins }]
+  })
 }
 
 /** A setting that clients cannot change. */

@@ -10,7 +10,7 @@ import { describeBrokerSettings } from './broker-settings.ts'
 import type { DescribedSetting } from './described-setting.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
 import type { Settings } from './settings.ts'
-import type { StoredSettings } from './stored-settings.ts'
+import { type StoredSettings, storedValue } from './stored-settings.ts'
 import { TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from './topic-config.ts'
 
 const NOTHING_STORED: StoredSettings = new Map()
@@ -95,8 +95,8 @@ function valuesInForce(stored: StoredSettings, brokerId: number): Map<string, un
   for (const source of ['all', brokerId] as const) {
     for (const [name, text] of stored.get(source) ?? []) {
       const setting = table.get(name)
-      const parsed = setting?.isChangeable ? setting.schema.try(text) : null
-      if (parsed?.ok) values.set(name, parsed.value)
+      const value = setting === undefined ? undefined : storedValue(name, setting, text)
+      if (value !== undefined) values.set(name, value)
     }
   }
   return values

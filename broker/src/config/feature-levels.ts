@@ -38,6 +38,7 @@ export type Feature =
   | 'queue-controls'
   | 'kafka-groups'
   | 'kafka-settings'
+  | 'lowercase-underscored-topics'
 
 /** Level, and a description for people. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly what: string }>> = {
@@ -67,6 +68,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
     level: 3,
     what: 'negative committed offsets, and group ids that are empty, longer than 255 characters or have control characters',
   },
+  'lowercase-underscored-topics': { level: 3, what: 'a topic name of only underscores and lowercase letters after __' },
   'queue-controls': {
     level: 3,
     what: 'pausing, rate limits and bindings of queues, and the management of single jobs',

@@ -51,3 +51,8 @@ export function parseBrokerAddresses(text: string): Map<number, HostPort> {
   const pairs = text === '' ? [] : text.split(',').map((entry) => entry.split('@'))
   return new Map(pairs.map(([id = '', address = '']) => [Number(id), parseHostPort(address)]))
 }
+
+/** The inverse of {@link parseHostPort}. */
+export function formatHostPort({ host, port }: HostPort): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`
+}

@@ -2,24 +2,46 @@
 
 /** Kafka's name, and ours with the same meaning. */
 export const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
+  ['compression.gzip.level', 'topic.defaults.compression.gzip.level'],
+  ['compression.lz4.level', 'topic.defaults.compression.lz4.level'],
+  ['compression.type', 'topic.defaults.compression.type'],
+  ['compression.zstd.level', 'topic.defaults.compression.zstd.level'],
   ['default.replication.factor', 'topic.defaults.replication.factor'],
   ['log.cleaner.delete.retention.ms', 'topic.defaults.delete.retention.ms'],
+  ['log.cleaner.max.compaction.lag.ms', 'topic.defaults.max.compaction.lag.ms'],
   ['log.cleaner.min.cleanable.ratio', 'topic.defaults.min.cleanable.dirty.ratio'],
   ['log.cleaner.min.compaction.lag.ms', 'topic.defaults.min.compaction.lag.ms'],
   ['log.cleanup.policy', 'topic.defaults.cleanup.policy'],
   ['log.dirs', 'data.dir'],
+  ['log.flush.interval.messages', 'topic.defaults.flush.messages'],
+  ['log.flush.interval.ms', 'topic.defaults.flush.ms'],
   ['log.index.interval.bytes', 'topic.defaults.index.interval.bytes'],
+  ['log.index.size.max.bytes', 'topic.defaults.segment.index.bytes'],
+  ['log.local.retention.bytes', 'topic.defaults.local.retention.bytes'],
+  ['log.local.retention.ms', 'topic.defaults.local.retention.ms'],
+  ['log.message.timestamp.after.max.ms', 'topic.defaults.message.timestamp.after.max.ms'],
+  ['log.message.timestamp.before.max.ms', 'topic.defaults.message.timestamp.before.max.ms'],
   ['log.message.timestamp.type', 'topic.defaults.message.timestamp.type'],
+  ['log.preallocate', 'topic.defaults.preallocate'],
+  ['log.remote.copy.lag.bytes', 'topic.defaults.remote.copy.lag.bytes'],
+  ['log.remote.copy.lag.ms', 'topic.defaults.remote.copy.lag.ms'],
   ['log.retention.bytes', 'topic.defaults.retention.bytes'],
   ['log.retention.ms', 'topic.defaults.retention.ms'],
+  ['log.roll.jitter.ms', 'topic.defaults.segment.jitter.ms'],
   ['log.roll.ms', 'topic.defaults.segment.ms'],
   ['log.segment.bytes', 'topic.defaults.segment.bytes'],
+  ['log.segment.delete.delay.ms', 'topic.defaults.file.delete.delay.ms'],
   ['max.connections', 'limits.connections.max'],
   ['max.connections.per.ip', 'limits.address.connections.max'],
+  ['max.decompressed.message.bytes', 'topic.defaults.max.decompressed.message.bytes'],
   ['message.max.bytes', 'topic.defaults.max.message.bytes'],
+  ['min.insync.replicas', 'topic.defaults.min.insync.replicas'],
   ['node.id', 'broker.id'],
   ['num.partitions', 'topic.defaults.partition.count'],
+  ['unclean.leader.election.enable', 'topic.defaults.unclean.leader.election.enable'],
 ])
+
+const BY_OWN_NAME: ReadonlyMap<string, string> = new Map([...KAFKA_NAMES].map(([name, ownName]) => [ownName, name]))
 
 /** Always true here, and known to Kafka's tools only. */
 export const DELETE_TOPIC_ENABLE = 'delete.topic.enable'
@@ -31,4 +53,9 @@ export function isKafkaSettingName(name: string): boolean {
 /** The name that a setting has here. */
 export function ownSettingName(name: string): string {
   return KAFKA_NAMES.get(name) ?? name
+}
+
+/** The name that one of our settings has in Kafka, if that differs; otherwise the name itself. */
+export function kafkaSettingName(ownName: string): string {
+  return BY_OWN_NAME.get(ownName) ?? ownName
 }

@@ -4,18 +4,20 @@
  *
  * Unknown names and invalid values are errors, all reported at once with their sources.
  */
+
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import * as v from '@badrap/valita'
 import { decodeText, messageOf, nearestName } from '@stratalog/proto'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { StartupError } from '../runtime/startup-error.ts'
+import { kafkaSettingName } from './kafka-setting-names.ts'
 import { forgottenPortProblems } from './open-ports.ts'
 import { peerTlsProblems } from './peer-tls-settings.ts'
 import type { Setting } from './setting.ts'
 import { SETTINGS, type Settings } from './settings.ts'
 import { tlsProblems } from './tls-settings.ts'
-import { checkTopicConfig, TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey } from './topic-config.ts'
+import { TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey } from './topic-config.ts'
 
 export interface ConfigInputs {
   /** Path of a TOML file. */
@@ -90,27 +92,35 @@ const OTHER_VARIABLES: readonly string[] = [
 /** What Kubernetes tells pods of a service that is called stratalog, or stratalog-something. */
 const SERVICE_VARIABLE = /^STRATALOG(_[A-Z0-9]+)*_(SERVICE_HOST|SERVICE_PORT(_\w+)?|PORT(_\d+_(TCP|UDP|SCTP)(_\w+)?)?)$/
 
+let settingsTable: ReadonlyMap<string, Setting<unknown>> | null = null
+
 /** By name: the broker's own settings and the defaults of topics. */
 export function allSettings(): ReadonlyMap<string, Setting<unknown>> {
-  return new Map<string, Setting<unknown>>(Object.entries({ ...SETTINGS, ...topicConfigSettings() }))
+  settingsTable ??= new Map<string, Setting<unknown>>(Object.entries({ ...SETTINGS, ...topicConfigSettings() }))
+  return settingsTable
 }
 
-/** Settings for the topic configs; values stay text, as topics store them. */
+/** Values stay text, as topics store them. A config without an effect has a default only if it has one in Kafka. */
 function topicConfigSettings(): Record<string, Setting<string>> {
   return Object.fromEntries(
-    TOPIC_CONFIG_KEYS.map((entry) => [TOPIC_DEFAULTS_PREFIX + entry.key, topicConfigSetting(entry)]),
+    TOPIC_CONFIG_KEYS.flatMap((entry) => {
+      const name = TOPIC_DEFAULTS_PREFIX + entry.key
+      return entry.field === null && kafkaSettingName(name) === name ? [] : [[name, topicConfigSetting(entry)]]
+    }),
   )
 }
 
-function topicConfigSetting(entry: TopicConfigKey): Setting<string> {
-  const { type } = entry
+function topicConfigSetting({ key, type, default: fallback, documentation }: TopicConfigKey): Setting<string> {
   return {
     kind: 'text',
-    allowed: type.type === 'choice' ? `one of ${type.choices.join(', ')}` : `${type.min} to ${type.max}`,
-    default: entry.default,
+    allowed: type.allowed,
+    default: fallback,
     isChangeable: true,
-    doc: `Default of the topic config \`${entry.key}\`. ${entry.documentation}`,
-    schema: v.union(v.string(), v.number().map(String)).assert((value) => checkTopicConfig(entry.key, value) === null),
+    doc: `Default of the topic config \`${key}\`. ${documentation}`,
+    schema: v.union(v.string(), v.number(), v.boolean()).chain((given) => {
+      const value = type.normalize(String(given))
+      return value === null ? v.err() : v.ok(value)
+    }),
   }
 }
 

@@ -33,8 +33,6 @@ export interface PartitionConfig {
   readonly compressionType: CompressionType
   /** 1 to 9; -1 = the codec's default. */
   readonly gzipLevel: number
-  /** 1 to 17. */
-  readonly lz4Level: number
   /** -131072 to 22. */
   readonly zstdLevel: number
   /** Bytes; the value of `max.decompressed.message.bytes`, whose default 2147483639 is no limit in practice. */

@@ -10,6 +10,8 @@ export interface Setting<Value> {
   readonly kind: 'integer' | 'text' | 'choice' | 'boolean'
   /** For people: `1 to 65535`, `one of debug, info`. */
   readonly allowed: string
+  /** Of an integer, inclusive. */
+  readonly range?: { readonly min: number; readonly max: number }
   readonly default: Value
   /** Whether it can be changed while brokers run; who reads it then does so each time. */
   readonly isChangeable: boolean
@@ -49,6 +51,7 @@ export function integer({ default: fallback, min, max, orZero = false }: Integer
   return draft({
     kind: 'integer',
     allowed: orZero ? `0, or ${range}` : range,
+    range: { min, max: max ?? Number.MAX_SAFE_INTEGER },
     default: fallback,
     schema: v.unknown().map(numberFromText).assert(isAllowed),
   })

@@ -83,6 +83,8 @@ export interface Settings extends SecuritySettings, HttpSettings {
   readonly 'group.rebalance.timeout.ms': number
   readonly 'group.max.size': number
   readonly 'group.initial.rebalance.delay.ms': number
+  readonly 'transaction.max.timeout.ms': number
+  readonly 'transactional.id.expiration.ms': number
   readonly 'queue.deliveries.durable': boolean
   readonly 'auto.create.topics.enable': boolean
   /** Used if the creator of a topic does not say. */
@@ -184,7 +186,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   'log.scrub.interval.ms': integer({ default: 24 * HOUR_MS, min: 100 }).changeable(
     'How long after the end of a check of a partition the next one is due. Those checked longest ago come first; after a start all are due that have records, and a new partition is due this long after it was made. Where log.scrub.bytes.per.second does not suffice for that, it takes longer.',
   ),
-  'log.cleaner.backoff.ms': integer({ default: 15_000, min: 100, max: HOUR_MS }).describe(
+  'log.cleaner.backoff.ms': integer({ default: 15_000, min: 100, max: HOUR_MS }).changeable(
     'How often it is looked for partitions of compacted topics that are due to be compacted (cleanup.policy). A partition whose compaction failed waits that long, and longer each time.',
   ),
   'log.cleaner.io.max.bytes.per.second': integer({ default: 50 * MIB, min: 0 }).changeable(
@@ -322,6 +324,12 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   ),
   'group.initial.rebalance.delay.ms': integer({ default: 3000, min: 0, max: HOUR_MS }).changeable(
     'How long an empty group of Kafka clients that assign partitions themselves waits for more members before its first assignment. Longer means fewer rebalances when many start at once.',
+  ),
+  'transaction.max.timeout.ms': integer({ default: HOUR_MS, min: 10_000, max: 2 ** 31 - 1 }).changeable(
+    "Longest timeout that a producer may request for its transactions. An abandoned transaction blocks read_committed consumers until its timeout. The default admits Flink's default of one hour; Kafka's is 15 minutes.",
+  ),
+  'transactional.id.expiration.ms': integer({ default: 7 * 24 * HOUR_MS, min: 1000, max: 2 ** 31 - 1 }).changeable(
+    'How long an unused transactional id is remembered. A change applies to each id from its next use.',
   ),
   'queue.deliveries.durable': boolean(false).describe(
     'Whether each delivery of a job is saved before its worker receives it, so that the attempt counts even if the broker crashes. Use it where a job can crash the broker, as in an embedded one. It adds one commit to the latency of each delivery.',

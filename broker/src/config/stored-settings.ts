@@ -1,7 +1,13 @@
 /** Settings that were set while brokers run, as the cluster's metadata keeps them, and what may be set. */
 import { nearestName, StratalogError } from '@stratalog/proto'
+import type { Feature } from './feature-levels.ts'
+import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_RANGES } from './kafka-dynamic-settings.ts'
 import { ownSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
+import type { Setting } from './setting.ts'
+import { TOPIC_DEFAULTS_PREFIX, topicConfigKey } from './topic-config.ts'
+import { topicConfigFeatures } from './topic-config-levels.ts'
+import { BOOLEAN, int64, type ValueType } from './value-type.ts'
 
 /** For each broker by its id, and for all of them. Values are text, checked when they were set. */
 export type StoredSettings = ReadonlyMap<number | 'all', ReadonlyMap<string, string>>
@@ -12,9 +18,18 @@ export interface SettingsChange {
   readonly unset: readonly string[]
 }
 
+/** Settings that release 0.2.0 does not have, or cannot change while it runs. */
+const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
+  'log.cleaner.backoff.ms',
+  'transaction.max.timeout.ms',
+  'transactional.id.expiration.ms',
+])
+
+const SYNTAX: Partial<Record<Setting<unknown>['kind'], ValueType>> = { integer: int64(), boolean: BOOLEAN }
+
 /**
- * The change with our names for Kafka's; or INVALID_CONFIG, which names the setting, the value and what is allowed, or why it cannot be
- * changed while brokers run.
+ * The change with our names for Kafka's and with values in normal form; or INVALID_CONFIG, which names the setting, the value and what
+ * is allowed, or why it cannot be changed while brokers run.
  */
 export function checkedChange({ set, unset }: SettingsChange): SettingsChange | StratalogError {
   const table = allSettings()
@@ -22,25 +37,61 @@ export function checkedChange({ set, unset }: SettingsChange): SettingsChange | 
   for (const [given, value] of [...Object.entries(set), ...unset.map((name) => [name, null] as const)]) {
     const name = ownSettingName(given)
     const setting = table.get(name)
-    if (setting === undefined) return invalid(given, `there is no setting ${given}${suggestion(given, table)}`)
+    const type = setting === undefined ? inertBrokerSetting(name)?.type : dynamicType(name, setting)
+    if (type === undefined) return invalid(given, `there is no setting ${given}${advice(given, table)}`)
     if (Object.hasOwn(own.set, name) || own.unset.includes(name)) return invalid(given, `${name} is changed twice`)
-    if (!setting.isChangeable) {
+    if (setting?.isChangeable === false) {
       const how = 'change its flag, variable or file, and restart the broker'
       return invalid(given, `${given} cannot be changed while a broker runs: ${how}`)
     }
+    const normal = value === null ? null : type.normalize(value)
     if (value === null) own.unset.push(name)
-    else if (setting.schema.try(value).ok) own.set[name] = value
+    else if (normal !== null) own.set[name] = normal
     else {
-      const text = `${given} = ${JSON.stringify(value)} is not allowed: it must be ${setting.allowed}`
-      return invalid(given, text, { value, allowed: setting.allowed })
+      const text = `${given} = ${JSON.stringify(value)} is not allowed: it must be ${type.allowed}`
+      return invalid(given, text, { value, allowed: type.allowed })
     }
   }
   return own
 }
 
-function suggestion(name: string, table: ReadonlyMap<string, unknown>): string {
+function dynamicType(name: string, setting: Setting<unknown>): Pick<ValueType, 'allowed' | 'normalize'> {
+  const syntax = topicDefaultType(name) ?? SYNTAX[setting.kind]
+  const normalize = (text: string): string | null => {
+    const value = syntax?.normalize(text) ?? text
+    return setting.schema.try(value).ok ? value : (WIDER_RANGES.get(name)?.normalize(text) ?? null)
+  }
+  return { allowed: setting.allowed, normalize }
+}
+
+/** The type of the topic config whose default this setting is, if it is one. */
+export function topicDefaultType(name: string): ValueType | undefined {
+  if (!name.startsWith(TOPIC_DEFAULTS_PREFIX)) return undefined
+  return topicConfigKey(name.slice(TOPIC_DEFAULTS_PREFIX.length))?.type
+}
+
+/** The value in effect for stored text. Undefined if this release does not accept it: another one has stored it. */
+export function storedValue(name: string, setting: Setting<unknown>, text: string): unknown {
+  if (!setting.isChangeable) return undefined
+  const parsed = setting.schema.try(text)
+  if (parsed.ok) return parsed.value
+  const wider = WIDER_RANGES.get(name)?.normalize(text) ?? null
+  if (wider === null || setting.range === undefined) return undefined
+  return Math.min(Math.max(Math.ceil(Number(wider)), setting.range.min), setting.range.max)
+}
+
+/** The features that storing this valid value needs, besides dynamic settings as such. */
+export function brokerSettingFeatures(name: string, value: string): readonly Feature[] {
+  if (name.startsWith(TOPIC_DEFAULTS_PREFIX))
+    return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)
+  const isEarlier = !DYNAMIC_FROM_LEVEL_3.has(name) && allSettings().get(name)?.schema.try(value).ok === true
+  return isEarlier ? [] : ['kafka-settings']
+}
+
+function advice(name: string, table: ReadonlyMap<string, unknown>): string {
   const nearest = nearestName(name, [...table.keys()])
-  return nearest === null ? '' : `; did you mean ${nearest}?`
+  if (nearest !== null) return `; did you mean ${nearest}?`
+  return isKafkaSecuritySetting(name) ? ': listeners, TLS and authentication are configured when a broker starts' : ''
 }
 
 function invalid(key: string, message: string, metadata: Record<string, string> = {}): StratalogError {

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { featureGate } from './feature-levels.ts'
 import { checkTopicConfig, describeTopicConfig, resolveTopicConfig, TOPIC_CONFIG_KEYS } from './topic-config.ts'
+import { storableChange } from './topic-config-levels.ts'
 
 test('every default passes its own check', () => {
-  for (const { key, default: value } of TOPIC_CONFIG_KEYS) assert.equal(checkTopicConfig(key, value), null, key)
+  for (const { key, default: value } of TOPIC_CONFIG_KEYS) {
+    if (key !== 'internal.segment.bytes') assert.equal(checkTopicConfig(key, value), null, key)
+  }
   const config = resolveTopicConfig(new Map(), new Map())
   assert.equal(config.maxMessageBytes, 8 * 1024 * 1024)
   assert.equal(config.flushPolicy, 'fsync')
-  assert.equal(Object.keys(config).length, TOPIC_CONFIG_KEYS.length)
+  assert.equal(Object.keys(config).length, TOPIC_CONFIG_KEYS.filter(({ field }) => field !== null).length)
 })
 
 test('the topic is asked first, then the broker, then the default', () => {
@@ -27,9 +31,57 @@ test('the topic is asked first, then the broker, then the default', () => {
 })
 
 test('bad values name key, value and what is allowed', () => {
-  for (const value of ['', '1.5', '1e3', '0x10', ' 5', '-2', '9'.repeat(17), 'abc']) {
+  for (const value of ['', '1.5', '1e3', '0x10', '5 5', '-2', '9'.repeat(19), 'abc']) {
     const error = checkTopicConfig('retention.ms', value)
     assert.equal(error?.code, 'INVALID_CONFIG', value)
     assert.match(error.message, /retention\.ms .* integer from -1/)
   }
+})
+
+const resolved = (configs: Record<string, string>) => resolveTopicConfig(new Map(Object.entries(configs)), new Map())
+
+test('the largest long is no limit, and an empty cleanup policy deletes nothing', () => {
+  assert.equal(resolved({ 'retention.ms': '9223372036854775807' }).retentionMs, Number.MAX_SAFE_INTEGER)
+  const { cleanupPolicy, retentionMs, retentionBytes } = resolved({ 'cleanup.policy': '', 'retention.bytes': '1' })
+  assert.deepEqual([cleanupPolicy, retentionMs, retentionBytes], ['delete', -1, -1])
+})
+
+test('a limit on unsynced records overrides flush.policy=replicated', () => {
+  const policyWith = (key: string, value: string) =>
+    resolved({ 'flush.policy': 'replicated', [key]: value }).flushPolicy
+  assert.deepEqual(
+    [policyWith('flush.messages', '1'), policyWith('flush.ms', '0'), policyWith('flush.ms', '1000')],
+    ['fsync', 'fsync', 'replicated'],
+  )
+})
+
+test('local retention of a tiered topic deletes nothing', () => {
+  const tiered = { 'remote.storage.enable': 'true', 'local.retention.ms': '1', 'local.retention.bytes': '1' }
+  assert.deepEqual(resolved(tiered), resolved({}))
+})
+
+test('notes name values that are replaced and configs without an effect', () => {
+  const configs = { 'max.message.bytes': '2147483647', 'index.interval.bytes': '0', preallocate: 'true' }
+  const entries = describeTopicConfig(new Map(Object.entries(configs)), new Map())
+  assert.deepEqual(
+    entries.filter(({ note }) => note !== '').map(({ key, value, note }) => `${key}=${value} ${note}`),
+    [
+      'index.interval.bytes=0 in effect: 512',
+      'max.message.bytes=2147483647 in effect: 62914560',
+      'preallocate=true no effect',
+    ],
+  )
+})
+
+test('below level 3, what release 0.2.0 accepts without storing is still accepted and not stored', () => {
+  const set = { 'compression.type': 'producer', 'min.insync.replicas': '2', 'retention.ms': ' +5', preallocate: 'TRUE' }
+  const at = (level: number) =>
+    storableChange(
+      { set, unset: ['flush.ms', 'segment.ms'] },
+      featureGate(() => level),
+      2,
+    )
+  assert.deepEqual(Object.fromEntries(at(2).set), { 'retention.ms': '5', preallocate: 'true' })
+  assert.deepEqual(at(2).unset, ['segment.ms'])
+  assert.deepEqual([at(3).set.size, at(3).unset.length], [4, 2])
 })

@@ -32,7 +32,7 @@ test('commands are refused with the error that names what is wrong, on the leade
       [controller.createTopic(command('a b')), 'INVALID_TOPIC', /contains " "/],
       [controller.createTopic(command('..')), 'INVALID_TOPIC', /folder/],
       [controller.createTopic(command('x'.repeat(250))), 'INVALID_TOPIC', /250 characters/],
-      [controller.createTopic(command('__mine')), 'INVALID_TOPIC', /internal/],
+      [controller.createTopic(command('__stratalog_mine')), 'INVALID_TOPIC', /internal/],
       [controller.createTopic(command('t', 0)), 'INVALID_PARTITIONS', /1 to 10000/],
       [controller.createTopic(command('t', 10_001)), 'INVALID_PARTITIONS', /1 to 10000/],
       [controller.createTopic(command('t', 1, 3)), 'INVALID_REPLICATION_FACTOR', /1 to 2/],

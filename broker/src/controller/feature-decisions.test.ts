@@ -7,7 +7,7 @@ import { EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import { checkFirstReleaseReads } from '../testing/first-release-schema.ts'
 import type { Accepted, Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
-import { checkRecords, FOUNDING_WAIT_MS, foundingLevel, settingFeatures } from './feature-decisions.ts'
+import { checkRecords, FOUNDING_WAIT_MS, foundingLevel } from './feature-decisions.ts'
 
 /** Brokers of several releases: what each that is up knows, by id. */
 class Brokers {
@@ -163,7 +163,39 @@ test('records wait for the level that allows them', () => {
   const heartbeats = { ...created, name: '__debezium-heartbeat.a' }
   assert.match(checkRecords(image, [heartbeats])!.message, /names begin with __ needs feature level 2/)
   assert.equal(checkRecords(image, [raised, heartbeats]), null)
-  const table = [{ key: 'old' }, { key: 'new', feature: 'level-records' }] as const
-  assert.deepEqual(settingFeatures(['old'], table), [])
-  assert.deepEqual(settingFeatures(['old', 'new'], table), ['level-records'])
+})
+
+test('names, settings and values that release 0.2.0 cannot read wait for level 3', () => {
+  const created = { type: 'topic-created', name: 'a', topicId: '0'.repeat(32), partitions: [], configs: {} } as const
+  const ofTopic = (key: string, value: string) => ({ ...created, configs: { [key]: value } })
+  const ofBroker = (name: string, value: string) =>
+    ({ type: 'broker-settings-changed', broker: 'all', set: { [name]: value }, unset: [] }) as const
+  const [before, after] = [new Brokers(2).image, new Brokers(3).image]
+  for (const record of [
+    { ...created, name: '__strimzi_canary' },
+    ofTopic('retention.ms', '9223372036854775807'),
+    ofTopic('retention.bytes', '-2'),
+    ofTopic('cleanup.policy', ''),
+    ofTopic('min.cleanable.dirty.ratio', '1.0E-4'),
+    ofTopic('max.message.bytes', '100'),
+    ofTopic('index.interval.bytes', '0'),
+    ofTopic('compression.type', 'lz4'),
+    ofTopic('preallocate', 'true'),
+    ofBroker('topic.defaults.retention.ms', '9223372036854775807'),
+    ofBroker('limits.connections.max', '2147483647'),
+    ofBroker('transaction.max.timeout.ms', '60000'),
+    ofBroker('num.io.threads', '8'),
+  ]) {
+    assert.match(checkRecords(before, [record])?.message ?? '', /needs feature level 3/, JSON.stringify(record))
+    assert.equal(checkRecords(after, [record]), null)
+  }
+  for (const record of [
+    ofTopic('retention.ms', String(Number.MAX_SAFE_INTEGER)),
+    ofTopic('cleanup.policy', 'delete,compact'),
+    ofTopic('min.cleanable.dirty.ratio', '0.0001'),
+    ofBroker('topic.defaults.partition.count', '3'),
+    ofBroker('limits.connections.max', '10'),
+  ]) {
+    assert.equal(checkRecords(before, [record]), null, JSON.stringify(record))
+  }
 })

@@ -8,16 +8,15 @@
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURES, type Feature, featureGate, releaseFor } from '../config/feature-levels.ts'
 import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
-import { TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey } from '../config/topic-config.ts'
+import { brokerSettingFeatures } from '../config/stored-settings.ts'
+import { topicConfigFeatures } from '../config/topic-config-levels.ts'
 import { isBalanceRecord } from '../metadata/balance-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { isSecurityRecord } from '../metadata/security-image.ts'
-import { seemsInternal } from '../metadata/topic-name.ts'
+import { topicNameFeatures } from '../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
-
-const UNDERSCORED: Feature = 'underscored-topics'
 
 /** Brokers named in an error, at most. */
 const NAMED_COUNT_MAX = 10
@@ -124,24 +123,20 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
     case 'broker-settings-changed':
       return [
         Object.hasOwn(record.set, REVOKED_CERTIFICATES) ? 'revoked-certificates' : 'broker-settings',
-        ...settingFeatures(Object.keys(record.set).map((name) => name.replace(TOPIC_DEFAULTS_PREFIX, ''))),
+        ...Object.entries(record.set).flatMap(([name, value]) => brokerSettingFeatures(name, value)),
       ]
     case 'topic-created':
       if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
-      return [...settingFeatures(Object.keys(record.configs)), ...(seemsInternal(record.name) ? [UNDERSCORED] : [])]
+      return [...settingFeatures(record.configs), ...topicNameFeatures(record.name)]
     case 'topic-config-changed':
-      return settingFeatures(Object.keys(record.set))
+      return settingFeatures(record.set)
     default:
       return []
   }
 }
 
-/** Features that topic settings wait for. */
-export function settingFeatures(
-  keys: readonly string[],
-  table: readonly Pick<TopicConfigKey, 'key' | 'feature'>[] = TOPIC_CONFIG_KEYS,
-): readonly Feature[] {
-  return table.flatMap(({ key, feature }) => (feature !== undefined && keys.includes(key) ? [feature] : []))
+function settingFeatures(configs: Readonly<Record<string, string>>): readonly Feature[] {
+  return Object.entries(configs).flatMap(([key, value]) => topicConfigFeatures(key, value))
 }
 
 function refused(message: string): StratalogError {

@@ -1,9 +1,14 @@
 /** Decides on changes of settings while brokers run. Pure. */
+
 import { StratalogError } from '@stratalog/proto'
 import { applyRevocationText, REVOKED_CERTIFICATES, REVOKED_CHARS_MAX } from '../config/revoked-certificates.ts'
 import { checkedChange, type SettingsChange } from '../config/stored-settings.ts'
+import { checkCompactionLags, TOPIC_DEFAULTS_PREFIX } from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { accepted, type CommandOf, type Decision, findBroker } from './commands.ts'
+
+/** For one broker, or for all. Names of listener settings are otherwise unbounded. */
+const SETTING_COUNT_MAX = 1000
 
 /** What is so already is left out. */
 export function decideChangeBrokerSettings(
@@ -20,7 +25,12 @@ export function decideChangeBrokerSettings(
   const set = Object.fromEntries(Object.entries(change.set).filter(([name, value]) => present?.get(name) !== value))
   const unset = change.unset.filter((name) => present?.has(name))
   if (Object.keys(set).length === 0 && unset.length === 0) return accepted([])
-  return accepted([{ type: 'broker-settings-changed', broker, set, unset }])
+  const next = new Map([...(present ?? []), ...Object.entries(set)].filter(([name]) => !unset.includes(name)))
+  if (next.size > SETTING_COUNT_MAX) {
+    return new StratalogError('INVALID_CONFIG', `${next.size} settings would be set; the limit is ${SETTING_COUNT_MAX}`)
+  }
+  const conflict = checkCompactionLags((key) => next.get(TOPIC_DEFAULTS_PREFIX + key))
+  return conflict ?? accepted([{ type: 'broker-settings-changed', broker, set, unset }])
 }
 
 /** Replaces additions to and removals from the revoked certificates by the resulting list. */

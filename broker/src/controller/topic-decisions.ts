@@ -1,6 +1,11 @@
 /** Decisions on topics and producer ids. Pure. */
 import { StratalogError } from '@stratalog/proto'
-import { checkTopicConfig, checkTopicConfigKey } from '../config/topic-config.ts'
+import {
+  checkCompactionLags,
+  checkTopicConfig,
+  checkTopicConfigKey,
+  TOPIC_DEFAULTS_PREFIX,
+} from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { newPartition, type PartitionRecord } from '../metadata/metadata-records.ts'
 import { checkTopicName, internalTopic, isInternalTopic } from '../metadata/topic-name.ts'
@@ -26,8 +31,9 @@ export function decideCreateTopic(
   const error =
     checkClientTopic(name) ??
     checkFree(image, name) ??
-    checkPartitionCount(name, partitionCount) ??
-    checkConfigs(configs)
+    checkConfigs(configs) ??
+    checkConflicts(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
+    checkPartitionCount(name, partitionCount)
   if (error !== null) return error
   const wanted = { name, from: 0, to: partitionCount, replicationFactor, assignments }
   const partitions = newPartitions(image, wanted, ReplicaPlacer.onLiveBrokers(image, context), context)
@@ -59,6 +65,9 @@ export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<
   const error = checkConfigs(set) ?? checkUnset(set, unset)
   if (error !== null) return error
   const { topicId, configs } = topic
+  const next = new Map([...configs, ...Object.entries(set)].filter(([key]) => !unset.includes(key)))
+  const conflict = checkConflicts(image, next, [...Object.keys(set), ...unset])
+  if (conflict !== null) return conflict
   const changed = Object.entries(set).filter(([key, value]) => configs.get(key) !== value)
   const removed = unset.filter((key) => configs.has(key))
   if (changed.length + removed.length === 0) return accepted([], { topicId })
@@ -195,6 +204,17 @@ function checkConfigs(configs: Readonly<Record<string, string>>): StratalogError
     if (error !== null) return error
   }
   return null
+}
+
+/** A conflict with the cluster's defaults does not block changes to other configs. */
+function checkConflicts(
+  image: MetadataImage,
+  configs: ReadonlyMap<string, string>,
+  changedKeys: readonly string[],
+): StratalogError | null {
+  if (!changedKeys.some((key) => key.endsWith('.compaction.lag.ms'))) return null
+  const defaults = image.brokerSettings.get('all')
+  return checkCompactionLags((key) => configs.get(key) ?? defaults?.get(TOPIC_DEFAULTS_PREFIX + key))
 }
 
 function checkUnset(set: Readonly<Record<string, string>>, unset: readonly string[]): StratalogError | null {

@@ -1,6 +1,8 @@
 /** What this broker coordinates: consumer groups and transactions, each in the partitions of a topic of their own. */
+
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import type { ControllerClient } from '../controller/controller-client.ts'
+import { current, type Live } from '../runtime/live.ts'
 import { CoordinatorTopicsWatcher, type CoordinatorTopicsWatcherOptions } from './coordinator-topics-watcher.ts'
 import { GroupCoordinator, type GroupCoordinatorOptions } from './group-coordinator.ts'
 import { TransactionCoordinator } from './transaction-coordinator.ts'
@@ -9,15 +11,23 @@ import type { TransactionConfig } from './transactions/transaction-requests.ts'
 export interface CoordinatorsOptions extends Omit<GroupCoordinatorOptions, 'catchUpMetadata'> {
   /** Known once the broker has its replica of the metadata. */
   readonly controller: () => ControllerClient
+  readonly transactionTimeoutMaxMs: Live<number>
+  readonly transactionalIdExpirationMs: Live<number>
 }
 
-const TRANSACTIONS: TransactionConfig = {
-  timeoutDefaultMs: 10_000,
-  timeoutMaxMs: 900_000,
-  producerExpiryMs: 3_600_000,
-  registrationExpiryMs: 7 * 24 * 3_600_000,
-  producerCountMax: 100_000,
-  producerEpochMax: TRANSACTION_EPOCH_MAX,
+function transactionConfig(options: CoordinatorsOptions): TransactionConfig {
+  return {
+    timeoutDefaultMs: 10_000,
+    get timeoutMaxMs() {
+      return current(options.transactionTimeoutMaxMs)
+    },
+    producerExpiryMs: 3_600_000,
+    get registrationExpiryMs() {
+      return current(options.transactionalIdExpirationMs)
+    },
+    producerCountMax: 100_000,
+    producerEpochMax: TRANSACTION_EPOCH_MAX,
+  }
 }
 
 export class Coordinators {
@@ -29,7 +39,7 @@ export class Coordinators {
     this.groups = new GroupCoordinator({ ...options, catchUpMetadata: async () => await controller().catchUp() })
     this.transactions = new TransactionCoordinator({
       ...options,
-      config: TRANSACTIONS,
+      config: transactionConfig(options),
       logBytesMin: checkpointBytesMin,
       newProducerId: () => controller().allocateProducerId(),
     })

@@ -44,7 +44,7 @@ const FOUNDING: readonly MetadataRecord[] = [
 const FOUNDED = replay(EMPTY_IMAGE, FOUNDING)
 
 const hexId = (serial: number): string => serial.toString(16).padStart(32, '0')
-const names = fc.constantFrom('a', 'b', 'c', '__internal', 'bad name', '')
+const names = fc.constantFrom('a', 'b', 'c', '__stratalog_internal', 'bad name', '')
 const configs = fc.constantFrom<Record<string, string>>(
   {},
   { 'retention.ms': '5' },

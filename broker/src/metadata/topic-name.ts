@@ -1,12 +1,22 @@
 /** Which names a topic may have; they become folder names, so the set is small. Source: Kafka Topic.validate. */
 import { StratalogError } from '@stratalog/proto'
+import type { Feature } from '../config/feature-levels.ts'
 
 /** Longest topic name: with a partition number it stays below the 255 bytes of a file name. */
 export const TOPIC_NAME_CHARS_MAX = 249
 
 const UNDERSCORES = '__'
-/** Topics of the system itself. Others may begin with underscores, too, such as Debezium's `__debezium-heartbeat.NAME`. */
-const INTERNAL_TOPIC = /^__[a-z_]+$/
+/** Kafka's internal topics. Other names may begin with underscores, such as `__strimzi_canary`. */
+const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
+  '__cluster_metadata',
+  '__consumer_offsets',
+  '__share_group_state',
+  '__transaction_state',
+])
+/** Reserved for future internal topics. No earlier release lets clients create such a name. */
+const RESERVED_TOPIC = /^__stratalog_[a-z_]*$/
+/** The names that release 0.2.0 treats as internal; release 0.1.0 does so with all that begin with two underscores. */
+const FORMERLY_RESERVED = /^__[a-z_]+$/
 
 /** Why `name` cannot name a topic, or null when it can. */
 export function checkTopicName(name: string): StratalogError | null {
@@ -18,23 +28,20 @@ export function checkTopicName(name: string): StratalogError | null {
 
 /** Whether the topic belongs to the system: clients can neither create nor write nor delete it. */
 export function isInternalTopic(name: string): boolean {
-  return name.startsWith(UNDERSCORES) && INTERNAL_TOPIC.test(name)
+  return name.startsWith(UNDERSCORES) && (INTERNAL_TOPICS.has(name) || RESERVED_TOPIC.test(name))
 }
 
-/** Whether release 0.1.0 takes a topic of clients for one of the system's. */
-export function seemsInternal(name: string): boolean {
-  return name.startsWith(UNDERSCORES) && !isInternalTopic(name)
+/** The features that a topic of this name needs, because an earlier release would treat it as internal. */
+export function topicNameFeatures(name: string): readonly Feature[] {
+  if (!name.startsWith(UNDERSCORES) || isInternalTopic(name)) return []
+  return [FORMERLY_RESERVED.test(name) ? 'lowercase-underscored-topics' : 'underscored-topics']
 }
 
 /** Refuses a client what only the system may do with its own topics. */
 export function internalTopic(name: string): StratalogError {
-  return new StratalogError(
-    'INVALID_TOPIC',
-    `${name} is internal: names of __ and lower-case letters belong to the system`,
-    {
-      topic: name,
-    },
-  )
+  return new StratalogError('INVALID_TOPIC', `${name} is internal: the name is reserved for the brokers`, {
+    topic: name,
+  })
 }
 
 function nameFault(name: string): string | null {

@@ -2,6 +2,7 @@
  * Chooses the replica to compact next: the most overdue one, else the one with the largest dirty part, else one with expired tombstones.
  * After a failure a replica waits, longer each time; one whose tombstones could not all be removed is not chosen again immediately. Pure.
  */
+import { current, type Live } from '../runtime/live.ts'
 
 export interface CompactionCandidate<Replica extends object> {
   readonly replica: Replica
@@ -27,11 +28,11 @@ const TOMBSTONE_PAUSE_MS_MAX = 3_600_000
 
 /** Replicas are held weakly. */
 export class CompactionSchedule<Replica extends object> {
-  readonly #backoffMs: number
+  readonly #backoffMs: Live<number>
   readonly #states = new WeakMap<Replica, ReplicaState>()
 
   /** @param backoffMs after the first failure, ms > 0. */
-  constructor(backoffMs: number) {
+  constructor(backoffMs: Live<number>) {
     this.#backoffMs = backoffMs
   }
 
@@ -49,13 +50,13 @@ export class CompactionSchedule<Replica extends object> {
   }
 
   ended({ replica, deleteRetentionMs }: CompactionCandidate<Replica>, nowMs: number): void {
-    const pauseMs = Math.max(this.#backoffMs, Math.min(deleteRetentionMs, TOMBSTONE_PAUSE_MS_MAX))
+    const pauseMs = Math.max(current(this.#backoffMs), Math.min(deleteRetentionMs, TOMBSTONE_PAUSE_MS_MAX))
     this.#states.set(replica, { failureCount: 0, notBeforeMs: 0, tombstonesNotBeforeMs: nowMs + pauseMs })
   }
 
   failed({ replica }: CompactionCandidate<Replica>, nowMs: number): void {
     const failureCount = (this.#states.get(replica)?.failureCount ?? 0) + 1
-    const penaltyMs = Math.min(PENALTY_MS_MAX, this.#backoffMs * 2 ** (failureCount - 1))
+    const penaltyMs = Math.min(PENALTY_MS_MAX, current(this.#backoffMs) * 2 ** (failureCount - 1))
     const notBeforeMs = nowMs + penaltyMs
     this.#states.set(replica, { failureCount, notBeforeMs, tombstonesNotBeforeMs: notBeforeMs })
   }

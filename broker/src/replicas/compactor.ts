@@ -28,7 +28,7 @@ export interface CompactorOptions {
   /** Limits bytes read and written. */
   readonly rate: TokenBucket
   /** Time between two searches for work, ms. */
-  readonly backoffMs: number
+  readonly backoffMs: Live<number>
   /** Limit of the map of keys. */
   readonly mapBytesMax: Live<number>
   /** Whether the disk has room for another file. */
@@ -66,7 +66,7 @@ export class Compactor {
     let preparedAtMs = Number.NEGATIVE_INFINITY
     while (!this.#stopped) {
       // Busy partitions can keep this loop running indefinitely.
-      if (clock.monotonicMs() - preparedAtMs >= backoffMs) {
+      if (clock.monotonicMs() - preparedAtMs >= current(backoffMs)) {
         await this.#prepare()
         preparedAtMs = clock.monotonicMs()
       }
@@ -104,7 +104,7 @@ export class Compactor {
 
   #scheduleRun(): void {
     if (this.#stopped) return
-    this.#cancel = this.#options.clock.schedule(this.#options.backoffMs, () => {
+    this.#cancel = this.#options.clock.schedule(current(this.#options.backoffMs), () => {
       this.#running = this.run().then(() => this.#scheduleRun())
     })
   }

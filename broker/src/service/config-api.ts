@@ -1,17 +1,23 @@
 /** Settings of topics and brokers, as clients see and change them. */
-import { StratalogError } from '@stratalog/proto'
-import { fixedSetting } from '../config/broker-settings.ts'
+
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { fixedSetting, withKafkaNames } from '../config/broker-settings.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
+import { formatHostPort } from '../config/host-port.ts'
+import { kafkaBrokerView, unsetInertSettings } from '../config/kafka-broker-view.ts'
 import { isKafkaSettingName, ownSettingName } from '../config/kafka-setting-names.ts'
+import { parseList } from '../config/kafka-values.ts'
 import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
 import type { SettingsChange } from '../config/stored-settings.ts'
 import { describeTopicSettings } from '../config/topic-settings.ts'
 import { findBroker, quorumOf } from '../controller/commands.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
+import { checkTopicName } from '../metadata/topic-name.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import { current, type Live } from '../runtime/live.ts'
 import type { AccessControl } from '../security/access-control.ts'
+import type { BrokerAddresses } from './broker-addresses.ts'
 import { BROKER_SETTINGS } from './peer-requests.ts'
 import type { RequestContext } from './request-context.ts'
 import type { RevocationGuard } from './security/revocation-guard.ts'
@@ -31,6 +37,7 @@ export interface ConfigApiOptions {
   readonly access: AccessControl
   readonly brokerId: number
   readonly image: () => MetadataImage
+  readonly addresses: Pick<BrokerAddresses, 'endpoint'>
   readonly topics: TopicApi
   readonly lookup: TopicLookup
   /** Of this broker. */
@@ -54,13 +61,15 @@ export class ConfigApi {
     })
   }
 
-  /** By name. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  /** By name. Errors: INVALID_TOPIC, UNKNOWN_TOPIC_OR_PARTITION. */
   async topicSettings(context: RequestContext, name: string): Promise<readonly DescribedSetting[]> {
     this.#options.access.assert(context, 'describe-configs', 'topic', name)
     return await this.#topicSettings(name)
   }
 
   async #topicSettings(name: string): Promise<readonly DescribedSetting[]> {
+    const error = checkTopicName(name)
+    if (error !== null) throw error
     const { configs, partitions } = await this.#options.lookup.topic(name)
     return this.#describe(configs, partitions[0]!.replicas.length)
   }
@@ -74,11 +83,18 @@ export class ConfigApi {
     return this.#describe(new Map(Object.entries(configs)), replicationFactor)
   }
 
-  /**
-   * By name, with Kafka's names beside ours. Errors: BROKER_ID_NOT_REGISTERED; BROKER_NOT_AVAILABLE for one that is not up.
-   * @param brokerId null = what was set for all brokers.
-   */
+  /** As Kafka's admin tools expect them. Errors: as {@link ownBrokerSettings}. */
   async brokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
+    const settings = await this.#brokerSettings(context, brokerId)
+    if (brokerId === null) return withKafkaNames(settings)
+    const { addresses, topics } = this.#options
+    const endpoint = addresses.endpoint(context, brokerId)
+    const replicationFactor = topics.defaultReplicationFactor()
+    const address = endpoint === null ? '' : formatHostPort(endpoint)
+    return kafkaBrokerView(settings, { address, replicationFactor, majority: quorumOf(replicationFactor) })
+  }
+
+  async #brokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
     const { access, image, requests } = this.#options
     access.assertOnCluster(context, 'describe-configs')
     if (brokerId !== null) {
@@ -94,9 +110,12 @@ export class ConfigApi {
     })
   }
 
-  /** Without Kafka's names. Errors: as {@link brokerSettings}. */
+  /**
+   * By name, without Kafka's names. Errors: BROKER_ID_NOT_REGISTERED; BROKER_NOT_AVAILABLE for one that is not up.
+   * @param brokerId null = what was set for all brokers.
+   */
   async ownBrokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
-    return (await this.brokerSettings(context, brokerId)).filter(({ name }) => !isKafkaSettingName(name))
+    return (await this.#brokerSettings(context, brokerId)).filter(({ name }) => !isKafkaSettingName(name))
   }
 
   #ownSettings(): readonly DescribedSetting[] {
@@ -160,24 +179,32 @@ export class ConfigApi {
     await this.#options.controller().changeBrokerSettings(brokerId ?? 'all', change, validateOnly)
   }
 
-  /** The same by single operations, as Kafka's clients send them. */
+  /** The same by single operations, as Kafka's clients send them. As in Kafka, an invalid name or value is INVALID_REQUEST. */
   async changeBrokerByOperations(
     context: RequestContext,
     brokerId: number | null,
     changes: readonly ConfigChange[],
     validateOnly: boolean,
   ): Promise<void> {
-    const set: Record<string, string> = {}
-    const unset: string[] = []
-    const known = new Map(current(this.#options.brokerSettings).map((setting) => [setting.name, setting]))
-    for (const change of changes) {
-      const { key, operation } = change
-      if (Object.hasOwn(set, key) || unset.includes(key)) throw invalid(key, `${key} is changed twice`)
-      // Kafka's tools remove after their work what brokers here never had.
-      if (operation !== 'unset') set[key] = newValue(change, known.get(key))
-      else if (known.has(key)) unset.push(key)
+    const { access, lookup, image } = this.#options
+    access.assertOnCluster(context, 'alter-configs')
+    await lookup.catchUp()
+    const stored = image().brokerSettings.get(brokerId ?? 'all')
+    const known = new Map(
+      [...unsetInertSettings(), ...current(this.#options.brokerSettings)].map((setting) => [setting.name, setting]),
+    )
+    const change = settingsChange(changes, (key) => {
+      const setting = known.get(key)
+      return setting && { type: setting.type, value: stored?.get(ownSettingName(key)) ?? inheritedValue(setting) }
+    })
+    // Kafka's tools also delete settings that were never set.
+    const unset = change.unset.filter((key) => stored?.has(ownSettingName(key)))
+    try {
+      await this.changeBroker(context, brokerId, { set: change.set, unset }, validateOnly)
+    } catch (error) {
+      if (!isStratalogError(error, 'INVALID_CONFIG')) throw error
+      throw new StratalogError('INVALID_REQUEST', error.message, { metadata: error.metadata })
     }
-    await this.changeBroker(context, brokerId, { set, unset }, validateOnly)
   }
 
   /** Sets these values, and returns all others to what the brokers were started with. Revocations stay unless they are named. */
@@ -196,7 +223,10 @@ export class ConfigApi {
     ]
     const others = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
     const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
-    await this.changeBrokerByOperations(context, brokerId, [...values, ...changes], validateOnly)
+    // A client that sends back what it has read names some settings twice; Kafka's name counts.
+    const aliased = new Set(values.filter(({ key }) => isKafkaSettingName(key)).map(({ key }) => ownSettingName(key)))
+    const distinct = values.filter(({ key }) => isKafkaSettingName(key) || !aliased.has(key))
+    await this.changeBrokerByOperations(context, brokerId, [...distinct, ...changes], validateOnly)
   }
 
   /** Groups for which something was set. Errors: CLUSTER_AUTHORIZATION_FAILED; see {@link GroupSettings.list}. */
@@ -221,16 +251,12 @@ export class ConfigApi {
     validateOnly: boolean,
   ): Promise<void> {
     this.#options.access.assert(context, 'alter-configs', 'topic', name)
+    if (name === '')
+      throw new StratalogError('INVALID_REQUEST', 'the topic name is empty; defaults are settings of brokers')
     const present = new Map((await this.#topicSettings(name)).map((setting) => [setting.name, setting]))
-    const set: Record<string, string> = {}
-    const unset: string[] = []
-    for (const change of changes) {
-      const { key, operation } = change
-      if (Object.hasOwn(set, key) || unset.includes(key)) throw invalid(key, `${key} is changed twice`)
-      // Programs that copy settings from another cluster unset what this one may not have.
-      if (operation === 'unset') unset.push(...(present.has(key) ? [key] : []))
-      else set[key] = newValue(change, present.get(key))
-    }
+    const { set, unset: given } = settingsChange(changes, (key) => present.get(key))
+    // Programs that copy settings from another cluster unset what this one may not have.
+    const unset = given.filter((key) => present.has(key))
     await this.#options.topics.alterConfig(context, { name, set, unset, validateOnly, commandId: '' })
   }
 
@@ -243,8 +269,8 @@ export class ConfigApi {
   ): Promise<void> {
     const { access, lookup } = this.#options
     access.assert(context, 'alter-configs', 'topic', name)
-    const { configs } = await lookup.topic(name)
-    const others = [...configs.keys()].filter((present) => values.every(({ key }) => key !== present))
+    const keys = checkTopicName(name) === null ? (await lookup.topic(name)).configs.keys() : []
+    const others = [...keys].filter((present) => values.every(({ key }) => key !== present))
     const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
     await this.change(context, name, [...values, ...changes], validateOnly)
   }
@@ -255,21 +281,40 @@ export class ConfigApi {
   }
 }
 
-function newValue({ key, operation, value }: ConfigChange, present: DescribedSetting | undefined): string {
+type PresentValue = Pick<DescribedSetting, 'type' | 'value'>
+
+/** Errors: INVALID_REQUEST, INVALID_CONFIG. @param presentOf returns undefined for an unknown key. */
+function settingsChange(
+  changes: readonly ConfigChange[],
+  presentOf: (key: string) => PresentValue | undefined,
+): SettingsChange {
+  const values = new Map<string, string | null>()
+  for (const change of changes) {
+    const { key, operation } = change
+    if (values.has(key)) throw invalid(key, `${key} is changed twice`)
+    values.set(key, operation === 'unset' ? null : newValue(change, presentOf(key)))
+  }
+  const set = [...values].filter((entry): entry is [string, string] => entry[1] !== null)
+  return { set: Object.fromEntries(set), unset: [...values.keys()].filter((key) => values.get(key) === null) }
+}
+
+/** The value without what was set for this broker alone. */
+function inheritedValue({ origins }: DescribedSetting): string | null {
+  return origins.find(({ source }) => source !== 'dynamic-broker')?.value ?? null
+}
+
+function newValue({ key, operation, value }: ConfigChange, present: PresentValue | undefined): string {
   if (value === null) throw invalid(key, `${key} has no value; to return to the default it must be deleted`)
   if (operation === 'set' || present === undefined) return value
   if (present.type !== 'list') {
     const text = `${key} is no list: nothing can be added to it or taken from it`
     throw new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
   }
-  const items = itemsOf(present.value ?? '')
-  const given = itemsOf(value)
-  const kept = items.filter((item) => !given.includes(item))
-  return (operation === 'append' ? [...items, ...given.filter((item) => !items.includes(item))] : kept).join(',')
-}
-
-function itemsOf(list: string): string[] {
-  return list === '' ? [] : list.split(',').map((item) => item.trim())
+  const items = parseList(present.value ?? '')
+  const given = parseList(value)
+  return (
+    operation === 'append' ? [...new Set([...items, ...given])] : items.filter((item) => !given.includes(item))
+  ).join(',')
 }
 
 function invalid(key: string, message: string): StratalogError {

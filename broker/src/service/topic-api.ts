@@ -3,8 +3,9 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../cluster/cluster-types.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { waitForCluster } from '../cluster/cluster-wait.ts'
-import { changeableConfigs, isFixedConfig } from '../config/fixed-topic-config.ts'
+import { featureGate } from '../config/feature-levels.ts'
 import { describeTopicConfig, type TopicConfigEntry, type TopicDefaults } from '../config/topic-config.ts'
+import { type StorableChange, storableChange } from '../config/topic-config-levels.ts'
 import { type Assignments, findTopic, quorumOf } from '../controller/commands.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { takesReplicas } from '../controller/placement.ts'
@@ -158,7 +159,7 @@ export class TopicApi {
       name,
       partitionCount: request.partitionCount ?? assignments?.length ?? current(defaultPartitionCount),
       replicationFactor,
-      configs: new Map(Object.entries(changeableConfigs(request.configs, quorumOf(replicationFactor)))),
+      configs: this.#storable({ set: request.configs, unset: [] }, replicationFactor).set,
       assignments,
     }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
@@ -229,15 +230,18 @@ export class TopicApi {
     const { access, lookup } = this.#options
     access.assert(context, 'alter-configs', 'topic', name)
     const { partitions } = await lookup.topic(name)
-    const set = changeableConfigs(request.set, quorumOf(partitions[0]!.replicas.length))
-    const unset = request.unset.filter((key) => !isFixedConfig(key))
-    const command = { name, set: new Map(Object.entries(set)), unset }
+    const command = { name, ...this.#storable(request, partitions[0]!.replicas.length) }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
     const { controller } = this.#options
     const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)
     const topic = await this.#changeAs(context, alter)
     const description = this.#describeTopic(context, topic)
     return access.allows(context, 'describe', 'topic', name) ? description : { ...description, partitions: [] }
+  }
+
+  #storable(change: Pick<AlterTopicConfig, 'set' | 'unset'>, replicationFactor: number): StorableChange {
+    const gate = featureGate(() => this.#options.controller().image.featureLevel)
+    return storableChange(change, gate, quorumOf(replicationFactor))
   }
 
   async describeConfig(context: RequestContext, name: string): Promise<readonly TopicConfigEntry[]> {

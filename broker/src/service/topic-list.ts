@@ -4,7 +4,7 @@
  * One question to each broker and one to each coordinator serve all topics, and both are remembered for some seconds, so that ten thousand
  * topics take no longer than a few.
  */
-import { describeTopicConfig, type TopicDefaults } from '../config/topic-config.ts'
+import { resolveTopicConfig, type TopicDefaults } from '../config/topic-config.ts'
 import type { TopicImage } from '../metadata/metadata-image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import type { AccessControl } from '../security/access-control.ts'
@@ -132,12 +132,11 @@ export class TopicList {
   }
 
   async #describer(context: RequestContext): Promise<(topic: KnownTopic) => ListedTopic> {
-    const settings = describeTopicConfig(new Map(), this.#options.topicDefaults)
-    const inherited = new Map(settings.map(({ key, value }) => [key, value]))
-    const { access, statistics } = this.#options
+    const { access, statistics, topicDefaults } = this.#options
     const [figures, readers] = await Promise.all([statistics.topics(), this.#readers(context)])
     return ({ name, topicId, partitions, configs }) => {
-      const setting = (key: string): string => configs.get(key) ?? inherited.get(key)!
+      const { retentionMs, cleanupPolicy } = resolveTopicConfig(configs, topicDefaults)
+      const hasRetention = retentionMs >= 0 && retentionMs < Number.MAX_SAFE_INTEGER
       const isOpen = access.allows(context, 'describe-configs', 'topic', name)
       return {
         name,
@@ -145,8 +144,8 @@ export class TopicList {
         isInternal: isInternalTopic(name),
         partitionCount: partitions.length,
         replicationFactor: partitions[0]?.replicas.length ?? 0,
-        retentionMs: isOpen ? limitOf(setting('retention.ms')) : null,
-        cleanupPolicy: isOpen ? setting('cleanup.policy') : '',
+        retentionMs: isOpen && hasRetention ? retentionMs : null,
+        cleanupPolicy: isOpen ? cleanupPolicy : '',
         groups: readers.get(name) ?? [],
         ...figures(topicId, partitions.length),
       }
@@ -175,10 +174,6 @@ export class TopicList {
     }
     return readers
   }
-}
-
-function limitOf(value: string): number | null {
-  return value === '-1' ? null : Number(value)
 }
 
 /** The most first; equal ones stay in their order. */

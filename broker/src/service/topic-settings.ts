@@ -1,12 +1,14 @@
 /** The settings of a topic as operators see and change them, with what a change would delete. */
+
 import {
-  allowedValues,
   describeTopicConfig,
-  TOPIC_CONFIG_KEYS,
+  normalizeTopicConfigs,
   type TopicConfigKey,
   type TopicConfigSource,
   type TopicDefaults,
+  topicConfigKey,
 } from '../config/topic-config.ts'
+import { withNote } from '../config/topic-settings.ts'
 import type { AccessControl } from '../security/access-control.ts'
 import type { RequestContext } from './request-context.ts'
 import type { Statistics } from './statistics/statistics.ts'
@@ -20,7 +22,7 @@ export interface TopicSetting {
   /** The value that it has where the topic does not say otherwise. */
   readonly inherited: string
   readonly text: string
-  readonly type: TopicConfigKey['type']['type']
+  readonly type: TopicConfigKey['type']['kind']
   /** Null for none. */
   readonly unit: 'ms' | 'bytes' | null
   /** In words. */
@@ -67,7 +69,7 @@ export class TopicSettings {
     const { name, set, unset } = change
     access.assert(context, 'alter-configs', 'topic', name)
     const topic = await lookup.topic(name)
-    const configs = new Map([...topic.configs, ...Object.entries(set)])
+    const configs = new Map([...topic.configs, ...normalizeTopicConfigs(set)])
     for (const key of unset) configs.delete(key)
     const concernsRetention = [...Object.keys(set), ...unset].some((key) => RETENTION_SETTINGS.has(key))
     // Before the change: retention may begin right after it.
@@ -78,19 +80,18 @@ export class TopicSettings {
 }
 
 export function settingsOf(configs: ReadonlyMap<string, string>, topicDefaults: TopicDefaults): TopicSetting[] {
-  const inherited = describeTopicConfig(new Map(), topicDefaults)
-  const settings = describeTopicConfig(configs, topicDefaults).map(({ key, value, source, documentation }, place) => {
-    const { type } = TOPIC_CONFIG_KEYS[place]!
+  const settings = describeTopicConfig(configs, topicDefaults).map(({ key, value, source, documentation, note }) => {
+    const { type, field, default: fallback } = topicConfigKey(key)!
     return {
       name: key,
       value,
       source,
-      inherited: inherited[place]!.value,
-      text: documentation,
-      type: type.type,
+      inherited: topicDefaults.get(key) ?? fallback,
+      text: field === null ? documentation : withNote(documentation, note),
+      type: type.kind,
       unit: key.endsWith('.ms') ? ('ms' as const) : key.endsWith('.bytes') ? ('bytes' as const) : null,
-      allowed: allowedValues({ type }),
-      choices: type.type === 'choice' ? type.choices : [],
+      allowed: type.allowed,
+      choices: type.choices,
     }
   })
   const isOwn = ({ source }: TopicSetting): boolean => source === 'topic'

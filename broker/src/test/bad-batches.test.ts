@@ -111,7 +111,7 @@ test('every bad batch is answered with its error, the good ones between them are
 test('bad topic names and counts are refused with a reason', async (t) => {
   const kept = await KeptRecords.start(t)
   const { client } = kept
-  for (const name of ['', '.', '..', 'a/b', 'ü', 'a b', 'a\0b', 'x'.repeat(250), '../../etc', '__internal']) {
+  for (const name of ['', '.', '..', 'a/b', 'ü', 'a b', 'a\0b', 'x'.repeat(250), '../../etc', '__stratalog_internal']) {
     assert.equal((await client.failure(AdminService.createTopic, { name })).code, 'INVALID_TOPIC', name)
   }
   assert.equal((await client.failure(AdminService.createTopic, { name: 'kept' })).code, 'TOPIC_ALREADY_EXISTS')

@@ -58,7 +58,7 @@ test('kafka-configs changes a broker and all brokers, and is told why others can
   assert.deepEqual((await described('1', 'listen')).at(-1), true)
 
   const [code, text] = await alter('1', 'listen', '0.0.0.0:1')
-  assert.equal(code, KAFKA_ERRORS.INVALID_CONFIG)
+  assert.equal(code, KAFKA_ERRORS.INVALID_REQUEST)
   assert.match(text, /listen cannot be changed while a broker runs/)
   assert.equal((await alter('9', 'group.max.size', '70'))[0], KAFKA_ERRORS.BROKER_ID_NOT_REGISTERED)
 

@@ -104,7 +104,7 @@ test('settings name their type, unit and allowed values; a change says what it w
       text: settings.find(({ name }) => name === 'retention.bytes')!.text,
       type: 'integer',
       unit: 'bytes',
-      allowed: `an integer from -1 to ${Number.MAX_SAFE_INTEGER}`,
+      allowed: 'an integer from -9223372036854775808 to 9223372036854775807',
       choices: [],
     },
   )

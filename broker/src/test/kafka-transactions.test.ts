@@ -155,8 +155,10 @@ test('records and offsets are there together, once the transaction is committed'
     clientSoftwareVersion: '1',
   })
   assert.deepEqual(
-    finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
-    [['transaction.version', 2]],
+    finalizedFeatures
+      .filter(({ name }) => name === 'transaction.version')
+      .map(({ maxVersionLevel }) => maxVersionLevel),
+    [2],
   )
   assert.deepEqual([await client.produce(0, 'value-a'), await client.produce(1, 'value-b')], [0, 0])
   await waitFor(async () => (await client.stage(7)) === 0, 'the groups are loaded')

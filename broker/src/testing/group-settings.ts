@@ -18,6 +18,8 @@ export const TEST_GROUPS: GroupSettings = {
     offsetsRetentionMs: 7 * 24 * 3_600_000,
     initialRebalanceDelayMs: 0,
   },
+  transactionTimeoutMaxMs: 900_000,
+  transactionalIdExpirationMs: 7 * 24 * 3_600_000,
   partitionCount: 4,
   checkpointBytesMin: 64 * 1024,
 }

@@ -14,7 +14,6 @@ export function quietConfig(config: Partial<PartitionConfig> = {}): PartitionCon
     timestampAfterMaxMs: Number.MAX_SAFE_INTEGER,
     compressionType: 'producer',
     gzipLevel: -1,
-    lz4Level: 9,
     zstdLevel: 3,
     maxDecompressedBytes: 2_147_483_639,
     flushPolicy: 'fsync',

@@ -268,7 +268,7 @@ describe('misuse', () => {
     const cases: [Work | undefined, object, RegExp][] = [
       [undefined, {}, /takes a function first/],
       [() => {}, { timeout: 5 }, /transaction has no option timeout: did you mean timeoutMs/],
-      [() => {}, { timeoutMs: 900_001 }, /timeoutMs is 900001/],
+      [() => {}, { timeoutMs: 86_400_001 }, /timeoutMs is 86400001/],
       [(tx) => tx.send({ topic: TOPIC, value: undefined as never }), {}, /has no value/],
       [(tx) => tx.send({ topic: TOPIC, value: '1', partition: 9 }), {}, /there is no partition 9/],
       [(tx) => tx.sendBatch({ topic: TOPIC, value: '1' } as never), {}, /takes a list/],

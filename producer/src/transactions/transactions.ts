@@ -31,7 +31,8 @@ import { type VisibleEnds, visibleEndsOf } from './visibility.ts'
 
 export interface TransactionOptions {
   /**
-   * How long records of the transaction may be in the cluster before it is committed; then the cluster aborts it. 100..900,000 ms, default
+   * How long records of the transaction may be in the cluster before it is committed; then the cluster aborts it. 100 ms up to one day,
+   * and at most the brokers' `transaction.max.timeout.ms`; default
    * 10,000. Up to 16 MiB of records are written when the function has returned, so this is not the time that the function may take.
    */
   readonly timeoutMs?: number | undefined
@@ -42,7 +43,7 @@ export interface TransactionOptions {
 }
 
 const OPTIONS: OptionNames<TransactionOptions> = { timeoutMs: true, signal: true, visible: true }
-const TIMEOUT_MS: NumberRange = { default: 10_000, min: 100, max: 900_000 }
+const TIMEOUT_MS: NumberRange = { default: 10_000, min: 100, max: 86_400_000 }
 
 /** Parts of the producer. */
 export interface TransactionsOptions<K, V> {

@@ -8,7 +8,7 @@ import { ok, parts, refused, ShardFixture, subscribe, topic, topicId } from './t
 const ORDERS = topic('orders', 1, 2)
 
 test('a pattern follows topics as they come, grow and go, and whole names only', () => {
-  const fixture = new ShardFixture([ORDERS, topic('old-orders', 2, 1), topic('__offsets', 3, 1)])
+  const fixture = new ShardFixture([ORDERS, topic('old-orders', 2, 1), topic('__consumer_offsets', 3, 1)])
   const a = fixture.join('a', [], { topicPattern: 'orders|new-.*|__.*' })
   assert.deepEqual(a.assignment, parts(1, 0, 1))
   fixture.setTopics(ORDERS, topic('new-1', 4, 1))

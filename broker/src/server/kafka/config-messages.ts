@@ -1,6 +1,9 @@
 /** Settings as Kafka's messages have them. */
+
 import type { DescribeConfigsResponse } from '@stratalog/kafka'
 import type { DescribedSetting, SettingSource, SettingType } from '../../config/described-setting.ts'
+import { kafkaSettingName } from '../../config/kafka-setting-names.ts'
+import { formatDouble, parseDouble } from '../../config/kafka-values.ts'
 
 /** Numbers of Kafka's ConfigSource. */
 const SOURCES: Readonly<Record<SettingSource, number>> = {
@@ -31,7 +34,15 @@ export function settingTypeNumber(type: SettingType): number {
   return TYPES[type]
 }
 
-/** The values that are set, the one in force first. */
-export function synonymMessages({ origins }: DescribedSetting): ConfigMessage['synonyms'] {
-  return origins.map(({ name, value, source }) => ({ name, value, source: SOURCES[source] }))
+/** As DescribeConfigs reports it: Kafka prints a double in Java's format, such as `1.0`. */
+export function describedValue({ type, value }: DescribedSetting): string | null {
+  const number = type === 'double' && value !== null ? parseDouble(value) : null
+  return number === null ? value : formatDouble(number)
+}
+
+/** The values that are set, the one in force first. Inherited ones have Kafka's names. */
+export function synonymMessages(setting: DescribedSetting): ConfigMessage['synonyms'] {
+  return setting.origins.map(({ name, value, source }) => {
+    return { name: name === setting.name ? name : kafkaSettingName(name), value, source: SOURCES[source] }
+  })
 }

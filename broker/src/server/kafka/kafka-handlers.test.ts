@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { FIXED_TOPIC_CONFIGS } from '../../config/fixed-topic-config.ts'
 import { TOPIC_CONFIG_KEYS } from '../../config/topic-config.ts'
 import { BrokerCore } from '../../testing/broker-core.ts'
 import { FakeFileSystem } from '../../testing/fake-file-system.ts'
@@ -25,10 +24,7 @@ test('docs/kafka.md lists the requests that are served, with their versions', as
   assert.deepEqual(listed.sort(), served.sort())
 })
 
-test('docs/kafka.md names every topic setting, and the value of those that have one', () => {
-  for (const { key } of TOPIC_CONFIG_KEYS) assert.ok(PAGE.includes(`\`${key}\``), key)
-  for (const { key, value } of FIXED_TOPIC_CONFIGS) {
-    const row = PAGE.split('\n').find((line) => line.startsWith('|') && line.includes(`\`${key}\``))
-    assert.equal(row?.split('|')[2]?.trim(), value === '' ? 'empty' : `\`${value}\``, key)
-  }
+test('docs/kafka-settings.md names every topic setting', () => {
+  const page = readFileSync(new URL('../../../../docs/kafka-settings.md', import.meta.url), 'utf8')
+  for (const { key } of TOPIC_CONFIG_KEYS) assert.ok(page.includes(`\`${key}\``), key)
 })

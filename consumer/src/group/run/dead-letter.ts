@@ -142,7 +142,10 @@ export class DeadLetterTopics {
     }
     const partitionCount = Math.max(0, ...topics.map(({ partitions }) => partitions.length))
     const replicationFactor = Math.max(0, ...topics.map((topic) => topic.replicationFactor))
-    const retentions = topics.map((topic) => Number(topic.configs['retention.ms'] ?? 0))
+    const retentions = topics.map(({ configs }) => {
+      const ms = Number(configs['retention.ms'] ?? 0)
+      return configs['cleanup.policy'] === '' || !Number.isSafeInteger(ms) ? FOR_EVER : ms
+    })
     const retentionMs = retentions.includes(FOR_EVER) ? FOR_EVER : Math.max(RETENTION_MS, ...retentions)
     const configs = {
       'cleanup.policy': 'delete',

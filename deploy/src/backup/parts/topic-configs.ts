@@ -51,8 +51,11 @@ export class TopicConfigRestore {
     const wanted = { ...saved.inheritedConfigs, ...saved.configs }
     if (Object.keys(wanted).length === 0) return
     await restoreItem(this.#run, `the settings of ${name}`, async () => {
-      const set: Record<string, string> = {}
-      for (const { key, value, source } of await client.admin.describeTopicConfig(name, { signal })) {
+      const entries = await client.admin.describeTopicConfig(name, { signal })
+      // Configs without an effect are listed only where they are set.
+      const unlisted = Object.entries(saved.configs).filter(([key]) => entries.every((entry) => entry.key !== key))
+      const set: Record<string, string> = Object.fromEntries(unlisted)
+      for (const { key, value, source } of entries) {
         const savedValue = wanted[key]
         if (savedValue === undefined) continue
         if (source !== 'topic' && (value !== savedValue || Object.hasOwn(saved.configs, key))) set[key] = savedValue

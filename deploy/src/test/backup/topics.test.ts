@@ -129,6 +129,19 @@ test('a topic that was created before the restore gets the saved settings, excep
   assert.deepEqual(await Promise.all(keys.map((key) => configOf(target, 'early', key))), ['-1', '2000', '70000'])
 })
 
+test("Kafka's settings are restored, also those without an effect and into a topic that exists", async () => {
+  using directory = new TemporaryFolder()
+  const configs = { 'retention.ms': '9223372036854775807', 'cleanup.policy': '', 'min.insync.replicas': '3' }
+  const names = ['mirrored', 'prepared']
+  for (const name of names) await source.client.admin.createTopic({ name, partitionCount: 1, configs })
+  await target.client.admin.createTopic({ name: 'prepared', partitionCount: 1 })
+  await source.run('backup', directory.path, '--topic', 'mirrored', '--topic', 'prepared')
+  await target.run('restore', directory.path)
+  for (const name of names) {
+    for (const [key, value] of Object.entries(configs)) assert.equal(await configOf(target, name, key), value, key)
+  }
+})
+
 test('a restored default does not change the retention of topics that are not in the backup', async () => {
   using directory = new TemporaryFolder()
   await using other = await Site.start()

@@ -9,9 +9,25 @@ export interface BrokerIdentity {
 }
 
 const FIRST_WITH_SOFTWARE = 3
-/** With it each transaction has an epoch of its own, and what comes late cannot end or join the next one (KIP-890). */
-const TRANSACTION_VERSION = { name: 'transaction.version', maxVersionLevel: 2, minVersionLevel: 2 }
-const SUPPORTED_FEATURES = [{ name: 'transaction.version', minVersion: 1, maxVersion: 2 }]
+/** Kafka's features that hold here, with their levels. They cannot be changed. */
+const FEATURE_LEVELS: readonly (readonly [string, number])[] = [
+  // The consumer group protocol (KIP-848).
+  ['group.version', 1],
+  // The level of Kafka 4.4, from which admin tools derive the version of a cluster.
+  ['metadata.version', 33],
+  // Share groups (KIP-932).
+  ['share.version', 1],
+  // Each transaction has an epoch of its own, and what comes late cannot end or join the next one (KIP-890).
+  ['transaction.version', 2],
+]
+const FEATURES = {
+  supportedFeatures: FEATURE_LEVELS.map(([name, level]) => ({
+    name,
+    minVersion: name === 'metadata.version' ? level : 1,
+    maxVersion: level,
+  })),
+  finalizedFeatures: FEATURE_LEVELS.map(([name, level]) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
+}
 /** Letters, digits, dots and hyphens; neither of the latter at an end. */
 const SOFTWARE_PATTERN = /^(?![.-])[a-zA-Z0-9.-]+(?<![.-])$/
 
@@ -38,8 +54,7 @@ export function apiVersionsHandler(
     const isElsewhere = request.clusterId !== null && (request.clusterId !== clusterId || request.nodeId !== brokerId)
     if (isElsewhere) return { errorCode: KAFKA_ERRORS.REBOOTSTRAP_REQUIRED }
     if (apiVersion < FIRST_WITH_SOFTWARE || !hasTransactions()) return { apiKeys }
-    const features = { supportedFeatures: SUPPORTED_FEATURES, finalizedFeatures: [TRANSACTION_VERSION] }
     // Clients take over features with a higher epoch than those that they know.
-    return { apiKeys, ...features, finalizedFeaturesEpoch: 1 }
+    return { apiKeys, ...FEATURES, finalizedFeaturesEpoch: 2 }
   })
 }

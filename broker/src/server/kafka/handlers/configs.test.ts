@@ -55,10 +55,10 @@ test('every version of DescribeConfigs lists the settings that Kafka has, with t
     )
     assert.deepEqual(
       policy.synonyms.map(({ name, value, source }) => `${name}=${value} ${source}`),
-      ['cleanup.policy=compact 1', 'topic.defaults.cleanup.policy=delete 5'],
+      ['cleanup.policy=compact 1', 'cleanup.policy=delete 5'],
     )
     const compression = settings.get('compression.type')!
-    assert.deepEqual([compression.value, compression.configSource, compression.readOnly], ['producer', 5, true])
+    assert.deepEqual([compression.value, compression.configSource, compression.readOnly], ['producer', 5, false])
   }
   await core.stop()
 })
@@ -110,8 +110,8 @@ test('settings are changed one by one, and lists by their items', async () => {
     ['retention.ms', SET, null, KAFKA_ERRORS.INVALID_REQUEST, /has no value/],
     ['retention.ms', APPEND, '5', KAFKA_ERRORS.INVALID_CONFIG, /no list/],
     ['retention.ms', 7, '5', KAFKA_ERRORS.INVALID_REQUEST, /no operation 7/],
-    ['compression.type', SET, 'zstd', KAFKA_ERRORS.INVALID_CONFIG, /as the producer compressed them/],
-    ['min.insync.replicas', SET, '2', KAFKA_ERRORS.INVALID_CONFIG, /must be 1 to 1/],
+    ['compression.type', SET, 'LZ4', KAFKA_ERRORS.INVALID_CONFIG, /it must be producer or/],
+    ['min.insync.replicas', SET, '0', KAFKA_ERRORS.INVALID_CONFIG, /an integer from 1/],
     ['ssl.truststore.location', SET, '/etc/hosts', KAFKA_ERRORS.INVALID_CONFIG, /ssl\.truststore\.location/],
     ['sasl.jaas.config', SET, 'a.Module required;', KAFKA_ERRORS.INVALID_CONFIG, /sasl\.jaas\.config/],
   ] as const) {
@@ -127,7 +127,12 @@ test('settings are changed one by one, and lists by their items', async () => {
   ] as const) {
     assert.equal((await change(name, operation, value)).errorCode, KAFKA_ERRORS.NONE, name)
   }
-  assert.deepEqual(Object.keys(setOn(core, 'orders')).sort(), ['cleanup.policy', 'segment.ms'])
+  assert.deepEqual(Object.keys(setOn(core, 'orders')).sort(), [
+    'cleanup.policy',
+    'compression.type',
+    'min.insync.replicas',
+    'segment.ms',
+  ])
   await core.stop()
 })
 
@@ -148,11 +153,11 @@ test('AlterConfigs replaces what was set; a check alone changes nothing', async 
 test('settings that brokers do not have are refused, and what a tool removes after its work may go', async () => {
   const { core, call } = await started()
   const change = async (configOperation: number, value: string | null): Promise<number> => {
-    const configs = [{ name: 'leader.replication.throttled.rate', configOperation, value }]
+    const configs = [{ name: 'ssl.keystore.location', configOperation, value }]
     const resources = [{ resourceType: BROKER, resourceName: '1', configs }]
     return (await call(IncrementalAlterConfigs, 1, { resources })).responses[0]!.errorCode
   }
-  assert.equal(await change(SET, '1000'), KAFKA_ERRORS.INVALID_CONFIG)
+  assert.equal(await change(SET, 'a.jks'), KAFKA_ERRORS.INVALID_REQUEST)
   assert.equal(await change(DELETE, null), KAFKA_ERRORS.NONE)
   await core.stop()
 })

@@ -20,7 +20,7 @@ import type { DescribedSetting } from '../../../config/described-setting.ts'
 import type { ConfigApi, ConfigChange } from '../../../service/config-api.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { answerEach, errorFields, unlessRefused } from '../answer-each.ts'
-import { settingMessage, settingTypeNumber, synonymMessages } from '../config-messages.ts'
+import { describedValue, settingMessage, settingTypeNumber, synonymMessages } from '../config-messages.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 /** What has settings, by the numbers of Kafka's ConfigResource. */
@@ -62,13 +62,15 @@ async function describeConfigs(
     resources,
     async ({ resourceType, resourceName, configurationKeys }) => {
       const settings = await settingsOf(configs, context, { resourceType, resourceName })
+      const keys = new Set(configurationKeys)
       return {
         resourceType,
         resourceName,
         configs: settings
-          .filter(({ name }) => configurationKeys === null || configurationKeys.includes(name))
+          .filter(({ name }) => keys.size === 0 || keys.has(name))
           .map((setting) => ({
             ...settingMessage(setting),
+            value: describedValue(setting),
             synonyms: includeSynonyms ? synonymMessages(setting) : [],
             configType: settingTypeNumber(setting.type),
             documentation: includeDocumentation ? setting.documentation : null,

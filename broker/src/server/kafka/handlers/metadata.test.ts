@@ -75,7 +75,7 @@ test('a topic is created at its first use when client and broker allow it, and t
   assert.equal(lines.length, 1)
   assert.partialDeepStrictEqual(lines[0]!.fields, { topic: 'new', clientId: 'test-client' })
   assert.equal((await ask('a b', true)).errorCode, KAFKA_ERRORS.INVALID_TOPIC_EXCEPTION)
-  assert.equal((await ask('__mine', true)).errorCode, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION)
+  assert.equal((await ask('__stratalog_mine', true)).errorCode, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION)
   await core.stop()
 })
 

@@ -54,7 +54,7 @@ async function metadata(
   const operationsOn = (name: string): number =>
     includeTopicAuthorizedOperations ? authorizedOperations(access, context, 'topic', name) : OPERATIONS_NOT_ASKED
   const isForAll = asked === null || (context.apiVersion === 0 && asked.length === 0)
-  const references = isForAll ? [] : asked.map((topic) => referenceOf(topic, context.apiVersion))
+  const references = isForAll ? [] : distinct(asked.map((topic) => referenceOf(topic, context.apiVersion)))
   const topics = isForAll
     ? locator.all(context)
     : await locator.find(context, references, request.allowAutoTopicCreation)
@@ -75,6 +75,12 @@ async function metadata(
     }),
     ...(includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: clusterOperations(access, context) } : {}),
   }
+}
+
+function distinct(references: readonly TopicReference[]): TopicReference[] {
+  const keyOf = (reference: TopicReference): string =>
+    'name' in reference ? `name ${reference.name}` : reference.topicId
+  return [...new Map(references.map((reference) => [keyOf(reference), reference])).values()]
 }
 
 function referenceOf(

@@ -50,7 +50,7 @@ test('each topic of a request has its own error, and the others are created', as
       named('zero', { numPartitions: 0 }),
       named('wide', { replicationFactor: 2 }),
       named('odd', { configs: [{ name: 'retention.m', value: '1' }] }),
-      named('packed', { configs: [{ name: 'compression.type', value: 'gzip' }] }),
+      named('packed', { configs: [{ name: 'compression.type', value: 'zip' }] }),
       named('empty', { configs: [{ name: 'retention.ms', value: null }] }),
       named('twice'),
       named('twice'),
@@ -76,7 +76,7 @@ test('each topic of a request has its own error, and the others are created', as
       ['good', KAFKA_ERRORS.NONE],
     ],
   )
-  assert.match(topics[5]!.errorMessage ?? '', /compression\.type is "gzip"; here it is always "producer"/)
+  assert.match(topics[5]!.errorMessage ?? '', /compression\.type is "zip"; it must be producer or/)
   const policy = topics[8]!.configs!.find(({ name }) => name === 'cleanup.policy')
   assert.deepEqual([policy?.value, policy?.configSource], ['compact', 1])
   assert.deepEqual([...core.controller.image.topicsByName.get('good')!.configs], [['cleanup.policy', 'compact']])

@@ -53,12 +53,12 @@ async function createTopics(
   { topics: wanted, validateOnly }: CreateTopicsRequest,
 ): Promise<Draft<CreateTopicsResponse>> {
   const answers = await answerEach(
-    onceEach(wanted),
+    onceEach(wanted, ({ name }) => name),
     async ({ item, isRepeated }) => {
       if (isRepeated) throw repeated(item.name)
       const { name } = item
       const options = { validateOnly, commandId: NO_COMMAND_ID }
-      const topic = await topics.create(context, { name, ...placementOf(item), configs: configsOf(item), ...options })
+      const topic = await topics.create(context, { name, ...(await layoutOf(topics, context, item)), ...options })
       const created = { name, topicId: topic.topicId.toString('hex'), errorMessage: null }
       const settings = configs.settingsOf(context, topic)
       if (settings === null) return { ...created, topicConfigErrorCode: KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED }
@@ -74,10 +74,28 @@ async function createTopics(
   return { topics: answers }
 }
 
+/** As in Kafka, errors about the topic's name, such as TOPIC_ALREADY_EXISTS, precede those about the request's other fields. */
+async function layoutOf(topics: TopicApi, context: KafkaContext, topic: NewTopic) {
+  try {
+    return { configs: configsOf(topic), ...placementOf(topic) }
+  } catch (error) {
+    const configs = Object.fromEntries(
+      topic.configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])),
+    )
+    const smallest = { name: topic.name, partitionCount: 1, replicationFactor: 1, configs }
+    await topics.create(context, { ...smallest, validateOnly: true, commandId: NO_COMMAND_ID })
+    throw error
+  }
+}
+
 function placementOf({ numPartitions, replicationFactor, assignments }: NewTopic) {
   const counts = {
     partitionCount: numPartitions === DEFAULT ? null : numPartitions,
     replicationFactor: replicationFactor === DEFAULT ? null : replicationFactor,
+  }
+  if (assignments.length === 0 && replicationFactor < 1 && replicationFactor !== DEFAULT) {
+    const text = `replication factor is ${replicationFactor}; it must be at least 1, or -1 for the default`
+    throw new StratalogError('INVALID_REPLICATION_FACTOR', text)
   }
   if (assignments.length === 0) return counts
   if (counts.partitionCount !== null || counts.replicationFactor !== null) {
@@ -106,15 +124,18 @@ async function deleteTopics(
 ): Promise<Draft<DeleteTopicsResponse>> {
   const wanted = [...byNameOrId, ...topicNames.map((name) => ({ name, topicId: NO_UUID }))]
   const responses = await answerEach(
-    wanted,
-    async ({ name, topicId }) => {
+    onceEach(wanted, ({ name, topicId }) => `${topicId} ${name}`),
+    async ({ item: { name, topicId }, isRepeated }) => {
+      if (name === null && topicId === NO_UUID) throw invalidField('name', 'a topic needs a name or an id')
+      if (isRepeated)
+        throw name === null ? invalidField('topic_id', `${topicId} is in the request twice`) : repeated(name)
       if (name === null) return { topicId, ...(await topics.deleteById(context, topicId)) }
       if (topicId !== NO_UUID) throw invalidField('topic_id', 'a topic is named by its name or by its id, not by both')
       const deleted = await topics.delete(context, { name, ...PLAIN_DELETION })
       return { name, topicId: deleted.topicId.toString('hex') }
     },
     // Who may see a topic that is named by its id learns its name.
-    ({ name, topicId }, error) => ({ name: name ?? error.topic, topicId, ...errorFields(error) }),
+    ({ item: { name, topicId } }, error) => ({ name: name ?? error.topic, topicId, ...errorFields(error) }),
   )
   return { responses }
 }
@@ -125,7 +146,7 @@ async function createPartitions(
   { topics: wanted, validateOnly }: CreatePartitionsRequest,
 ): Promise<Draft<CreatePartitionsResponse>> {
   const results = await answerEach(
-    onceEach(wanted),
+    onceEach(wanted, ({ name }) => name),
     async ({ item: { name, count, assignments }, isRepeated }) => {
       if (isRepeated) throw repeated(name)
       await topics.addPartitions(context, {
@@ -142,12 +163,11 @@ async function createPartitions(
   return { results }
 }
 
-/** One item for each name, and whether there are more of it. */
-function onceEach<Item extends { readonly name: string }>(items: readonly Item[]) {
-  const counts = new Map<string, number>()
-  for (const { name } of items) counts.set(name, (counts.get(name) ?? 0) + 1)
-  const byName = new Map(items.map((item) => [item.name, item]))
-  return [...byName.values()].map((item) => ({ item, isRepeated: counts.get(item.name)! > 1 }))
+/** One item for each key, and whether there are more of it. */
+function onceEach<Item>(items: readonly Item[], keyOf: (item: Item) => string) {
+  const byKey = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>()
+  for (const item of items) byKey.set(keyOf(item), { item, isRepeated: byKey.has(keyOf(item)) })
+  return [...byKey.values()]
 }
 
 function repeated(name: string): StratalogError {

@@ -1,0 +1,44 @@
+/**
+ * Topic configs of Kafka that are validated, stored and read back, and have no effect.
+ *
+ * Tools that create or mirror topics often log a refusal and continue with defaults, which can lose data. Ignoring these configs cannot.
+ */
+import type { TopicConfigKey } from './topic-config-keys.ts'
+import { BOOLEAN, int32, int64, listOf, type ValueType } from './value-type.ts'
+
+export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
+/** Kafka lists it only where it is set. */
+export const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'
+
+const ALL_LOCAL = 'there is no tiered storage, so the brokers keep all that retention.ms and retention.bytes retain'
+const THROTTLE = 'the broker setting replication.catch.up.bytes.per.second limits every move'
+
+const THROTTLED_REPLICAS = listOf('a list of PARTITION:BROKER of up to 32767 characters, or *', (items) =>
+  items.join() === '*' || items.every((item) => /^(\d+:\d+)?$/.test(item)) ? items : null,
+)
+
+function inert(key: string, type: ValueType, fallback: string, reason: string): TopicConfigKey {
+  const documentation = `No effect: ${reason}.`
+  return { key, field: null, type, default: fallback, documentation, feature: 'kafka-settings' }
+}
+
+export const INERT_TOPIC_KEYS: readonly TopicConfigKey[] = [
+  inert(MIN_INSYNC_REPLICAS, int32(1), '1', 'acks=all always waits for a majority of the replicas'),
+  inert('unclean.leader.election.enable', BOOLEAN, 'false', 'only a replica with all acknowledged records can lead'),
+  inert('compression.lz4.level', int32(1, 17), '9', 'the LZ4 compressor has one level'),
+  inert('errors.deadletterqueue.group.enable', BOOLEAN, 'false', 'dead letters of a topic go to TOPIC.dead'),
+  inert('file.delete.delay.ms', int64(0), '60000', 'files are deleted once nobody reads them'),
+  inert('follower.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE),
+  inert(INTERNAL_SEGMENT_BYTES, int32(), '', 'segment.bytes sets the size of segments'),
+  inert('leader.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE),
+  inert('local.retention.bytes', int64(-2), '-2', ALL_LOCAL),
+  inert('local.retention.ms', int64(-2), '-2', ALL_LOCAL),
+  inert('preallocate', BOOLEAN, 'false', 'segment files grow as they are written'),
+  inert('remote.copy.lag.bytes', int64(-1), '-1', ALL_LOCAL),
+  inert('remote.copy.lag.ms', int64(-1), '0', ALL_LOCAL),
+  inert('remote.log.copy.disable', BOOLEAN, 'false', ALL_LOCAL),
+  inert('remote.log.delete.on.disable', BOOLEAN, 'false', ALL_LOCAL),
+  inert('remote.storage.enable', BOOLEAN, 'false', ALL_LOCAL),
+  inert('segment.index.bytes', int32(4), '10485760', 'indexes grow with their segment'),
+  inert('segment.jitter.ms', int64(0), '0', 'segments roll at segment.ms exactly'),
+]

@@ -1,0 +1,136 @@
+/** The settings of a broker as Kafka's admin tools expect them: our own, and those of Kafka that follow from them. */
+import { fixedSetting } from './broker-settings.ts'
+import type { DescribedSetting, SettingType } from './described-setting.ts'
+import { MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
+import { INERT_BROKER_SETTINGS } from './kafka-dynamic-settings.ts'
+
+export interface BrokerFacts {
+  /** HOST:PORT at which the client that asks reaches the broker. */
+  readonly address: string
+  /** Of new topics. */
+  readonly replicationFactor: number
+  /** Of that many replicas. */
+  readonly majority: number
+}
+
+type Settings = ReadonlyMap<string, DescribedSetting>
+/** Kafka's name, ours, Kafka's type, and how many of our units make one of Kafka's. */
+type Derivation = readonly [name: string, ownName: string, type: SettingType, unit?: number]
+
+const MINUTE_MS = 60_000
+const HOUR_MS = 60 * MINUTE_MS
+const INT32_MAX = 2 ** 31 - 1
+
+const DERIVED: readonly Derivation[] = [
+  ['group.consumer.heartbeat.interval.ms', 'group.heartbeat.interval.ms', 'int'],
+  ['group.consumer.max.session.timeout.ms', 'group.max.session.timeout.ms', 'int'],
+  ['group.consumer.max.size', 'group.max.size', 'int'],
+  ['group.consumer.min.session.timeout.ms', 'group.min.session.timeout.ms', 'int'],
+  ['group.consumer.session.timeout.ms', 'group.session.timeout.ms', 'int'],
+  ['log.dir', 'data.dir', 'list'],
+  ['log.retention.check.interval.ms', 'retention.check.ms', 'long'],
+  ['log.retention.hours', 'topic.defaults.retention.ms', 'int', HOUR_MS],
+  ['log.retention.minutes', 'topic.defaults.retention.ms', 'int', MINUTE_MS],
+  ['log.roll.hours', 'topic.defaults.segment.ms', 'int', HOUR_MS],
+  ['log.roll.jitter.hours', 'topic.defaults.segment.jitter.ms', 'int', HOUR_MS],
+  ['offsets.retention.minutes', 'offsets.retention.ms', 'int', MINUTE_MS],
+  ['offsets.topic.num.partitions', 'offsets.topic.partitions', 'int'],
+  ['queued.max.request.bytes', 'limits.produce.unanswered.bytes', 'long'],
+]
+
+const CONSTANTS: readonly (readonly [name: string, value: string, type: SettingType, documentation: string])[] = [
+  ['controlled.shutdown.enable', 'true', 'boolean', 'A broker transfers its leaderships before it stops.'],
+  ['group.consumer.assignors', 'uniform,range', 'list', 'The assignors of the group coordinator.'],
+  ['group.consumer.migration.policy', 'bidirectional', 'string', 'Members of both protocols can share a group.'],
+  ['group.coordinator.rebalance.protocols', 'classic,consumer,share', 'list', 'The group protocols that are served.'],
+  ['log.cleaner.enable', 'true', 'boolean', 'Compaction is always available.'],
+  ['offset.metadata.max.bytes', '4096', 'int', 'Longest metadata of a committed offset.'],
+  ['process.roles', 'broker', 'list', 'Clients reach every node as a broker.'],
+  ['remote.log.storage.system.enable', 'false', 'boolean', 'There is no tiered storage.'],
+  [
+    'transaction.two.phase.commit.enable',
+    'false',
+    'boolean',
+    'Transactions cannot be prepared for another coordinator.',
+  ],
+]
+
+/** By name. @param described the broker's own settings, with Kafka's names beside ours. */
+export function kafkaBrokerView(described: readonly DescribedSetting[], facts: BrokerFacts): DescribedSetting[] {
+  const own: Settings = new Map(described.map((setting) => [setting.name, setting]))
+  const all = [
+    ...unsetInertSettings(),
+    ...DERIVED.flatMap((derivation) => derived(own, derivation)),
+    ...CONSTANTS.map(([name, value, type, documentation]) => fixedSetting(name, value, 'default', type, documentation)),
+    ...described,
+    ...replicationSettings(own, facts),
+    ...listenerSettings(own, facts),
+  ]
+  // Of two settings with one name the later one counts.
+  return [...new Map(all.map((setting) => [setting.name, setting])).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** Kafka's settings without an effect, at their defaults. */
+export function unsetInertSettings(): DescribedSetting[] {
+  return [...INERT_BROKER_SETTINGS].flatMap(([name, { type, default: value, documentation }]) =>
+    value === null
+      ? []
+      : [{ ...fixedSetting(name, value, 'default', type.kafkaType, documentation), isReadOnly: false }],
+  )
+}
+
+/** Times are rounded up. The source is never dynamic, because tools would try to delete such a setting. */
+function derived(own: Settings, [name, ownName, type, unit]: Derivation): DescribedSetting[] {
+  const { value = null, source } = own.get(ownName) ?? {}
+  if (value === null) return []
+  const scaled = unit === undefined || value === '-1' ? value : Math.min(Math.ceil(Number(value) / unit), INT32_MAX)
+  return [fixedSetting(name, String(scaled), source === 'default' ? source : 'broker', type, `Follows ${ownName}.`)]
+}
+
+function replicationSettings(own: Settings, { replicationFactor, majority }: BrokerFacts): DescribedSetting[] {
+  const setting = (name: string, value: number, documentation: string): DescribedSetting =>
+    fixedSetting(name, String(value), 'default', 'int', documentation)
+  const replicas = 'The default replication factor.'
+  const acknowledging = 'A majority of the default replication factor: acks=all always waits for a majority.'
+  const isSet = (own.get(MIN_INSYNC_REPLICAS)?.source ?? 'default') !== 'default'
+  return [
+    setting('offsets.topic.replication.factor', replicationFactor, replicas),
+    setting('transaction.state.log.replication.factor', replicationFactor, replicas),
+    setting('transaction.state.log.min.isr', majority, acknowledging),
+    ...(isSet ? [] : [{ ...setting(MIN_INSYNC_REPLICAS, majority, acknowledging), isReadOnly: false }]),
+  ]
+}
+
+/** The main listener is named after the security protocol that the broker requires. */
+function listenerSettings(own: Settings, { address }: BrokerFacts): DescribedSetting[] {
+  const textOf = (name: string): string => own.get(name)?.value ?? ''
+  const transport = textOf('tls') === 'required' ? 'SSL' : 'PLAINTEXT'
+  const protocol = textOf('auth') === 'required' ? `SASL_${transport}` : transport
+  const withPort = (hostPort: string): string => hostPort.replace(/:0$/, address.slice(address.lastIndexOf(':')))
+  const further = textOf('listeners').split(',').filter(Boolean)
+  const listeners = [
+    [protocol, withPort(textOf('listen')), withPort(textOf('advertised') || address)],
+    ...further.map((listener) => listener.split(/[=@]/)),
+  ]
+  const list = (name: string, type: SettingType, item: (listener: string[]) => string): DescribedSetting =>
+    fixedSetting(
+      name,
+      listeners.map(item).join(','),
+      'broker',
+      type,
+      'Follows listen, advertised, listeners, tls and auth.',
+    )
+  const authorizer = textOf('rights') === 'on' ? 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' : ''
+  return [
+    list('listeners', 'list', ([name, listen]) => `${name}://${listen}`),
+    list('advertised.listeners', 'list', ([name, , advertised]) => `${name}://${advertised}`),
+    list('listener.security.protocol.map', 'string', ([name]) => `${name}:${protocol}`),
+    fixedSetting(
+      'authorizer.class.name',
+      authorizer,
+      'broker',
+      'string',
+      'Follows rights: empty unless ACLs are enforced.',
+    ),
+  ]
+}

@@ -1,0 +1,62 @@
+/** Which topic configs and values need a feature level, and how a cluster below level 3 handles Kafka's configs. */
+import type { Feature, FeatureGate } from './feature-levels.ts'
+import { INTERNAL_SEGMENT_BYTES, MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
+import { normalizeTopicConfigs, topicConfigKey } from './topic-config.ts'
+import { PLAIN_DECIMAL } from './value-type.ts'
+
+const MEBIBYTE = 1024 * 1024
+
+/** The ranges of release 0.2.0, inclusive. Other integers have today's minimum and must be safe integers. */
+const EARLIER_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map([
+  ['retention.bytes', [-1, Number.MAX_SAFE_INTEGER]],
+  ['index.interval.bytes', [512, 16 * MEBIBYTE]],
+  ['max.message.bytes', [1024, 60 * MEBIBYTE]],
+])
+
+/** The features that storing this valid value needs. */
+export function topicConfigFeatures(key: string, value: string): readonly Feature[] {
+  const feature = topicConfigKey(key)?.feature
+  const ofKey = feature === undefined ? [] : [feature]
+  return isEarlierValue(key, value) ? ofKey : [...ofKey, 'kafka-settings']
+}
+
+function isEarlierValue(key: string, value: string): boolean {
+  const type = topicConfigKey(key)?.type
+  if (type === undefined) return true
+  if (type.kind === 'decimal') return PLAIN_DECIMAL.test(value)
+  if (type.kind !== 'integer') return value !== '' && type.choices.includes(value)
+  const [min, max] = EARLIER_RANGES.get(key) ?? [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER]
+  return /^-?\d{1,16}$/.test(value) && Number(value) >= min && Number(value) <= max
+}
+
+export interface StorableChange {
+  readonly set: ReadonlyMap<string, string>
+  readonly unset: readonly string[]
+}
+
+/**
+ * The change with values in normal form. Below level 3, Kafka's configs with the value that holds anyway are accepted and not stored,
+ * as by release 0.2.0.
+ * @param majority of the topic's replicas.
+ */
+export function storableChange(
+  { set, unset }: { readonly set: Readonly<Record<string, string>>; readonly unset: readonly string[] },
+  gate: FeatureGate,
+  majority: number,
+): StorableChange {
+  const values = normalizeTopicConfigs(set)
+  if (gate.allows('kafka-settings')) return { set: values, unset }
+  return {
+    set: new Map([...values].filter(([key, value]) => !isImplied(key, value, majority))),
+    unset: unset.filter((key) => !isLevel3Config(key)),
+  }
+}
+
+function isLevel3Config(key: string): boolean {
+  return topicConfigKey(key)?.feature === 'kafka-settings'
+}
+
+function isImplied(key: string, value: string, majority: number): boolean {
+  if (key === MIN_INSYNC_REPLICAS) return /^[1-9]\d*$/.test(value) && Number(value) <= majority
+  return key !== INTERNAL_SEGMENT_BYTES && isLevel3Config(key) && value === topicConfigKey(key)?.default
+}

@@ -1,0 +1,98 @@
+/** The types of setting values: which text is valid, and the normal form in which it is stored. */
+import type { SettingType } from './described-setting.ts'
+import {
+  formatDouble,
+  INT32_MAX,
+  INT32_MIN,
+  INT64_MAX,
+  INT64_MIN,
+  parseBoolean,
+  parseDouble,
+  parseList,
+  parseLong,
+  trimValue,
+} from './kafka-values.ts'
+
+export interface ValueType {
+  readonly kind: 'integer' | 'decimal' | 'choice' | 'boolean' | 'text'
+  readonly kafkaType: SettingType
+  /** In words, such as `an integer from 1 to 10`. */
+  readonly allowed: string
+  /** Empty unless it is a choice. */
+  readonly choices: readonly string[]
+  /** Null if the text is invalid. */
+  readonly normalize: (text: string) => string | null
+}
+
+/** Kafka's limit for the value of a setting. */
+const VALUE_CHARS_MAX = 32_767
+
+/** The only syntax for decimals that release 0.2.0 reads. */
+export const PLAIN_DECIMAL: RegExp = /^\d(\.\d{1,9})?$/
+
+function integer(kafkaType: SettingType, min: bigint, max: bigint): ValueType {
+  const normalize = (text: string): string | null => {
+    const value = parseLong(text)
+    return value !== null && value >= min && value <= max ? String(value) : null
+  }
+  return { kind: 'integer', kafkaType, allowed: `an integer from ${min} to ${max}`, choices: [], normalize }
+}
+
+/** Bounds are inclusive. */
+export function int32(min: number | bigint = INT32_MIN, max: number | bigint = INT32_MAX): ValueType {
+  return integer('int', BigInt(min), BigInt(max))
+}
+
+export function int64(min: number | bigint = INT64_MIN): ValueType {
+  return integer('long', BigInt(min), INT64_MAX)
+}
+
+/** As in Kafka, NaN is within every range. */
+export function decimal(min: number = Number.NEGATIVE_INFINITY, max: number = Number.POSITIVE_INFINITY): ValueType {
+  const normalize = (text: string): string | null => {
+    const value = parseDouble(text)
+    if (value === null || value < min || value > max) return null
+    return PLAIN_DECIMAL.test(trimValue(text)) ? trimValue(text) : formatDouble(value)
+  }
+  const range = `${Number.isFinite(min) ? ` from ${min}` : ''}${Number.isFinite(max) ? ` to ${max}` : ''}`
+  return { kind: 'decimal', kafkaType: 'double', allowed: `a number${range}`, choices: [], normalize }
+}
+
+export function oneOf(...choices: string[]): ValueType {
+  const normalize = (text: string): string | null => choices.find((choice) => choice === trimValue(text)) ?? null
+  return { kind: 'choice', kafkaType: 'string', allowed: choices.join(' or '), choices, normalize }
+}
+
+/** @param normalizeItems returns null for an invalid list. */
+export function listOf(allowed: string, normalizeItems: (items: string[]) => readonly string[] | null): ValueType {
+  const normalize = (text: string): string | null =>
+    text.length > VALUE_CHARS_MAX ? null : (normalizeItems(parseList(text))?.join(',') ?? null)
+  return { kind: 'text', kafkaType: 'list', allowed, choices: [], normalize }
+}
+
+/** The values of `type` whose normal form passes `isAllowed`. */
+export function restricted(type: ValueType, allowed: string, isAllowed: (value: string) => boolean): ValueType {
+  const normalize = (text: string): string | null => {
+    const value = type.normalize(text)
+    return value !== null && isAllowed(value) ? value : null
+  }
+  return { ...type, allowed, normalize }
+}
+
+export const BOOLEAN: ValueType = {
+  kind: 'boolean',
+  kafkaType: 'boolean',
+  allowed: 'true or false',
+  choices: [],
+  normalize: (text) => parseBoolean(text)?.toString() ?? null,
+}
+
+export const ANY_TEXT: ValueType = {
+  kind: 'text',
+  kafkaType: 'string',
+  allowed: `text of up to ${VALUE_CHARS_MAX} characters`,
+  choices: [],
+  normalize: (text) => (text.length > VALUE_CHARS_MAX ? null : trimValue(text)),
+}
+
+export const ANY_LIST: ValueType = listOf(`a list of up to ${VALUE_CHARS_MAX} characters`, (items) => items)
