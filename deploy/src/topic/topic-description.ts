@@ -71,7 +71,7 @@ function renderTopic({ topic, configs }: DescribedTopic): string {
 const SETTING_COLUMNS: readonly Column<ConfigEntry>[] = [
   left('SETTING', ({ key }) => key),
   left('VALUE', ({ value }) => value),
-  left('FROM', ({ source }) => source),
+  left('FROM', ({ source, note }) => (note === undefined ? source : `${source} (${note})`)),
 ]
 
 const PARTITION_COLUMNS: readonly Column<DescribedPartition>[] = [

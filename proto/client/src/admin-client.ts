@@ -5,6 +5,7 @@
  * looked up. Changes are durable when answered; if an answer is lost, the change is sent again and made once
  * (send-change.ts).
  */
+
 import {
   AdminService,
   checkOptions,
@@ -14,6 +15,7 @@ import {
   MetadataService,
   StratalogError,
 } from '@stratalog/proto'
+import { configTexts } from './admin-config-values.ts'
 import {
   configSource,
   failedOffsetAnswer,
@@ -109,7 +111,7 @@ export class AdminClient {
   async createTopic(topic: NewTopic, options: CallOptions = {}): Promise<TopicMetadata> {
     checkRequest('createTopic', topic)
     const { name, partitionCount = 0, replicationFactor = 0, configs = {}, validateOnly = false } = topic
-    const request = { name, partitionCount, replicationFactor, configs, validateOnly }
+    const request = { name, partitionCount, replicationFactor, configs: configTexts('configs', configs), validateOnly }
     return expectTopic((await sendChangeOnce(this.#client, AdminService.createTopic, request, options)).topic)
   }
 
@@ -139,7 +141,7 @@ export class AdminClient {
   async alterTopicConfig(name: string, change: TopicConfigChange, options: CallOptions = {}): Promise<TopicMetadata> {
     checkRequest('alterTopicConfig', change)
     const { set = {}, unset = [], validateOnly = false } = change
-    const request = { name, set, unset: [...unset], validateOnly }
+    const request = { name, set: configTexts('set', set), unset: [...unset], validateOnly }
     const topic = expectTopic(
       (await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)).topic,
     )
@@ -167,7 +169,12 @@ export class AdminClient {
   ): Promise<void> {
     checkRequest('alterBrokerConfig', change)
     const { set = {}, unset = [], validateOnly = false } = change
-    const request = { ...(brokerId === null ? {} : { brokerId }), set, unset: [...unset], validateOnly }
+    const request = {
+      ...(brokerId === null ? {} : { brokerId }),
+      set: configTexts('set', set),
+      unset: [...unset],
+      validateOnly,
+    }
     await sendChange(this.#client, AdminService.alterBrokerConfig, request, options)
   }
 
@@ -186,6 +193,7 @@ export class AdminClient {
       value: entry.value ?? '',
       source: configSource(entry.source),
       documentation: entry.documentation ?? '',
+      ...(entry.note ? { note: entry.note } : {}),
     }))
   }
 

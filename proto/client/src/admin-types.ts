@@ -14,6 +14,9 @@ interface ChangeRequest {
   readonly validateOnly?: boolean | undefined
 }
 
+/** Values by key. Numbers, bigints and booleans are sent as their text. */
+export type ConfigValues = Readonly<Record<string, string | number | bigint | boolean>>
+
 export interface NewTopic extends ChangeRequest {
   /** 1..249 of the characters a-z A-Z 0-9 . _ - */
   readonly name: string
@@ -21,12 +24,12 @@ export interface NewTopic extends ChangeRequest {
   readonly partitionCount?: number | undefined
   /** 1..number of brokers; default: the broker's. */
   readonly replicationFactor?: number | undefined
-  readonly configs?: Readonly<Record<string, string>> | undefined
+  readonly configs?: ConfigValues | undefined
 }
 
 /** Changes to a topic's configuration, made together or not at all. */
 export interface TopicConfigChange extends ChangeRequest {
-  readonly set?: Readonly<Record<string, string>> | undefined
+  readonly set?: ConfigValues | undefined
   /** Keys to reset to the broker's default. */
   readonly unset?: readonly string[] | undefined
 }
@@ -36,11 +39,13 @@ export interface ConfigEntry {
   readonly value: string
   readonly source: 'default' | 'broker' | 'topic'
   readonly documentation: string
+  /** `no effect`, or `in effect: VALUE` if the broker applies another value. Absent otherwise. */
+  readonly note?: string
 }
 
 /** Changes to settings of brokers while they run, made together or not at all. */
 export interface BrokerConfigChange extends ChangeRequest {
-  readonly set?: Readonly<Record<string, string>> | undefined
+  readonly set?: ConfigValues | undefined
   /** Keys whose change is taken back: the broker's own flag, variable or file counts again. */
   readonly unset?: readonly string[] | undefined
 }

@@ -11,6 +11,7 @@ export type {
   CallOptions,
   ClusterDescription,
   ConfigEntry,
+  ConfigValues,
   DecommissionOptions,
   DrainOptions,
   Durability,

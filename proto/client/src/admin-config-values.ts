@@ -1,0 +1,20 @@
+/** Converts config values to the text that brokers expect. */
+import { StratalogError } from '@stratalog/proto'
+import type { ConfigValues } from './admin-types.ts'
+
+/** Errors: INVALID_CONFIG for a value without an exact text. @param option names the values in errors. */
+export function configTexts(option: string, values: ConfigValues): Record<string, string> {
+  if (typeof values !== 'object' || Symbol.iterator in (values ?? {})) {
+    throw new StratalogError('INVALID_CONFIG', `${option} must be a plain object of values by key`)
+  }
+  return Object.fromEntries(Object.entries(values ?? {}).map(([key, value]) => [key, configText(key, value)]))
+}
+
+function configText(key: string, value: unknown): string {
+  const isExactNumber = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  if (isExactNumber || ['string', 'bigint', 'boolean'].includes(typeof value)) return String(value)
+  const given =
+    typeof value === 'number' || value === null || value === undefined ? String(value) : `of type ${typeof value}`
+  const text = `${key} is ${given}; it must be a string, a boolean, a bigint, or a number up to ${Number.MAX_SAFE_INTEGER}`
+  throw new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
+}
