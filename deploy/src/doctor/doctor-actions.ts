@@ -10,6 +10,7 @@ import { writeBundle } from './bundle.ts'
 import { checkCluster } from './check-cluster.ts'
 import { checkHosts, type HostsSeen } from './check-hosts.ts'
 import { checkPorts } from './check-ports.ts'
+import { checkSettings } from './check-settings.ts'
 import { FINDING_STATES, type Finding } from './finding.ts'
 
 /** Errors: `UNHEALTHY` (status 6) if there is a problem. */
@@ -20,6 +21,7 @@ export async function runDoctor(options: ClusterOptions & { readonly bundle?: st
     const found = [
       ...checkCluster(cluster),
       ...checkHosts(seen, cluster, Date.now()),
+      ...(await checkSettings(admin, cluster.brokers)),
       ...(await checkPorts(cluster.brokers)),
     ].sort((a, b) => FINDING_STATES.indexOf(a.state) - FINDING_STATES.indexOf(b.state))
     if (bundle !== undefined) await writeBundle(bundle, admin, { cluster, seen, findings: found }, Date.now())

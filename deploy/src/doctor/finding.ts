@@ -16,6 +16,7 @@ export interface Finding {
     | 'certificates'
     | 'security'
     | 'ports'
+    | 'settings'
   readonly text: string
   /** That mends it or shows more. */
   readonly command: string | null

@@ -1,0 +1,75 @@
+/** Finds topics whose Kafka settings ask for something that the brokers do not do. */
+import { type AdminClient, type BrokerDescription, isStratalogError, type TopicMetadata } from '@stratalog/client'
+import { counted } from '../output/quantity.ts'
+import { type Finding, finding } from './finding.ts'
+
+type Topic = Pick<TopicMetadata, 'name' | 'configs' | 'replicationFactor'>
+
+interface UnmetSetting {
+  readonly key: string
+  readonly isUnmet: (value: string, topic: Topic) => boolean
+  readonly what: string
+  readonly consequence: string
+}
+
+const TOPIC_DEFAULTS = 'topic.defaults.'
+const NAMED_COUNT_MAX = 5
+
+const UNMET_SETTINGS: readonly UnmetSetting[] = [
+  {
+    key: 'min.insync.replicas',
+    // Kafka, too, caps the value at the replication factor.
+    isUnmet: (value, { replicationFactor }) =>
+      Math.min(Number(value), replicationFactor) > Math.floor(replicationFactor / 2) + 1,
+    what: 'min.insync.replicas above a majority of the replicas',
+    consequence: 'acks=all waits for a majority only; a higher replication factor puts each record on more brokers',
+  },
+  {
+    key: 'unclean.leader.election.enable',
+    isUnmet: (value) => value === 'true',
+    what: 'unclean.leader.election.enable=true',
+    consequence: 'a partition without a majority of its replicas stays unavailable instead of losing records',
+  },
+  {
+    key: 'remote.storage.enable',
+    isUnmet: (value) => value === 'true',
+    what: 'remote.storage.enable=true',
+    consequence: "there is no tiered storage, so the brokers' disks must hold the whole retention",
+  },
+]
+
+/** Covers the topics and defaults that the user may describe. */
+export async function checkSettings(admin: AdminClient, brokers: readonly BrokerDescription[]): Promise<Finding[]> {
+  try {
+    const [topics, defaults] = await Promise.all([admin.listTopics(), topicDefaults(admin, brokers)])
+    return unmetSettings(topics, defaults)
+  } catch (error) {
+    if (!isStratalogError(error)) throw error
+    return [finding('unknown', 'settings', `the settings of topics could not be read: ${error.message}`)]
+  }
+}
+
+/** One warning for each kind of setting. @param defaults by the key of the topic config. */
+export function unmetSettings(topics: readonly Topic[], defaults: ReadonlyMap<string, string>): Finding[] {
+  return UNMET_SETTINGS.flatMap(({ key, isUnmet, what, consequence }) => {
+    const affected = topics.filter((topic) => isUnmet(topic.configs[key] ?? defaults.get(key) ?? '', topic))
+    const names = affected.slice(0, NAMED_COUNT_MAX).map(({ name }) => name)
+    if (names.length === 0) return []
+    const list = `${names.join(', ')}${affected.length > names.length ? ', ...' : ''}`
+    const text = `${what} has no effect on ${counted(affected.length, 'topic')} (${list}): ${consequence}`
+    return [finding('warning', 'settings', text, `stratalog topic describe ${names[0]}`)]
+  })
+}
+
+/** Those of one broker; empty if none reports them. */
+async function topicDefaults(admin: AdminClient, brokers: readonly BrokerDescription[]): Promise<Map<string, string>> {
+  const broker = brokers.find(({ state }) => state !== 'unreachable')
+  try {
+    const entries = broker === undefined ? [] : await admin.describeBrokerConfig(broker.brokerId)
+    const defaults = entries.filter(({ key }) => key.startsWith(TOPIC_DEFAULTS))
+    return new Map(defaults.map(({ key, value }) => [key.slice(TOPIC_DEFAULTS.length), value ?? '']))
+  } catch (error) {
+    if (!isStratalogError(error)) throw error
+    return new Map()
+  }
+}
