@@ -211,7 +211,9 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   configs('describe', ['--describe'], { difference: "brokers' settings have names and values of their own" }),
   configs('remove', ['--alter', '--delete-config', 'max.message.bytes']),
   brokerConfigs('set for all brokers', ['--alter', '--add-config', 'log.retention.ms=7200000']),
-  brokerConfigs('describe what was set', ['--describe'], { difference: 'the setting has its own name' }),
+  brokerConfigs('describe what was set', ['--describe'], {
+    difference: 'the setting is also listed under its own name',
+  }),
   brokerConfigs('remove', ['--alter', '--delete-config', 'log.retention.ms']),
   tool('kafka-delete-records', 'DeleteRecordsCommand', (brokers, folder) => [
     ...['--bootstrap-server', brokers, '--offset-json-file', `${folder}/records.json`],

@@ -1,4 +1,5 @@
 /** Metadata, and the administration of topics. */
+
 import {
   AlterConfigs,
   CreatePartitions,
@@ -12,6 +13,7 @@ import {
 } from '@stratalog/kafka'
 import { retried } from '../../retried.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
+import { settingValueCases } from './setting-value-cases.ts'
 import { batchOf, createTopic, produce } from './topics.ts'
 
 const TOPIC = 'described'
@@ -127,6 +129,15 @@ const creation: readonly RequestCase[] = [
       await ask({ name: TOPIC, topicId: NO_UUID }),
     ]
   }),
+  requestCase('a topic that is named twice, or not at all', async ({ connection }) => {
+    const twice = [{ name: TOPIC }, { name: TOPIC }]
+    const deleted = async (topics: readonly object[]) =>
+      (await connection.ask(DeleteTopics, 6, { topics, timeoutMs: TIMEOUT_MS })).responses.map(
+        ({ errorCode }) => errorCode,
+      )
+    const { topics } = await connection.ask(Metadata, 12, { topics: twice, allowAutoTopicCreation: false })
+    return [await deleted(twice), await deleted([{ name: null }]), topics.length]
+  }),
   requestCase('DeleteRecords: up to an offset, to the end, beyond it', async (target) => {
     await createTopic(target, 'shortened')
     await produce(target, 'shortened', batchOf(10))
@@ -187,4 +198,4 @@ const settings: readonly RequestCase[] = [
   }),
 ]
 
-export const topicCases: readonly RequestCase[] = [...metadata, ...creation, ...settings]
+export const topicCases: readonly RequestCase[] = [...metadata, ...creation, ...settings, ...settingValueCases]
