@@ -210,14 +210,14 @@ export class GroupApi {
     return [...shown, ...unknown, ...refusedOffsets(refused)]
   }
 
-  /** @param allowsNone whether a request without partitions is valid, as in Kafka. */
+  /** @param isKafka whether a request without partitions is valid, and the group outlives its last offset for a while. */
   async deleteOffsets(
     context: RequestContext,
     groupId: string,
     partitions: readonly TopicPartitions[],
-    allowsNone = false,
+    isKafka = false,
   ): Promise<readonly OffsetResult[]> {
-    if (partitions.length === 0 && !allowsNone) {
+    if (partitions.length === 0 && !isKafka) {
       const text = 'no partitions are named whose offsets are to be deleted'
       throw invalidField('partitions', text)
     }
@@ -226,7 +226,9 @@ export class GroupApi {
     const { allowed, refused } = await this.#rights.divide(context, 'read', partitions)
     const { topics } = this.#options.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
-    const offsets = await this.#run(context, groupId, (shard, nowMs) => shard.offsets.delete(groupId, found, nowMs))
+    const offsets = await this.#run(context, groupId, (shard, nowMs) => {
+      return shard.offsets.delete(groupId, found, nowMs, isKafka)
+    })
     this.locator.forgetProgress()
     return [...offsets.map((each) => offsetResult(each, topics)), ...unknown, ...refusedOffsets(refused)]
   }

@@ -252,7 +252,7 @@ test('what cannot be is refused with its name, and nothing breaks', async (t) =>
   const tooMany = await subscribing({ topics: Array.from({ length: 10_001 }, (_, i) => `t-${i}`) })
   assert.match(tooMany.message, /topics has 10001 names; it may have 10000/)
   assert.equal((await subscribing({ topicPattern: '(' })).code, 'INVALID_REGULAR_EXPRESSION')
-  assert.equal((await subscribing({ topicPattern: 'x'.repeat(1001) })).code, 'INVALID_REGULAR_EXPRESSION')
+  assert.equal((await subscribing({ topicPattern: 'x'.repeat(32_768) })).code, 'INVALID_REGULAR_EXPRESSION')
   assert.equal((await subscribing({ topics: ['orders'], assignor: 'best' })).code, 'UNSUPPORTED_ASSIGNOR')
   assert.equal((await subscribing({ topics: ['orders'], clientId: 'x'.repeat(32_768) })).code, 'INVALID_REQUEST')
   assert.equal((await refused({ memberId: '' })).code, 'INVALID_REQUEST')

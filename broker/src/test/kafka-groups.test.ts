@@ -106,6 +106,13 @@ test('a member joins, gets its bytes back, commits, is described, and leaves', a
   assert.deepEqual((await kafka.call(ListGroups, 5, {})).groups, [])
 })
 
+test('a member with a rebalance timeout of 0 has its session timeout to synchronize', async (t) => {
+  const { kafka, grpc } = await start(t)
+  await kafka.call(JoinGroup, 3, { ...JOIN, rebalanceTimeoutMs: 0 })
+  const { members } = await grpc.call(GroupsService.describeGroup, { groupId: GROUP })
+  assert.equal(members[0]?.subscription?.rebalanceTimeoutMs, JOIN.sessionTimeoutMs)
+})
+
 test('every version of every request is answered', async (t) => {
   const { kafka } = await start(t)
   for (let version = 0; version <= 9; version++) {

@@ -156,7 +156,7 @@ export interface OffsetToCommit extends TopicPartition {
   readonly offset: number
   /** Leader epoch of the last record read; default: unknown. */
   readonly leaderEpoch?: number | undefined
-  /** Free text, at most 4,096 bytes. */
+  /** Free text, at most 4,096 characters. */
   readonly metadata?: string | undefined
   /** 16 bytes; default: whatever topic has that name. */
   readonly topicId?: Uint8Array | undefined

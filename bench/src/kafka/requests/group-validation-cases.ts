@@ -289,14 +289,10 @@ export const groupValidationCases: readonly RequestCase[] = [
     },
     'older tools can describe and reset such a group',
   ),
-  groupCase(
-    'OffsetDelete: the last offset of a group that never had members',
-    async (requests) => {
-      await requests.commit('last-offset')
-      return [await requests.deleteOffset('last-offset'), await requests.deleteGroup('last-offset')]
-    },
-    'the group is deleted with its last offset',
-  ),
+  groupCase('OffsetDelete: the last offset of a group that never had members', async (requests) => {
+    await requests.commit('last-offset')
+    return [await requests.deleteOffset('last-offset'), await requests.deleteGroup('last-offset')]
+  }),
   groupCase('requests to a consumer group', async (requests) => {
     const { memberEpoch } = await requests.join('state-consumer')
     const stable = await stateSteps(requests, 'state-consumer', 'm', memberEpoch)

@@ -10,7 +10,7 @@ import type { Group } from '../consumer-groups/group.ts'
 import { checkOffsetCount } from '../consumer-groups/group-limits.ts'
 import { type GroupTable, groupNotFound } from '../consumer-groups/group-table.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit, Result } from '../consumer-groups/group-types.ts'
-import { fetchKafkaOffsets, setKafkaOffsets, stageKafkaOffsets } from '../consumer-groups/kafka-offsets.ts'
+import { fetchKafkaOffsets, retainGroup, setKafkaOffsets, stageKafkaOffsets } from '../consumer-groups/kafka-offsets.ts'
 import { unknownMember } from '../consumer-groups/membership.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import type { TransactionId } from '../transactions/transaction-types.ts'
@@ -118,6 +118,7 @@ export class ClassicRequests {
     const committed = isTransactional
       ? stageKafkaOffsets(pending, member?.memberId ?? '', transaction, commits)
       : setKafkaOffsets(pending, commits, member !== null)
+    if (!isTransactional) retainGroup(pending)
     return this.#table.finish(pending, committed)
   }
 

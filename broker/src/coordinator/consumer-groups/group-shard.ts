@@ -296,6 +296,7 @@ export class GroupShard {
 
   #expireOffsets(pending: PendingRecords): void {
     const { group, nowMs } = pending
+    if (group.retainedUntilMs !== null && group.retainedUntilMs <= nowMs) group.retainedUntilMs = null
     if (group.expiryDeadlineMs <= nowMs) {
       expire(pending)
       group.expiryDeadlineMs = nextExpiryMs(group, this.#config.offsetsRetentionMs)

@@ -95,7 +95,9 @@ export class GroupTable {
       return response
     }
     const { records, answers, group } = pending
-    if (records.length === 0 && answers.length === 0 && group.classic === null) {
+    // A retained group appears and disappears without a record.
+    const isUnchanged = group.retainedUntilMs === null && group.isGone !== this.#groups.has(group.groupId)
+    if (records.length === 0 && answers.length === 0 && group.classic === null && isUnchanged) {
       return { records: [], response, wakes: [], events: [] }
     }
     return { ...this.#conclude(pending, callerId), response }

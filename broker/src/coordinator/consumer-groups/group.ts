@@ -46,6 +46,9 @@ export class Group {
   /** Not durable. No offset expires earlier. */
   expiryDeadlineMs: number = Number.POSITIVE_INFINITY
 
+  /** Not durable. Until then the group exists even without records; null = it does not. See `retainGroup`. */
+  retainedUntilMs: number | null = null
+
   #value: GroupValue | null = null
   #settings: Readonly<Record<string, string>> | null = null
   #epoch = 0
@@ -80,7 +83,8 @@ export class Group {
   /** Whether it has more than settings and staged offsets. */
   get isUsed(): boolean {
     const hasSomebody = this.members.size > 0 || !(this.classic?.isUnused ?? true)
-    return this.#value !== null || hasSomebody || this.offsets.size > 0 || this.queues.size > 0
+    const hasPosition = this.offsets.size > 0 || this.queues.size > 0
+    return this.#value !== null || hasSomebody || hasPosition || this.retainedUntilMs !== null
   }
 
   /** Null when nothing was set for it. */
@@ -111,7 +115,8 @@ export class Group {
 
   /** See {@link DeadlineQueue}. */
   get deadlineMs(): number {
-    return Math.min(this.expiryDeadlineMs, this.classic?.deadlineMs ?? Number.POSITIVE_INFINITY)
+    const never = Number.POSITIVE_INFINITY
+    return Math.min(this.expiryDeadlineMs, this.classic?.deadlineMs ?? never, this.retainedUntilMs ?? never)
   }
 
   nextEpoch(): number {

@@ -4,7 +4,7 @@ import { featureGate } from '../../config/feature-levels.ts'
 import { GroupShard } from './group-shard.ts'
 import type { OffsetCommit } from './group-types.ts'
 import { decodeRecord, encodeRecord } from './record-codec.ts'
-import { at, CONFIG, ok, refused, ShardFixture, topic } from './test/shard-fixture.ts'
+import { at, CONFIG, ok, parts, refused, ShardFixture, topic } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 2)
 const TRANSACTION = { producerId: 7, producerEpoch: 0 }
@@ -74,6 +74,21 @@ test('a negative epoch may commit with any member id, but only while the group h
   refused(commitAs(-1), 'UNKNOWN_MEMBER_ID')
   fixture.leave('a')
   ok(commitAs(-1))
+})
+
+test('a group without offsets exists for ten minutes, or until it is deleted', () => {
+  const fixture = atLevel(3)
+  const { shard } = fixture
+  ok(commit(fixture, 'g', at(1, 0, 1)))
+  ok(shard.offsets.delete('g', parts(1, 0), fixture.nowMs, true))
+  fixture.pass(599_999)
+  assert.equal(fixture.state, 'empty')
+  fixture.pass(1)
+  assert.equal(shard.groupCount, 0)
+  ok(commit(fixture, 'g', at(1, 0, 1, { metadata: 'x'.repeat(4097) })))
+  assert.equal(fixture.state, 'empty')
+  ok(shard.deleteGroup('g', fixture.nowMs, true))
+  assert.equal(shard.groupCount, 0)
 })
 
 test('a long group id limits the offsets of a commit, because each record repeats it', () => {

@@ -5,6 +5,7 @@ import type { Assignment } from './assignment.ts'
 import { checkOffsetCount } from './group-limits.ts'
 import type { GroupTable } from './group-table.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit, Result, StagedListing } from './group-types.ts'
+import { retainGroup } from './kafka-offsets.ts'
 import { checkCaller, checkEmpty, commit, deleteOffsets, fetch, setOffsets } from './offsets.ts'
 import { endStaged, fetchStable, listStaged, stage } from './staging.ts'
 
@@ -84,12 +85,15 @@ export class OffsetRequests {
     return this.#table.finish(pending, null)
   }
 
-  /** Deletes the offsets of topics that no member subscribes to. */
-  delete(groupId: string, partitions: Assignment, nowMs: number): Offsets {
+  /** Deletes the offsets of topics that no member subscribes to. @param retainsGroup see {@link retainGroup}. */
+  delete(groupId: string, partitions: Assignment, nowMs: number, retainsGroup = false): Offsets {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group
     const pending = this.#table.pendingOf(group, nowMs)
-    return this.#table.finish(pending, deleteOffsets(pending, partitions))
+    const { isUsed } = group
+    const deleted = deleteOffsets(pending, partitions)
+    if (retainsGroup && isUsed) retainGroup(pending)
+    return this.#table.finish(pending, deleted)
   }
 
   /** Null when the group has no members, also when it does not exist: a reset creates it. */

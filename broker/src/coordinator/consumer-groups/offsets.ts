@@ -159,6 +159,7 @@ export function dropTopic(pending: PendingRecords, topicId: string): void {
 /** Removes the group with all that it has read. @param keepsSettings for a later group with the same id, as in Kafka. */
 export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void {
   const { group } = pending
+  group.retainedUntilMs = null
   for (const [topicId, partition] of [...group.offsets]) pending.putOffset(topicId, partition, null)
   for (const record of group.staged?.removals(() => true) ?? []) pending.put(record)
   for (const record of group.queues.removals(null)) pending.put(record)

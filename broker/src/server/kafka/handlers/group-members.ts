@@ -32,8 +32,8 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
       try {
         const joining = groups.join(context, {
           ...{ groupId, memberId, instanceId: instanceIdOf(request), protocolType, sessionTimeoutMs },
-          // Version 0 has no time of its own for it.
-          rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
+          // Version 0 has no rebalance timeout, and one of 0 would remove the member before its SyncGroup.
+          rebalanceTimeoutMs: rebalanceTimeoutMs <= 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
           // The request's bytes are a view of its frame, and these are kept.
           protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
           takesIdFirst: context.apiVersion >= ID_FIRST_VERSION && groupInstanceId === null,
