@@ -6,6 +6,7 @@ import { ApiClient } from '../testing/api-client.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { requestHttp } from '../testing/http-request.ts'
 import type { KafkaWireClient } from '../testing/kafka-wire-client.ts'
+import { startServedCore } from '../testing/served-core.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
 import { waitFor } from '../testing/wire-client.ts'
 import { ADMIN, ADMIN_CREDENTIALS, LONG_WAIT_MS, Scene, securedSettings, setAcl } from './revocation/scene.ts'
@@ -160,4 +161,22 @@ test('fetch sessions', { timeout: 120_000 }, async (t) => {
     await produce(topic, 0)
     assert.deepEqual(await session.fetch({}, WAITING), ['0 TOPIC_AUTHORIZATION_FAILED', '1 TOPIC_AUTHORIZATION_FAILED'])
   })
+})
+
+test('a throttled response keeps the session, and the records follow after the wait', async (t) => {
+  const { clock, core, connectKafka } = await startServedCore(t)
+  await core.createTopic('t')
+  const quota = { entity: { clientId: 'noisy' }, key: 'consumer_byte_rate', value: 100 } as const
+  await core.controller.changeSecurity([{ type: 'quota-set', ...quota }])
+  const [first, second] = [
+    new Session(await connectKafka('noisy'), 't', ''),
+    new Session(await connectKafka('noisy'), 't', ''),
+  ]
+  const version = 12
+  for (const session of [first, second]) await session.fetch({ 0: 0 }, { version })
+  await core.produce('t', clientBatch('a', { valueBytes: 5000 }))
+  assert.deepEqual(await first.fetch({}, { version }), ['0 ends at 1 with records'])
+  assert.deepEqual(await second.fetch({}, { version }), ['0 ends at 1'])
+  await clock.advance(100_000)
+  assert.deepEqual(await second.fetch({}, { version }), ['0 ends at 1 with records'])
 })
