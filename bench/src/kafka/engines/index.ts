@@ -1,16 +1,19 @@
 /** Engines that people have beside Kafka, each against a cluster of three brokers. */
 import type { Report } from '../report.ts'
 import { checkConnect } from './connect.ts'
-import { checkMirrorMaker } from './mirror-maker.ts'
+import { checkDebezium } from './debezium.ts'
+import { checkMigration, checkMirrorMaker } from './mirror-maker.ts'
 import { checkSpark } from './spark.ts'
 
 const ENGINES: Readonly<Record<string, (report: Report) => Promise<void>>> = {
   spark: checkSpark,
   connect: checkConnect,
+  debezium: checkDebezium,
   'mirror-maker': checkMirrorMaker,
+  migration: checkMigration,
 }
 
-/** One after another, as each takes a gigabyte of memory. What cannot be installed here is a failure. */
+/** One after another, as each takes a gigabyte of memory. What cannot be installed from a registry is a failure. */
 export async function checkEngines(report: Report, isChosen: (name: string) => boolean): Promise<void> {
   for (const [name, check] of Object.entries(ENGINES)) {
     if (!isChosen(name)) continue

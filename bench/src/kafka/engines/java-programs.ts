@@ -1,4 +1,5 @@
-/** Kafka Connect and MirrorMaker 2 in exact versions, run with little memory. */
+/** Kafka Connect, MirrorMaker 2 and Debezium in exact versions, run with little memory. */
+import { delimiter } from 'node:path'
 import { installJars } from '../kafka-jars.ts'
 
 /** The last release whose connectors are in Maven's registry. */
@@ -11,6 +12,13 @@ export function installConnect(): Promise<string> {
     'connect-4.3.2',
     CONNECT.map((artifact) => `org.apache.kafka:${artifact}`),
   )
+}
+
+/** Kafka Connect with Debezium's MySQL connector. @returns the class path. */
+export async function installDebezium(): Promise<string> {
+  const connector = await installJars('debezium-3.7.1', ['io.debezium:debezium-connector-mysql:3.7.1.Final'])
+  // Connect comes first, because the connector depends on an older version of it.
+  return [await installConnect(), connector].join(delimiter)
 }
 
 /** @param jars class path */

@@ -1,15 +1,21 @@
 /** MirrorMaker 2, configured as docs/kafka-migration.md says, copies a topic and the offsets of groups from Apache Kafka and back. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createClient } from '@stratalog/client'
-import { type EachMessagePayload, Kafka, logLevel } from 'kafkajs'
 import type { Report } from '../report.ts'
 import { startReference, startStratalog } from '../servers.ts'
-import { BackgroundProgram } from './background-program.ts'
-import { installConnect, javaCommand } from './java-programs.ts'
-import { FIRST_TIMESTAMP_MS, readAll, STEP_MS } from './numbered-records.ts'
-import { pageExample } from './page-example.ts'
+import { installConnect } from './java-programs.ts'
+import {
+  clientOf,
+  lineOf,
+  type MirrorSetup,
+  readFromKafka,
+  readFromStratalog,
+  startMirrorMaker,
+} from './mirror-program.ts'
+import { keepsSettings } from './mirror-settings.ts'
+import { FIRST_TIMESTAMP_MS, STEP_MS } from './numbered-records.ts'
 import { sameElements } from './same-elements.ts'
 
 /** Names of the example. */
@@ -23,27 +29,33 @@ const SLOW_OFFSET = 400
 /** Four years: Kafka deletes older records at once. */
 const RETENTION_MS = '123456789000'
 
-interface Setup {
-  readonly folder: string
-  readonly jars: string
-  readonly kafka: string
-  readonly stratalog: string
-}
-
 export async function checkMirrorMaker(report: Report): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-mirror-'))
-  try {
-    const jars = await installConnect()
-    await using kafka = await startReference()
-    await using stratalog = await startStratalog(3)
-    const setup = { folder, jars, kafka: kafka.brokers, stratalog: stratalog.brokers }
-    const records = await writeOrders(kafka.brokers)
+  await withClusters(async (setup) => {
+    const records = await writeOrders(setup.kafka)
     await report.check('MirrorMaker 2 copies a topic and the offsets of its groups from Apache Kafka', () =>
       movesIn(setup, records),
     )
     await report.check('MirrorMaker 2 copies them back', () => movesBack(setup, records))
+  })
+}
+
+export async function checkMigration(report: Report): Promise<void> {
+  await withClusters((setup) =>
+    report.check('a migration with MirrorMaker 2 keeps partitions, timestamps and settings', () =>
+      keepsSettings(setup),
+    ),
+  )
+}
+
+async function withClusters(run: (setup: MirrorSetup) => Promise<void>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-mirror-'))
+  try {
+    const jars = await installConnect()
+    await using kafka = await startReference()
+    await using stratalog = await startStratalog(3)
+    await run({ directory, jars, kafka: kafka.brokers, stratalog: stratalog.brokers })
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }
 
@@ -72,26 +84,20 @@ async function writeOrders(brokers: string): Promise<string[]> {
   } finally {
     await Promise.all([admin.disconnect(), producer.disconnect()])
   }
-  return messages.map(({ partition, timestamp, key, value }) => [partition, timestamp, key, value].join(' '))
+  return messages.map(lineOf)
 }
 
-async function movesIn(setup: Setup, records: readonly string[]): Promise<void> {
+async function movesIn(setup: MirrorSetup, records: readonly string[]): Promise<void> {
   const { stratalog } = setup
   await mirror(setup, stratalog, (text) => text)
-  await hasCopied(stratalog, records)
+  sameElements(await readFromStratalog(stratalog, TOPIC), records, 'the copied records')
   await using client = createClient({ bootstrap: stratalog })
   const retention = (await client.admin.describeTopicConfig(TOPIC)).find(({ key }) => key === 'retention.ms')
   if (retention?.value !== RETENTION_MS) throw new Error(`the copy has a retention.ms of ${retention?.value}`)
 }
 
-async function hasCopied(stratalog: string, records: readonly string[]): Promise<void> {
-  const copied = await readAll(stratalog, TOPIC)
-  const lines = copied.map(({ partition, timestamp, key, value }) => [partition, timestamp, key, value].join(' '))
-  sameElements(lines, records, 'the copied records')
-}
-
 /** The topic is deleted in Kafka first, as the page says. */
-async function movesBack(setup: Setup, records: readonly string[]): Promise<void> {
+async function movesBack(setup: MirrorSetup, records: readonly string[]): Promise<void> {
   const { kafka } = setup
   const admin = clientOf(kafka).admin()
   await admin.connect()
@@ -106,7 +112,7 @@ async function movesBack(setup: Setup, records: readonly string[]): Promise<void
     (text) =>
       text.replace('kafka->stratalog.enabled', 'stratalog->kafka.enabled').replace('factor = 3', 'factor = 1') + copies,
   )
-  sameElements(await readFromKafka(kafka, records.length), records, 'the records that were copied back')
+  sameElements(await readFromKafka(kafka, TOPIC, records.length), records, 'the records that were copied back')
 }
 
 /**
@@ -115,17 +121,11 @@ async function movesBack(setup: Setup, records: readonly string[]): Promise<void
  *
  * @param change of the page's configuration
  */
-async function mirror(setup: Setup, target: string, change: (text: string) => string): Promise<void> {
-  const { folder, jars, kafka, stratalog } = setup
-  const text = (await pageExample('kafka-migration.md', 'properties', '# mirror.properties'))
-    .replace('kafka.example:9092', kafka)
-    .replace('127.0.0.1:9400', stratalog)
-  await writeFile(join(folder, 'mirror.properties'), change(text))
-  const command = javaCommand(jars, 'org.apache.kafka.connect.mirror.MirrorMaker', 'mirror.properties')
+async function mirror(setup: MirrorSetup, target: string, change: (text: string) => string): Promise<void> {
   const admin = clientOf(target).admin()
   await admin.connect()
   try {
-    await using program = new BackgroundProgram(command, { cwd: folder })
+    await using program = await startMirrorMaker(setup, change)
     const haveAll = (partitions: readonly { readonly offset: string }[], isRight: (offset: number) => boolean) =>
       partitions.length === PARTITION_COUNT && partitions.every(({ offset }) => isRight(Number(offset)))
     const offsetsOf = async (groupId: string) =>
@@ -142,29 +142,4 @@ async function mirror(setup: Setup, target: string, change: (text: string) => st
   } finally {
     await admin.disconnect()
   }
-}
-
-/** @returns lines PARTITION TIMESTAMP KEY VALUE. */
-async function readFromKafka(brokers: string, count: number): Promise<string[]> {
-  const consumer = clientOf(brokers).consumer({ groupId: 'checker' })
-  const lines: string[] = []
-  await consumer.connect()
-  try {
-    await consumer.subscribe({ topic: TOPIC, fromBeginning: true })
-    await new Promise<void>((resolve, reject) => {
-      consumer.on(consumer.events.CRASH, ({ payload }) => reject(payload.error))
-      const eachMessage = async ({ partition, message }: EachMessagePayload) => {
-        lines.push([partition, message.timestamp, message.key, message.value].join(' '))
-        if (lines.length >= count) resolve()
-      }
-      consumer.run({ eachMessage }).catch(reject)
-    })
-  } finally {
-    await consumer.disconnect()
-  }
-  return lines
-}
-
-function clientOf(brokers: string): Kafka {
-  return new Kafka({ brokers: brokers.split(','), logLevel: logLevel.NOTHING, requestTimeout: 120_000 })
 }

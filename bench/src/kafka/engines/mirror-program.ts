@@ -1,0 +1,69 @@
+/** Runs MirrorMaker 2 with the configuration of docs/kafka-migration.md, and reads the topics of both clusters. */
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type EachMessagePayload, Kafka, logLevel } from 'kafkajs'
+import { BackgroundProgram } from './background-program.ts'
+import { javaCommand } from './java-programs.ts'
+import { readAll } from './numbered-records.ts'
+import { pageExample } from './page-example.ts'
+
+export interface MirrorSetup {
+  readonly directory: string
+  /** The class path. */
+  readonly jars: string
+  /** The bootstrap servers of each cluster. */
+  readonly kafka: string
+  readonly stratalog: string
+}
+
+/** @param change edits the page's configuration. */
+export async function startMirrorMaker(
+  { directory, jars, kafka, stratalog }: MirrorSetup,
+  change: (text: string) => string,
+): Promise<BackgroundProgram> {
+  const text = (await pageExample('kafka-migration.md', 'properties', '# mirror.properties'))
+    .replace('kafka.example:9092', kafka)
+    .replace('127.0.0.1:9400', stratalog)
+  await writeFile(join(directory, 'mirror.properties'), change(text))
+  const command = javaCommand(jars, 'org.apache.kafka.connect.mirror.MirrorMaker', 'mirror.properties')
+  return new BackgroundProgram(command, { cwd: directory })
+}
+
+/** A record as the checks compare it. */
+export function lineOf({
+  partition,
+  timestamp,
+  key,
+  value,
+}: Record<'partition' | 'timestamp' | 'key' | 'value', unknown>): string {
+  return [partition, timestamp, key, value].join(' ')
+}
+
+export async function readFromStratalog(brokers: string, topic: string): Promise<string[]> {
+  const records = await readAll(brokers, topic)
+  return records.map(lineOf)
+}
+
+export async function readFromKafka(brokers: string, topic: string, count: number): Promise<string[]> {
+  const consumer = clientOf(brokers).consumer({ groupId: `checker-${topic}` })
+  const lines: string[] = []
+  await consumer.connect()
+  try {
+    await consumer.subscribe({ topic, fromBeginning: true })
+    await new Promise<void>((resolve, reject) => {
+      consumer.on(consumer.events.CRASH, ({ payload }) => reject(payload.error))
+      const eachMessage = async ({ partition, message }: EachMessagePayload) => {
+        lines.push(lineOf({ ...message, partition }))
+        if (lines.length >= count) resolve()
+      }
+      consumer.run({ eachMessage }).catch(reject)
+    })
+  } finally {
+    await consumer.disconnect()
+  }
+  return lines
+}
+
+export function clientOf(brokers: string): Kafka {
+  return new Kafka({ brokers: brokers.split(','), logLevel: logLevel.NOTHING, requestTimeout: 120_000 })
+}

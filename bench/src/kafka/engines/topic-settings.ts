@@ -1,0 +1,25 @@
+/** The settings of topics as Kafka's admin clients read and write them, in either kind of cluster. */
+import { DescribeConfigs } from '@stratalog/kafka'
+import { RawConnection } from '../requests/raw-connection.ts'
+
+export type TopicSettings = Readonly<Record<string, string>>
+
+export const TOPIC_RESOURCE = 2
+const TOPIC_SOURCE = 1
+
+/** The settings that the topic overrides. @param brokers the first of them is queried. */
+export async function settingsOf(brokers: string, topic: string): Promise<TopicSettings> {
+  using connection = await RawConnection.open(brokers.split(',')[0] ?? '')
+  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null }]
+  const [result] = (await connection.ask(DescribeConfigs, 4, { resources })).results
+  if (result?.errorCode !== 0) throw new Error(`${topic}: ${result?.errorCode} ${result?.errorMessage}`)
+  const overrides = result.configs.filter(({ configSource }) => configSource === TOPIC_SOURCE)
+  return Object.fromEntries(overrides.map(({ name, value }) => [name, value ?? '']))
+}
+
+/** Throws unless `found` has every expected setting with its value. */
+export function assertSettings(topic: string, found: TopicSettings, expected: TopicSettings): void {
+  const wrong = Object.entries(expected).filter(([name, value]) => found[name] !== value)
+  const texts = wrong.map(([name, value]) => `${name} is ${found[name] ?? 'not set'} instead of ${value}`)
+  if (wrong.length > 0) throw new Error(`${topic}: ${texts.join('; ')}`)
+}
