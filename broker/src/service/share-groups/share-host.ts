@@ -132,8 +132,10 @@ export class ShareHost {
     return assigned
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND for one that does not work on queues; those of the coordinator. */
+  /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND for one that does not work on queues; those of the coordinator. */
   async describe(groupId: string): Promise<DescribedShareGroup> {
+    const invalid = checkGroupId(groupId)
+    if (invalid !== null) throw invalid
     const { coordinator } = this.#options
     const active = coordinator.activeOf(groupId)
     // A group whose topics do not exist yet has members, but no records.
@@ -168,8 +170,6 @@ export class ShareHost {
    * and with `mustExist` for an unknown one; those of the coordinator.
    */
   async assertInactive(groupId: string, mustExist: boolean): Promise<void> {
-    const invalid = checkGroupId(groupId)
-    if (invalid !== null) throw invalid
     await (mustExist ? this.describe(groupId) : this.#assertNoConsumerGroup(groupId))
     this.assertEmpty(groupId)
   }
