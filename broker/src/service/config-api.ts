@@ -288,11 +288,16 @@ function settingsChange(
   changes: readonly ConfigChange[],
   presentOf: (key: string) => PresentValue | undefined,
 ): SettingsChange {
+  // As in Kafka, a malformed request is reported before an invalid value.
+  const keys = new Set<string>()
+  for (const { key, operation, value } of changes) {
+    if (keys.has(key)) throw invalid(key, `${key} is changed twice`)
+    if (operation !== 'unset' && value === null) throw missingValue(key)
+    keys.add(key)
+  }
   const values = new Map<string, string | null>()
   for (const change of changes) {
-    const { key, operation } = change
-    if (values.has(key)) throw invalid(key, `${key} is changed twice`)
-    values.set(key, operation === 'unset' ? null : newValue(change, presentOf(key)))
+    values.set(change.key, change.operation === 'unset' ? null : newValue(change, presentOf(change.key)))
   }
   const set = [...values].filter((entry): entry is [string, string] => entry[1] !== null)
   return { set: Object.fromEntries(set), unset: [...values.keys()].filter((key) => values.get(key) === null) }
@@ -304,7 +309,7 @@ function inheritedValue({ origins }: DescribedSetting): string | null {
 }
 
 function newValue({ key, operation, value }: ConfigChange, present: PresentValue | undefined): string {
-  if (value === null) throw invalid(key, `${key} has no value; to return to the default it must be deleted`)
+  if (value === null) throw missingValue(key)
   if (operation === 'set' || present === undefined) return value
   if (present.type !== 'list') {
     const text = `${key} is no list: nothing can be added to it or taken from it`
@@ -315,6 +320,10 @@ function newValue({ key, operation, value }: ConfigChange, present: PresentValue
   return (
     operation === 'append' ? [...new Set([...items, ...given])] : items.filter((item) => !given.includes(item))
   ).join(',')
+}
+
+function missingValue(key: string): StratalogError {
+  return invalid(key, `${key} has no value; to return to the default it must be deleted`)
 }
 
 function invalid(key: string, message: string): StratalogError {

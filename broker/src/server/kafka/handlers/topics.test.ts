@@ -79,7 +79,13 @@ test('each topic of a request has its own error, and the others are created', as
   assert.match(topics[5]!.errorMessage ?? '', /compression\.type is "zip"; it must be producer or/)
   const policy = topics[8]!.configs!.find(({ name }) => name === 'cleanup.policy')
   assert.deepEqual([policy?.value, policy?.configSource], ['compact', 1])
-  assert.deepEqual([...core.controller.image.topicsByName.get('good')!.configs], [['cleanup.policy', 'compact']])
+  assert.deepEqual(
+    [...core.controller.image.topicsByName.get('good')!.configs],
+    [
+      ['cleanup.policy', 'compact'],
+      ['compression.type', 'producer'],
+    ],
+  )
   await core.stop()
 })
 
