@@ -341,7 +341,7 @@ describe('a subscription by pattern', () => {
   it('is refused when it is invalid', async () => {
     await using world = await GroupWorld.start(0)
     await assert.rejects(world.join({ topicPattern: '(' }), { code: 'INVALID_REGULAR_EXPRESSION' })
-    await assert.rejects(world.join({ topicPattern: 'x'.repeat(1_001) }), /1,?000/)
+    await assert.rejects(world.join({ topicPattern: 'x'.repeat(32_768) }), /32,?767/)
     await assert.rejects(world.join({ group: '' }), { code: 'INVALID_REQUEST' })
     await assert.rejects(world.join({ group: 'x'.repeat(32_768) }), { code: 'INVALID_REQUEST' })
   })
