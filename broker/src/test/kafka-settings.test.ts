@@ -4,6 +4,7 @@ import {
   AlterConfigs,
   ApiVersions,
   CreateTopics,
+  DeleteRecords,
   DeleteTopics,
   DescribeConfigs,
   FindCoordinator,
@@ -141,4 +142,15 @@ test('a topic that a request names twice is answered once', async () => {
     [KAFKA_ERRORS.INVALID_REQUEST],
   )
   assert.equal((await kafka.call(Metadata, 12, { topics })).topics.length, 1)
+})
+
+test('DeleteRecords reports an unknown partition before a negative offset', async () => {
+  await create('shortened')
+  const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, offset: -2 }))
+  const request = { topics: [{ name: 'shortened', partitions }], timeoutMs: 30_000 }
+  const { topics } = await kafka.call(DeleteRecords, 2, request)
+  assert.deepEqual(
+    topics[0]!.partitions.map(({ errorCode }) => errorCode),
+    [KAFKA_ERRORS.OFFSET_OUT_OF_RANGE, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION],
+  )
 })

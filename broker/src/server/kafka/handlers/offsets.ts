@@ -145,10 +145,13 @@ async function deleteRecords(
     const answers = await answerEach(
       partitions,
       async ({ partitionIndex, offset }) => {
-        // Below -1, which stands for the end, there is nothing.
-        if (offset < -1) return { partitionIndex, lowWatermark: -1, errorCode: KAFKA_ERRORS.OFFSET_OUT_OF_RANGE }
         const named = { topic, partition: partitionIndex, topicId: ANY_TOPIC_ID }
         await assertNotLedElsewhere(fetch, context, named)
+        // Below -1, which stands for the end, there is nothing. Errors about the partition come first.
+        if (offset < -1) {
+          await cluster.deleteRecords(context, { ...named, beforeOffset: 0, validateOnly: true })
+          return { partitionIndex, lowWatermark: -1, errorCode: KAFKA_ERRORS.OFFSET_OUT_OF_RANGE }
+        }
         const deletion = { ...named, beforeOffset: offset }
         const { logStartOffset } = await cluster.deleteRecords(context, { ...deletion, validateOnly: false })
         return { partitionIndex, lowWatermark: logStartOffset }
