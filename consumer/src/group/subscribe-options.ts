@@ -30,7 +30,7 @@ export interface SubscribeOptions {
   readonly group: string
   /** Names, also of topics that do not exist yet. At most 10,000. */
   readonly topics?: readonly string[] | undefined
-  /** All topics whose whole name matches (RE2 syntax), also those that are created later. At most 1,000 characters. */
+  /** All topics whose whole name matches (RE2 syntax), also those that are created later. At most 32,767 characters. */
   readonly topicPattern?: string | undefined
   /** Where to begin without a committed offset. */
   readonly from: GroupStart
