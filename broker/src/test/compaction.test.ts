@@ -15,7 +15,7 @@ test('a policy that does not exist is refused by name, and one that does can be 
   await using broker = await startTestBroker()
   using client = new WireClient(broker.bootstrap)
   const create = (configs: Record<string, string>) => client.call(AdminService.createTopic, { name: 't', configs })
-  for (const policy of ['shrink', 'Compact', 'compact delete', '']) {
+  for (const policy of ['shrink', 'Compact', 'compact delete', 'compact,']) {
     await assert.rejects(create({ 'cleanup.policy': policy }), (error: unknown) => {
       assert.ok(isStratalogError(error, 'INVALID_CONFIG'))
       assert.match(error.message, /cleanup\.policy is ".*"; it must be delete or compact or compact,delete/)
@@ -23,7 +23,7 @@ test('a policy that does not exist is refused by name, and one that does can be 
       return true
     })
   }
-  for (const ratio of ['1.1', '-0.1', '.5', 'half']) {
+  for (const ratio of ['1.1', '-0.1', '0,5', 'half']) {
     await assert.rejects(create({ 'min.cleanable.dirty.ratio': ratio }), (error: unknown) => {
       assert.ok(isStratalogError(error, 'INVALID_CONFIG'))
       assert.match(error.message, /it must be a number from 0 to 1/)
