@@ -19,7 +19,7 @@ export interface ToolStep {
 
 const TOOLS = 'org.apache.kafka.tools'
 const TOPIC = 'tools'
-const MIN_ISR = "`min.insync.replicas` is never among the settings of a topic's own"
+const MIN_ISR = "`min.insync.replicas` is listed only if the topic sets it"
 const GROUP = 'tool-readers'
 
 /** What no two clusters have in common. */

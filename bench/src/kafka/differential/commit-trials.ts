@@ -1,5 +1,12 @@
 /** Trials that commit, fetch and delete the offsets of a group, with and without a member. */
-import { DeleteGroups, DescribeGroups, FindCoordinator, OffsetCommit, OffsetDelete, OffsetFetch } from '@stratalog/kafka'
+import {
+  DeleteGroups,
+  DescribeGroups,
+  FindCoordinator,
+  OffsetCommit,
+  OffsetDelete,
+  OffsetFetch,
+} from '@stratalog/kafka'
 import { retried } from '../../retried.ts'
 import { GroupMember } from '../requests/group-member.ts'
 import type { RequestTarget } from '../requests/request-case.ts'

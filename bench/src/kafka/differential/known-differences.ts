@@ -1,4 +1,7 @@
 /** Deliberate differences from Kafka that random requests can reveal. */
+
+import { RESOURCE_TYPES } from './config-trials.ts'
+import type { Setting } from './config-values.ts'
 import type { Step } from './trial.ts'
 
 export interface Difference {
@@ -15,4 +18,61 @@ export interface KnownDifference {
   readonly matches: (difference: Difference) => boolean
 }
 
-export const KNOWN_DIFFERENCES: readonly KnownDifference[] = []
+const INVALID_CONFIG = 40
+const INVALID_REQUEST = 42
+
+/** The settings that the step sends to a resource of this type. */
+function settingsOf({ input }: Step, type: keyof typeof RESOURCE_TYPES): readonly Setting[] {
+  const { resourceType = RESOURCE_TYPES.topic, configs = [] } = input as { resourceType?: number; configs?: Setting[] }
+  return resourceType === RESOURCE_TYPES[type] ? configs : []
+}
+
+function isRejection(outcome: unknown): boolean {
+  return outcome === INVALID_CONFIG || outcome === INVALID_REQUEST
+}
+
+function acceptedOnlyHere(type: keyof typeof RESOURCE_TYPES, name: RegExp): KnownDifference['matches'] {
+  return ({ step, kafka, stratalog }) =>
+    isRejection(kafka) && stratalog === 0 && settingsOf(step, type).some((setting) => name.test(setting.name))
+}
+
+function brokerSettingRejectedOnlyHere(isMeant: (setting: Setting) => boolean): KnownDifference['matches'] {
+  return ({ step, kafka, stratalog }) =>
+    kafka === 0 && isRejection(stratalog) && settingsOf(step, 'broker').some(isMeant)
+}
+
+function isAfterDeleteRecords({ step, earlier }: Difference): boolean {
+  const apis = [...earlier, step].map(({ api }) => api)
+  const isAboutOffsets = ['Produce', 'ListOffsets', 'DeleteRecords'].includes(step.api)
+  return isAboutOffsets && apis.includes('DeleteRecords') && apis.lastIndexOf('Produce') > apis.indexOf('DeleteRecords')
+}
+
+export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
+  { row: 'DeleteRecords may also leave a gap', matches: isAfterDeleteRecords },
+  {
+    row: 'accepted although there is no tiered storage',
+    matches: acceptedOnlyHere('topic', /^remote\.storage\.enable$/),
+  },
+  {
+    row: 'session timeouts and heartbeat intervals of groups have wider ranges',
+    matches: acceptedOnlyHere(
+      'group',
+      /^(consumer|share)\.(session\.timeout|heartbeat\.interval|record\.lock\.duration)\.ms$/,
+    ),
+  },
+  {
+    row: 'unknown names are rejected',
+    matches: brokerSettingRejectedOnlyHere(({ name }) => name === 'no.such.setting' || !/[a-z]/.test(name)),
+  },
+  {
+    row: 'cannot be changed through the Kafka protocol',
+    matches: brokerSettingRejectedOnlyHere(({ name }) => /^(ssl|sasl|listeners?|principal|advertised)\b/.test(name)),
+  },
+  {
+    row: 'values that cannot take effect are rejected',
+    matches: brokerSettingRejectedOnlyHere(
+      ({ name, value }) => /^(max\.connections|log\.)/.test(name) && Number(value) <= 0,
+    ),
+  },
+  { row: 'checked by type and range only', matches: acceptedOnlyHere('broker', /./) },
+]
