@@ -90,7 +90,7 @@ export interface ActiveCoordinatorOptions {
   readonly logger: EventLog
 }
 
-/** How late a deadline may be noticed. */
+/** How late a deadline may be noticed while no request arrives. */
 const TICK_MS = 100
 /** A tick that is so late shows that the process was paused or busy, for which members are not blamed. */
 const CLOCK_GAP_MS = 200
@@ -146,11 +146,14 @@ export class ActiveCoordinator {
   }
 
   /**
-   * Resolves when the command's records and those before them are committed. Errors: the command's, OVERLOADED, those of {@link
-   * end}.
+   * Resolves when the command's records and those before them are committed. The command does not see members whose sessions have
+   * expired since the last tick. Errors: the command's, OVERLOADED, those of {@link end}.
    */
   async run<Response>(groupId: string, command: ShardCommand<Response>): Promise<Response> {
     this.#refuseOverload()
+    const nowMs = this.#time.nowMs()
+    // After a pause the deadlines are wrong until the next tick has extended them.
+    if (nowMs - this.#tickDueMs < CLOCK_GAP_MS) this.#applyDueDeadlines(nowMs)
     return await answerOf(this.#execute(groupId, command))
   }
 
@@ -360,9 +363,14 @@ export class ActiveCoordinator {
     const lateMs = nowMs - this.#tickDueMs
     this.#tickDueMs = nowMs + TICK_MS
     if (lateMs >= CLOCK_GAP_MS) shard.onClockGap(lateMs, nowMs)
+    this.#applyDueDeadlines(nowMs)
+    for (const { answer, executed } of this.#parked.takeDue(nowMs)) answer(answerOf(executed))
+  }
+
+  #applyDueDeadlines(nowMs: number): void {
+    const { shard } = this.#options
     const deadlineMs = shard.nextDeadlineMs()
     if (deadlineMs !== null && deadlineMs <= nowMs) this.#apply(shard.tick(nowMs))
-    for (const { answer, executed } of this.#parked.takeDue(nowMs)) answer(answerOf(executed))
   }
 
   #execute<Response>(groupId: string, command: ShardCommand<Response>): Executed<Response> {

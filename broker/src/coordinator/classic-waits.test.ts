@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../testing/memory-replicated-log.ts'
-import { active, openReplica } from '../testing/offsets-partition.ts'
+import { active, codeOf, openReplica } from '../testing/offsets-partition.ts'
 import type { ClassicJoin, JoinAnswer } from './classic-groups/classic-types.ts'
 import type { CoordinatorPartition } from './coordinator-partition.ts'
 
@@ -72,4 +72,38 @@ test('requests that wait learn that this broker does not coordinate the group an
   cluster.elect(2)
   await settled()
   assert.equal(second.outcome, 'NOT_COORDINATOR')
+})
+
+/** A coordinator whose only member joined halfway between two ticks, with a session of 10 s. */
+async function withSilentMember(): Promise<{ clock: ManualClock; deleteGroup: () => Promise<string> }> {
+  const cluster = new MemoryLogCluster()
+  const clock = new ManualClock()
+  const { partition } = await openReplica(cluster, 1, clock)
+  cluster.elect(1)
+  await settled()
+  await clock.advance(50)
+  const member = new Joining(partition, '', 'a')
+  await settled()
+  assert.equal(member.generation, 1)
+  const deleteGroup = (): Promise<string> =>
+    codeOf(active(partition).run('g', (shard, nowMs) => shard.deleteGroup('g', nowMs)))
+  return { clock, deleteGroup }
+}
+
+test('a group can be deleted as soon as its last session has expired, before the next tick', async () => {
+  const { clock, deleteGroup } = await withSilentMember()
+  await clock.advance(9999)
+  assert.equal(await deleteGroup(), 'GROUP_NOT_EMPTY')
+  await clock.advance(2)
+  assert.equal(await deleteGroup(), 'null')
+})
+
+test('a request that precedes the first tick after a pause expires no session', async () => {
+  const { clock, deleteGroup } = await withSilentMember()
+  clock.standStill(60_000)
+  assert.equal(await deleteGroup(), 'GROUP_NOT_EMPTY')
+  await clock.advance(100)
+  assert.equal(await deleteGroup(), 'GROUP_NOT_EMPTY')
+  await clock.advance(10_100)
+  assert.equal(await deleteGroup(), 'null')
 })
