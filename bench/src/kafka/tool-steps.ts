@@ -19,7 +19,6 @@ export interface ToolStep {
 
 const TOOLS = 'org.apache.kafka.tools'
 const TOPIC = 'tools'
-const MIN_ISR = "`min.insync.replicas` is listed only if the topic sets it"
 const GROUP = 'tool-readers'
 
 /** What no two clusters have in common. */
@@ -118,7 +117,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     'retention.ms=86400000',
   ]),
   topics('create again', ['--create', '--topic', TOPIC], { difference: 'texts of errors are our own' }),
-  topics('describe', ['--describe', '--topic', TOPIC], { difference: MIN_ISR }),
+  topics('describe', ['--describe', '--topic', TOPIC]),
   topics('more partitions', ['--alter', '--topic', TOPIC, '--partitions', '3']),
   topics('list', ['--list', '--exclude-internal'], { isSorted: true }),
   tool(

@@ -12,7 +12,7 @@ export interface TopicSettingsInput {
   readonly majority: number
 }
 
-/** By name. Where nothing sets `min.insync.replicas`, it is the majority. */
+/** By name. Where nothing sets `min.insync.replicas`, it is the majority, and a cluster-wide default as in Kafka. */
 export function describeTopicSettings({ configs, brokerSettings, majority }: TopicSettingsInput): DescribedSetting[] {
   const defaults = new Map(brokerSettings.map(({ name, origins }) => [name, origins]))
   const inherited = (key: string): readonly SettingOrigin[] | undefined => defaults.get(TOPIC_DEFAULTS_PREFIX + key)
@@ -26,7 +26,9 @@ export function describeTopicSettings({ configs, brokerSettings, majority }: Top
         ...(own === undefined ? [] : [{ name, value: own, source: 'topic' } as const]),
         ...(inherited(name) ?? [{ name, value: entry.default, source: 'default' } as const]),
       ].map((origin) =>
-        name === MIN_INSYNC_REPLICAS && origin.source === 'default' ? { ...origin, value: String(majority) } : origin,
+        name === MIN_INSYNC_REPLICAS && origin.source === 'default'
+          ? { ...origin, value: String(majority), source: 'dynamic-default' as const }
+          : origin,
       )
       const { value, source } = origins[0]!
       const documentation = withNote(entry.documentation, field === null ? '' : (notes.get(name) ?? ''))

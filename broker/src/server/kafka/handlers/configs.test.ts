@@ -57,6 +57,7 @@ test('every version of DescribeConfigs lists the settings that Kafka has, with t
       policy.synonyms.map(({ name, value, source }) => `${name}=${value} ${source}`),
       ['cleanup.policy=compact 1', 'cleanup.policy=delete 5'],
     )
+    assert.equal(settings.get('min.insync.replicas')!.configSource, 3)
     const compression = settings.get('compression.type')!
     assert.deepEqual([compression.value, compression.configSource, compression.readOnly], ['producer', 5, false])
   }
