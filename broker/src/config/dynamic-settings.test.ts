@@ -82,3 +82,8 @@ test('a change is checked, and may use the names of Kafka', () => {
     assert.match(refusal.message, text)
   }
 })
+
+test('the error for a derived setting of Kafka names the setting to change', () => {
+  const refusal = checkedChange({ set: { 'log.retention.hours': '5' }, unset: [] })
+  assert.match(String(refusal), /log\.retention\.hours is read-only: it follows log\.retention\.ms/)
+})

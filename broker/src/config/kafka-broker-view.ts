@@ -2,6 +2,7 @@
 import { fixedSetting } from './broker-settings.ts'
 import type { DescribedSetting, SettingType } from './described-setting.ts'
 import { MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
+import { DERIVED_SETTINGS, type Derivation } from './kafka-derived-settings.ts'
 import { INERT_BROKER_SETTINGS } from './kafka-dynamic-settings.ts'
 
 export interface BrokerFacts {
@@ -14,29 +15,8 @@ export interface BrokerFacts {
 }
 
 type Settings = ReadonlyMap<string, DescribedSetting>
-/** Kafka's name, ours, Kafka's type, and how many of our units make one of Kafka's. */
-type Derivation = readonly [name: string, ownName: string, type: SettingType, unit?: number]
 
-const MINUTE_MS = 60_000
-const HOUR_MS = 60 * MINUTE_MS
 const INT32_MAX = 2 ** 31 - 1
-
-const DERIVED: readonly Derivation[] = [
-  ['group.consumer.heartbeat.interval.ms', 'group.heartbeat.interval.ms', 'int'],
-  ['group.consumer.max.session.timeout.ms', 'group.max.session.timeout.ms', 'int'],
-  ['group.consumer.max.size', 'group.max.size', 'int'],
-  ['group.consumer.min.session.timeout.ms', 'group.min.session.timeout.ms', 'int'],
-  ['group.consumer.session.timeout.ms', 'group.session.timeout.ms', 'int'],
-  ['log.dir', 'data.dir', 'list'],
-  ['log.retention.check.interval.ms', 'retention.check.ms', 'long'],
-  ['log.retention.hours', 'topic.defaults.retention.ms', 'int', HOUR_MS],
-  ['log.retention.minutes', 'topic.defaults.retention.ms', 'int', MINUTE_MS],
-  ['log.roll.hours', 'topic.defaults.segment.ms', 'int', HOUR_MS],
-  ['log.roll.jitter.hours', 'topic.defaults.segment.jitter.ms', 'int', HOUR_MS],
-  ['offsets.retention.minutes', 'offsets.retention.ms', 'int', MINUTE_MS],
-  ['offsets.topic.num.partitions', 'offsets.topic.partitions', 'int'],
-  ['queued.max.request.bytes', 'limits.produce.unanswered.bytes', 'long'],
-]
 
 const CONSTANTS: readonly (readonly [name: string, value: string, type: SettingType, documentation: string])[] = [
   ['controlled.shutdown.enable', 'true', 'boolean', 'A broker transfers its leaderships before it stops.'],
@@ -60,7 +40,7 @@ export function kafkaBrokerView(described: readonly DescribedSetting[], facts: B
   const own: Settings = new Map(described.map((setting) => [setting.name, setting]))
   const all = [
     ...unsetInertSettings(),
-    ...DERIVED.flatMap((derivation) => derived(own, derivation)),
+    ...DERIVED_SETTINGS.flatMap((derivation) => derived(own, derivation)),
     ...CONSTANTS.map(([name, value, type, documentation]) => fixedSetting(name, value, 'default', type, documentation)),
     ...described,
     ...replicationSettings(own, facts),

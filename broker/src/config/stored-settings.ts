@@ -1,8 +1,9 @@
 /** Settings that were set while brokers run, as the cluster's metadata keeps them, and what may be set. */
 import { nearestName, StratalogError } from '@stratalog/proto'
 import type { Feature } from './feature-levels.ts'
+import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
 import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_RANGES } from './kafka-dynamic-settings.ts'
-import { ownSettingName } from './kafka-setting-names.ts'
+import { kafkaSettingName, ownSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
 import type { Setting } from './setting.ts'
 import { TOPIC_DEFAULTS_PREFIX, topicConfigKey } from './topic-config.ts'
@@ -38,7 +39,7 @@ export function checkedChange({ set, unset }: SettingsChange): SettingsChange | 
     const name = ownSettingName(given)
     const setting = table.get(name)
     const type = setting === undefined ? inertBrokerSetting(name)?.type : dynamicType(name, setting)
-    if (type === undefined) return invalid(given, `there is no setting ${given}${advice(given, table)}`)
+    if (type === undefined) return invalid(given, unknownName(given, table))
     if (Object.hasOwn(own.set, name) || own.unset.includes(name)) return invalid(given, `${name} is changed twice`)
     if (setting?.isChangeable === false) {
       const how = 'change its flag, variable or file, and restart the broker'
@@ -86,6 +87,12 @@ export function brokerSettingFeatures(name: string, value: string): readonly Fea
     return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)
   const isEarlier = !DYNAMIC_FROM_LEVEL_3.has(name) && allSettings().get(name)?.schema.try(value).ok === true
   return isEarlier ? [] : ['kafka-settings']
+}
+
+function unknownName(name: string, table: ReadonlyMap<string, unknown>): string {
+  const source = DERIVED_SETTINGS.find(([derived]) => derived === name)?.[1]
+  if (source !== undefined) return `${name} is read-only: it follows ${kafkaSettingName(source)}`
+  return `there is no setting ${name}${advice(name, table)}`
 }
 
 function advice(name: string, table: ReadonlyMap<string, unknown>): string {

@@ -1,0 +1,25 @@
+/** Broker settings of Kafka that are reported read-only, because they follow from a setting with another unit or scope. */
+import type { SettingType } from './described-setting.ts'
+
+/** Kafka's name, ours, Kafka's type, and how many of our units make one of Kafka's. */
+export type Derivation = readonly [name: string, ownName: string, type: SettingType, unit?: number]
+
+const MINUTE_MS = 60_000
+const HOUR_MS = 60 * MINUTE_MS
+
+export const DERIVED_SETTINGS: readonly Derivation[] = [
+  ['group.consumer.heartbeat.interval.ms', 'group.heartbeat.interval.ms', 'int'],
+  ['group.consumer.max.session.timeout.ms', 'group.max.session.timeout.ms', 'int'],
+  ['group.consumer.max.size', 'group.max.size', 'int'],
+  ['group.consumer.min.session.timeout.ms', 'group.min.session.timeout.ms', 'int'],
+  ['group.consumer.session.timeout.ms', 'group.session.timeout.ms', 'int'],
+  ['log.dir', 'data.dir', 'list'],
+  ['log.retention.check.interval.ms', 'retention.check.ms', 'long'],
+  ['log.retention.hours', 'topic.defaults.retention.ms', 'int', HOUR_MS],
+  ['log.retention.minutes', 'topic.defaults.retention.ms', 'int', MINUTE_MS],
+  ['log.roll.hours', 'topic.defaults.segment.ms', 'int', HOUR_MS],
+  ['log.roll.jitter.hours', 'topic.defaults.segment.jitter.ms', 'int', HOUR_MS],
+  ['offsets.retention.minutes', 'offsets.retention.ms', 'int', MINUTE_MS],
+  ['offsets.topic.num.partitions', 'offsets.topic.partitions', 'int'],
+  ['queued.max.request.bytes', 'limits.produce.unanswered.bytes', 'long'],
+]
