@@ -24,7 +24,10 @@ const SOURCES: Readonly<Record<BrokerConfigEntry['source'], string>> = {
 const COLUMNS: readonly Column<BrokerConfigEntry>[] = [
   left('SETTING', ({ key }) => key),
   left('VALUE', ({ value }) => value ?? '(secret)'),
-  left('SET FOR', ({ source }) => SOURCES[source]),
+  left(
+    'SET FOR',
+    ({ source, documentation }) => SOURCES[source] + (documentation.startsWith('No effect') ? ' (no effect)' : ''),
+  ),
   left('WHILE RUNNING', ({ changeable }) => (changeable ? 'can change' : 'fixed')),
 ]
 

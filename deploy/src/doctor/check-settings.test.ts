@@ -17,7 +17,7 @@ test('min.insync.replicas is reported only above a majority, also where it is in
   ]
   assert.deepEqual(unmetSettings(topics, new Map()), [])
   const [finding, ...others] = unmetSettings(topics, new Map([['min.insync.replicas', '3']]))
-  assert.match(finding!.text, /min\.insync\.replicas above a majority .* 1 topic \(all\)/)
+  assert.match(finding!.text, /min\.insync\.replicas above a majority .* 2 topics \(all, single\)/)
   assert.deepEqual([finding!.state, finding!.command, others], ['warning', 'stratalog topic describe all', []])
 })
 

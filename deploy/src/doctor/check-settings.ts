@@ -18,9 +18,7 @@ const NAMED_COUNT_MAX = 5
 const UNMET_SETTINGS: readonly UnmetSetting[] = [
   {
     key: 'min.insync.replicas',
-    // Kafka, too, caps the value at the replication factor.
-    isUnmet: (value, { replicationFactor }) =>
-      Math.min(Number(value), replicationFactor) > Math.floor(replicationFactor / 2) + 1,
+    isUnmet: (value, { replicationFactor }) => Number(value) > Math.floor(replicationFactor / 2) + 1,
     what: 'min.insync.replicas above a majority of the replicas',
     consequence: 'acks=all waits for a majority only; a higher replication factor puts each record on more brokers',
   },

@@ -160,3 +160,9 @@ test('a failed batch is reported with the code of its first error, not as a defe
     ['TOPIC_AUTHORIZATION_FAILED', '1 of 2 failed', undefined],
   )
 })
+
+test('a very long cell does not widen the other rows of a table', () => {
+  const columns = [left<string>('ID', (id) => id), left<string>('STATE', () => 'empty')]
+  const [, long, short] = renderTable(columns, ['x'.repeat(300), 'ab']).split('\n')
+  assert.deepEqual([long, short], [`${'x'.repeat(300)}  empty`, 'ab  empty'])
+})

@@ -2,6 +2,9 @@
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import stringWidth from 'string-width'
 
+/** A longer cell, such as a group id of 32 kB, shifts only its own row. */
+const ALIGNED_LENGTH_MAX = 255
+
 /** A column of a table with a row for each `Row`. */
 export interface Column<Row> {
   readonly title: string
@@ -36,11 +39,12 @@ export function renderPairs(pairs: readonly (readonly [string, string])[]): stri
 
 function render(alignments: readonly ('left' | 'right')[], values: readonly (readonly string[])[]): string {
   const rows = values.map((row) => row.map(escapeLine))
-  const widths = alignments.map((_, column) => rows.reduce((most, row) => Math.max(most, stringWidth(row[column]!)), 0))
+  const widthOf = (cell: string): number => (cell.length > ALIGNED_LENGTH_MAX ? 0 : stringWidth(cell))
+  const widths = alignments.map((_, column) => rows.reduce((most, row) => Math.max(most, widthOf(row[column]!)), 0))
   return rows
     .map((row) => {
       const cells = row.map((cell, column) => {
-        const padding = ' '.repeat(widths[column]! - stringWidth(cell))
+        const padding = ' '.repeat(Math.max(0, widths[column]! - stringWidth(cell)))
         return alignments[column] === 'right' ? padding + cell : cell + padding
       })
       return `${cells.join('  ').trimEnd()}\n`
