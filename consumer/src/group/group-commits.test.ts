@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { OffsetToCommit } from '@stratalog/client'
-import { GroupCommits } from './group-commits.ts'
+import { StratalogError } from '@stratalog/proto'
+import { completes, NEVER_MS } from '@stratalog/test-support'
+import { commitOf, GroupCommits } from './group-commits.ts'
 import { GroupPartition } from './group-partition.ts'
 import type { MemberDriver } from './member-driver.ts'
 import { OffsetTracker } from './offset-tracker.ts'
@@ -29,5 +31,22 @@ test('the start of a window has the epoch of its first record, as leaders write 
   assert.deepEqual(
     sent.map(({ offset, leaderEpoch }) => [offset, leaderEpoch]),
     [[6, 4]],
+  )
+})
+
+test('the commit for a deleted topic fails without holding up later commits', async () => {
+  const [deleted, other] = ['deleted', 'other'].map((topic, id) => {
+    const partition = new GroupPartition({ topic, partition: 0, topicId: Buffer.alloc(16, id) })
+    return commitOf(partition, { offset: 1, leaderEpoch: 1 })
+  })
+  const unknown = new StratalogError('UNKNOWN_TOPIC_ID', 'the topic was deleted')
+  const commitOffsets = async (_group: string, commits: readonly OffsetToCommit[]): Promise<object[]> =>
+    commits.map(({ topic, offset }) => ({ offset, error: topic === 'deleted' ? unknown : null }))
+  const member = { memberEpoch: 1, isOwned: () => true, client: { groups: { commitOffsets } } }
+  const commits = new GroupCommits(member as unknown as MemberDriver, new Map(), () => {})
+  const outcomes = Promise.all([deleted!, other!].map((commit) => commits.commit(() => [commit], NEVER_MS)))
+  assert.deepEqual(
+    (await completes(outcomes, 'both commits')).flat().map(({ error }) => error),
+    [unknown, null],
   )
 })

@@ -56,6 +56,16 @@ const OUT_OF_STEP: ReadonlySet<ErrorName> = new Set([
   'UNKNOWN_MEMBER_ID',
 ] as const)
 
+/**
+ * A new coordinator may not know a topic yet, so a few retries are useful. More would hold up the commits of all other partitions after
+ * a topic is deleted.
+ */
+const UNKNOWN_TOPIC_ATTEMPTS_MAX = 7
+
+export function isUnknownTopic(error: StratalogError | null): boolean {
+  return error?.code === 'UNKNOWN_TOPIC_ID' || error?.code === 'UNKNOWN_TOPIC_OR_PARTITION'
+}
+
 /** Whether a refused call about offsets may be repeated: `heartbeat` = after a heartbeat; `final` = no. */
 export function retryKind(error: StratalogError): 'retry' | 'heartbeat' | 'final' {
   if (OUT_OF_STEP.has(error.code)) return 'heartbeat'
@@ -181,14 +191,17 @@ export class GroupCommits {
     const commits = given.map((commit) => this.#withInterruption(commit))
     const outcomes = new Map<PartitionCommit, CommitOutcome>()
     let due: readonly PartitionCommit[] = commits
+    let unknownTopicCount = 0
     for (let failureCount = 1; due.length > 0; failureCount++) {
       const sentEpoch = member.memberEpoch
       const answers = await this.#sendOnce(due, sentEpoch, deadlineMs, transaction)
+      if (answers.some(({ error }) => isUnknownTopic(error))) unknownTopicCount++
       let needsHeartbeat = false
       due = due.filter((commit, index) => {
         const { offset, error } = answers[index]!
         outcomes.set(commit, { commit, offset: offset ?? commit.offset, error })
-        const kind = error === null ? 'final' : retryKind(error)
+        const isDeleted = isUnknownTopic(error) && unknownTopicCount >= UNKNOWN_TOPIC_ATTEMPTS_MAX
+        const kind = error === null || isDeleted ? 'final' : retryKind(error)
         const isDue = kind !== 'final' && member.isOwned(commit.place)
         needsHeartbeat ||= isDue && kind === 'heartbeat'
         return isDue

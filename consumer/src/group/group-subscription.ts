@@ -18,7 +18,7 @@ import { invalid } from '../positions.ts'
 import type { DeliveryObserver, IterationOptions } from '../pull-iterator.ts'
 import type { EmitEvent, GroupSubscriptionEvents } from '../subscription-events.ts'
 import { UnreadNotice } from '../unread-watch.ts'
-import { type CommitOutcome, type Committable, toCommit } from './group-commits.ts'
+import { type CommitOutcome, type Committable, isUnknownTopic, toCommit } from './group-commits.ts'
 import { GroupSession } from './group-session.ts'
 import { RecordRunner } from './run/record-runner.ts'
 import {
@@ -28,7 +28,6 @@ import {
   resolveRunOptions,
   type TransactionalRunOptions,
 } from './run/run-options.ts'
-import { isUnknownTopic } from './start-offsets.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 import { TopicCheck } from './topic-check.ts'
 import { transactionOffsets } from './transaction-offsets.ts'

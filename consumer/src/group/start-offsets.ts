@@ -16,7 +16,7 @@ import type { OutOfRangePolicy } from '../options.ts'
 import type { ResolvedPosition } from '../positions.ts'
 import { retrying } from '../retrying.ts'
 import { type PlannedPartition, planEach } from '../start-plan.ts'
-import { retryKind } from './group-commits.ts'
+import { isUnknownTopic, retryKind } from './group-commits.ts'
 import type { GroupPartition } from './group-partition.ts'
 import { byTopic, type MemberDriver } from './member-driver.ts'
 import { type MemberPartition, partitionKey } from './member-effects.ts'
@@ -230,8 +230,4 @@ function failed(partition: GroupPartition, cause: StratalogError): LocatedPartit
   const error =
     cause.topic !== null ? cause : new StratalogError(cause.code, cause.message, { cause, topic, partition: number })
   return { partition, start: { offset: 0, leaderEpoch: -1 }, committed: null, planned: null, error }
-}
-
-export function isUnknownTopic({ code }: StratalogError): boolean {
-  return code === 'UNKNOWN_TOPIC_OR_PARTITION' || code === 'UNKNOWN_TOPIC_ID'
 }

@@ -8,11 +8,10 @@ import { StratalogError } from '@stratalog/proto'
 import { ConsumerBatch } from '../consumer-batch.ts'
 import { ConsumerRecord } from '../consumer-record.ts'
 import { type Item, markProcessed, offsetsOf } from '../delivery-tracking.ts'
-import { type Committable, commitOf, givenOffset, type PartitionCommit } from './group-commits.ts'
+import { type Committable, commitOf, givenOffset, isUnknownTopic, type PartitionCommit } from './group-commits.ts'
 import type { GroupPartition } from './group-partition.ts'
 import type { GroupSession } from './group-session.ts'
 import type { DeliveredEntry } from './offset-tracker.ts'
-import { isUnknownTopic } from './start-offsets.ts'
 
 interface NamedItems<K, V> {
   readonly records: Item<K, V>[]
