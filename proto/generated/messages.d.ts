@@ -21709,6 +21709,9 @@ export namespace stratalog {
             /** ForwardedWorker takeId. */
             takeId: string;
 
+            /** ForwardedWorker lostResults. */
+            lostResults: number[];
+
             /**
              * Creates a new ForwardedWorker instance using the specified properties.
              * @param [properties] Properties to set
@@ -21749,6 +21752,9 @@ export namespace stratalog {
 
                 /** ForwardedWorker takeId */
                 takeId?: (string|null);
+
+                /** ForwardedWorker lostResults */
+                lostResults?: (number[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -24236,4 +24242,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 2c938c1c6aa7881c027f633c6c2c7713f9a1225cf3ea5a6999168bdf160a3d3a
+// Seal: 426f59fed447f4a370523a4803de7b998a7b2b0394a84f88f81da6bf0e32db64

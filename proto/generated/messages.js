@@ -29565,6 +29565,7 @@ return RaftSnapshot;
 })();
 v1.ForwardedWorker = (function() {
 const ForwardedWorker = function (properties) {
+this.lostResults = [];
 if (properties)
 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -29573,6 +29574,7 @@ this[keys[i]] = properties[keys[i]];
 ForwardedWorker.prototype.deadLettersDenied = false;
 ForwardedWorker.prototype.bytesMax = 0;
 ForwardedWorker.prototype.takeId = "";
+ForwardedWorker.prototype.lostResults = $util.emptyArray;
 ForwardedWorker.create = function(properties) {
 return new ForwardedWorker(properties);
 };
@@ -29589,6 +29591,8 @@ if (message.bytesMax != null && $Object.hasOwnProperty.call(message, "bytesMax")
 writer.uint32(/* id 1001, wireType 0 =*/8008).uint64(message.bytesMax);
 if (message.takeId != null && $Object.hasOwnProperty.call(message, "takeId") && message.takeId !== "")
 writer.uint32(/* id 1002, wireType 2 =*/8018).string(message.takeId);
+if (message.lostResults != null && message.lostResults.length)
+writer.uint32(/* id 1003, wireType 2 =*/8026).uint32s(message.lostResults);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -29646,6 +29650,20 @@ if ((value = reader.stringVerify()).length)
 message.takeId = value;
 else
 delete message.takeId;
+continue;
+}
+case 1003: {
+if (wireType === 2) {
+if (!(message.lostResults && message.lostResults.length))
+message.lostResults = [];
+reader.uint32s(message.lostResults);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.lostResults && message.lostResults.length))
+message.lostResults = [];
+message.lostResults.push(reader.uint32());
 continue;
 }
 }
@@ -32875,4 +32893,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: e1ca523e4f1e1182c4489b04744ca9d055746ee5b5bc16f1dd71c5fda7339337
+// Seal: 478684bd3c277642f2c00c1f9ec4b6cf6fcdbf5b5b12a4520ae37c04b5887583

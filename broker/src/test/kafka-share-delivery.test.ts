@@ -12,6 +12,7 @@ import {
   KAFKA_ERRORS,
   Metadata,
   Produce,
+  ShareAcknowledge,
   ShareFetch,
   type ShareFetchRequest,
   ShareGroupHeartbeat,
@@ -46,8 +47,17 @@ async function write(client: KafkaWireClient, name: string, index: number, batch
 }
 
 /** @param counts records by partition, each in its own batch. */
-async function createTopic(client: KafkaWireClient, name: string, counts: readonly number[]): Promise<void> {
-  const configs = Object.entries({ 'queue.attempts': '1', 'retention.ms': '-1', 'max.message.bytes': `${32 * MIB}` })
+async function createTopic(
+  client: KafkaWireClient,
+  name: string,
+  counts: readonly number[],
+  attempts = 1,
+): Promise<void> {
+  const configs = Object.entries({
+    'queue.attempts': `${attempts}`,
+    'retention.ms': '-1',
+    'max.message.bytes': `${32 * MIB}`,
+  })
   const topic = { name, numPartitions: counts.length, replicationFactor: 1 }
   const topics = [{ ...topic, configs: configs.map(([key, value]) => ({ name: key, value })) }]
   assert.equal((await client.call(CreateTopics, 7, { topics, timeoutMs: 60_000 })).topics[0]!.errorCode, 0)
@@ -68,7 +78,7 @@ async function startAt(client: KafkaWireClient, name: string, offsets: readonly 
   return codes!
 }
 
-async function queueOf(name: string): Promise<{ readonly takenCount: number; readonly waitingWorkerCount: number }> {
+async function queueOf(name: string): Promise<Record<'readyCount' | 'takenCount' | 'waitingWorkerCount', number>> {
   return JSON.parse((await requestHttp(broker.bootstrap, `/v1/queues/${name}`)).text)
 }
 
@@ -90,12 +100,19 @@ async function openMember(t: TestContext, name: string) {
       })
     })
   }
-  return { client, fetch }
+  const accept = async (offset: number): Promise<void> => {
+    const acknowledgementBatches = [{ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [1] }]
+    const acknowledged = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }]
+    const request = { ...fields, shareSessionEpoch: shareSessionEpoch++, topics: acknowledged }
+    assert.equal((await client.call(ShareAcknowledge, 2, request)).responses[0]!.partitions[0]!.errorCode, 0)
+  }
+  const close = () => client.call(ShareAcknowledge, 2, { ...fields, shareSessionEpoch: -1, topics: [] })
+  return { client, fetch, accept, close }
 }
 
-async function begin(t: TestContext, name: string, counts: readonly number[]) {
+async function begin(t: TestContext, name: string, counts: readonly number[], attempts = 1) {
   const client = await connect(t)
-  await createTopic(client, name, counts)
+  await createTopic(client, name, counts, attempts)
   await startAt(client, name, Array(counts.length).fill(0))
   return await openMember(t, name)
 }
@@ -132,6 +149,46 @@ test('a fetch whose connection closes while it waits uses no attempt', OPTIONS, 
   gone.client[Symbol.dispose]()
   await write(other.client, 'closed', 0)
   assert.deepEqual(await other.fetch(), ['0@0#1'])
+})
+
+test('a record that crashes its consumer is delivered alone, and is the only dead letter', OPTIONS, async (t) => {
+  let member = await begin(t, 'poison', [3], 4)
+  const responses: string[] = []
+  while (responses.length < 6) {
+    const records = await member.fetch()
+    responses.push(records.join(' '))
+    if (records.some((record) => record.startsWith('0@1#'))) {
+      member.client[Symbol.dispose]()
+      member = await openMember(t, 'poison')
+    } else await member.accept(Number.parseInt(records[0]!.slice(2), 10))
+  }
+  assert.deepEqual(responses.slice(0, 2), ['0@0#1 0@1#1 0@2#1', '0@0#2 0@1#2 0@2#2'])
+  assert.deepEqual(responses.slice(2).sort(), ['0@0#3', '0@1#3', '0@1#4', '0@2#3'])
+  await waitFor(async () => (await queueOf('poison.dead')).readyCount === 1, 'the dead letter')
+  await waitFor(async () => (await queueOf('poison')).takenCount === 0, 'the end of the last attempt')
+  assert.equal((await queueOf('poison')).readyCount, 0)
+})
+
+test('records of separate fetches that are lost together are not dead-lettered', OPTIONS, async (t) => {
+  const gone = await begin(t, 'separate', [2])
+  for (const offset of [0, 1]) assert.deepEqual(await gone.fetch({ maxRecords: 1 }), [`0@${offset}#1`])
+  gone.client[Symbol.dispose]()
+  const member = await openMember(t, 'separate')
+  for (const offset of [0, 1]) {
+    assert.deepEqual(await member.fetch(), [`0@${offset}#1`])
+    await member.accept(offset)
+  }
+})
+
+test('records of a member that closes its session are not isolated', OPTIONS, async (t) => {
+  let member = await begin(t, 'clean', [2], 3)
+  for (const count of [1, 2, 3]) {
+    assert.deepEqual(await member.fetch(), [`0@0#${count}`, `0@1#${count}`])
+    await member.close()
+    member.client[Symbol.dispose]()
+    member = await openMember(t, 'clean')
+  }
+  await waitFor(async () => (await queueOf('clean.dead')).readyCount === 2, 'the dead letters')
 })
 
 test('no record is locked while its response waits for memory', OPTIONS, async (t) => {

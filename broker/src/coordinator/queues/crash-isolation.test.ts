@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ISOLATION_MS_MAX } from './crash-isolation.ts'
 import type { Delivery } from './queue-types.ts'
-import { OneQueue } from './test/one-queue.ts'
+import { LOCK_MS, OneQueue } from './test/one-queue.ts'
 
 const POISON = 2
 const offsetsOf = (jobs: readonly { readonly offset: number }[]): number[] => jobs.map(({ offset }) => offset)
@@ -76,4 +76,15 @@ test('a busy worker is kept from other jobs for a suspect only for a limited tim
   assert.deepEqual(offsetsOf(busy.jobs), [0, 1])
   queue.advance(ISOLATION_MS_MAX)
   assert.deepEqual(offsetsOf(busy.jobs), [0, 1, 3])
+})
+
+test('an expired lock of a worker that may hold other jobs counts in full only after a delivery alone', () => {
+  const queue = new OneQueue({ attemptsMax: 1 })
+  queue.put(1)
+  for (const deadCount of [0, 1]) {
+    const taker = queue.join(1, { isBound: false, mayHoldOthers: true })
+    queue.leave(taker)
+    queue.advance(LOCK_MS)
+    assert.deepEqual([taker.jobs.length, queue.dead.length], [1, deadCount])
+  }
 })

@@ -70,6 +70,8 @@ export interface JobDispatchOptions {
   readonly savesDeliveries?: boolean
 }
 
+const DISCONNECTED = 'the worker disconnected while it held the job'
+
 export class JobDispatch {
   /** Jobs that are done once a transaction is committed. */
   readonly staged: StagedJobs
@@ -249,7 +251,7 @@ export class JobDispatch {
     markNeighbours(worker)
     for (const taken of worker.taken) {
       taken.worker = null
-      if (worker.options.isBound) this.#transitions.interrupt(taken, 'the worker disconnected while it held the job')
+      if (worker.options.isBound) this.#transitions.interrupt(taken, DISCONNECTED)
     }
     worker.taken.clear()
   }
@@ -294,7 +296,8 @@ export class JobDispatch {
     const isHolder = delivery.epoch === epoch && delivery.attempt === known.job.attempts
     if (!isHolder || isCondemned(known.job)) return lockLost(delivery)
     if (outcome.kind !== 'done' && this.staged.isPostponed(known)) return lockLost(delivery)
-    if (outcome.kind === 'fail' || outcome.kind === 'retry') known.mayDeadLetter = mayDeadLetter
+    const mayEndJob = outcome.kind === 'fail' || outcome.kind === 'retry' || outcome.kind === 'lost'
+    if (mayEndJob) known.mayDeadLetter = mayDeadLetter
     if (outcome.kind === 'stage') return this.staged.add(known, outcome.transaction)
     this.#apply(known, outcome, nowMs)
     return null
@@ -305,6 +308,7 @@ export class JobDispatch {
     if (outcome.kind === 'done') this.#transitions.finish(taken)
     else if (outcome.kind === 'fail') this.#transitions.condemn(taken, outcome.reason, outcome.error)
     else if (outcome.kind === 'give-back') this.#transitions.giveBack(taken)
+    else if (outcome.kind === 'lost') this.#transitions.interrupt(taken, DISCONNECTED)
     else if (outcome.kind === 'retry') {
       const delayMs =
         outcome.delayMs ?? this.policy.backoffMs(taken.options, countedAttempts(taken.job), this.#random())

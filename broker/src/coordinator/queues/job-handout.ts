@@ -146,7 +146,7 @@ export class JobHandout {
     taken.lockMs = worker.options.lockMs
     taken.mayDeadLetter = worker.options.mayDeadLetter
     taken.isPrefetched = claim === worker.aheadClaim
-    taken.hadNeighbours = false
+    taken.hadNeighbours = worker.options.mayHoldOthers ?? false
     worker.taken.add(taken)
     worker.options.budget?.charge(content)
     this.#limiter?.spend(nowMs)

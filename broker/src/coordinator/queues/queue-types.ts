@@ -59,6 +59,8 @@ export type Outcome =
   | { readonly kind: 'extend' }
   /** The worker has not begun with it: this time does not count as an attempt. */
   | { readonly kind: 'give-back' }
+  /** The worker has disconnected; reported by the broker that held its connection. See crash-isolation.ts. */
+  | { readonly kind: 'lost' }
   /** It is done once the transaction is committed. */
   | { readonly kind: 'stage'; readonly transaction: TransactionId }
 
@@ -101,6 +103,8 @@ export interface WorkerOptions {
   readonly lockMs: number
   /** Whether its jobs are taken back when it goes. Otherwise only time does that. */
   readonly isBound: boolean
+  /** Whether its process may hold jobs that it took as another worker, so that a lost job is not known to have been alone. Default: false. */
+  readonly mayHoldOthers?: boolean
   /** Whether it gets jobs only when no other worker that says so is there. */
   readonly isExclusive?: boolean
   /** Called when a job fails while this worker holds it. If false, the job is finished without a dead letter. Default: true. */

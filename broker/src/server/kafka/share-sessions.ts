@@ -145,13 +145,16 @@ export class ShareSession {
   }
 }
 
+/** @param isLost true if the connection has ended, false if the member has replaced the session. */
+type SessionEndListener = (session: ShareSession, isLost: boolean) => void
+
 export class ShareSessions {
   readonly #sessions = new Map<string, ShareSession>()
-  #onEnd: (session: ShareSession) => void = () => undefined
+  #onEnd: SessionEndListener = () => undefined
   #isClosed = false
 
   /** @param listener is called with each session that its member has not closed itself. */
-  onEnd(listener: (session: ShareSession) => void): void {
+  onEnd(listener: SessionEndListener): void {
     this.#onEnd = listener
   }
 
@@ -191,7 +194,7 @@ export class ShareSessions {
   #end(key: string, session: ShareSession): void {
     this.#sessions.delete(key)
     session.isClosed = true
-    this.#onEnd(session)
+    this.#onEnd(session, this.#isClosed)
   }
 }
 

@@ -151,6 +151,8 @@ function resultMessage({ delivery, outcome }: JobResult): stratalog.v1.JobResult
       return { delivery, extend: true }
     case 'give-back':
       return { delivery, giveBack: true }
+    case 'lost':
+      return { delivery, retry: { delayMs: 0 } }
     case 'stage':
       return { delivery, doneWith: outcome.transaction }
     case 'fail':
@@ -231,12 +233,18 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
   request: {
     encode: ({ queue, groupId, results, mayDeadLetter }) => {
       const writer = v1.SettleJobsRequest.encode({ queue, group: groupId, results: results.map(resultMessage) })
-      return bytesOf(v1.ForwardedWorker.encode({ deadLettersDenied: !mayDeadLetter }, writer))
+      const lostResults: number[] = []
+      for (const [index, { outcome }] of results.entries()) if (outcome.kind === 'lost') lostResults.push(index)
+      return bytesOf(v1.ForwardedWorker.encode({ deadLettersDenied: !mayDeadLetter, lostResults }, writer))
     },
     decode: (bytes) => {
-      const { queue, group, results } = v1.SettleJobsRequest.decode(bytes)
-      const { deadLettersDenied } = v1.ForwardedWorker.decode(bytes)
-      return { queue, groupId: group, results: results.map(jobResultOf), mayDeadLetter: !deadLettersDenied }
+      const { queue, group, results: messages } = v1.SettleJobsRequest.decode(bytes)
+      const { deadLettersDenied, lostResults } = v1.ForwardedWorker.decode(bytes)
+      const lost = new Set(lostResults)
+      const results = messages.map(jobResultOf).map((result, index): JobResult => {
+        return lost.has(index) ? { ...result, outcome: { kind: 'lost' } } : result
+      })
+      return { queue, groupId: group, results, mayDeadLetter: !deadLettersDenied }
     },
   },
   answer: {

@@ -356,8 +356,10 @@ async function takeFrom(
   if (end.signal.aborted) return []
   let ended: StratalogError | null = null
   const worker = queue.join({
-    // The leader gives them back when the member's connection ends.
+    // The leader reports them as lost when the member's connection ends.
     ...{ lockMs, isBound: false, deliver: () => undefined, lost: () => undefined },
+    // A member fetches from several topics and leaders.
+    mayHoldOthers: true,
     mayDeadLetter,
     end: (error) => {
       ended = error

@@ -19,7 +19,7 @@ import {
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import { revocationOf } from '../../../service/request-context.ts'
-import { MEMBER_ID_CHARS_MAX } from '../../../service/share-groups/share-api.ts'
+import { type JobResult, MEMBER_ID_CHARS_MAX } from '../../../service/share-groups/share-api.ts'
 import { errorMessageOf, kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { NamedLeaders } from '../named-topic.ts'
@@ -136,7 +136,7 @@ class ShareRequest {
       return { errorCode: kafkaErrorCode(error), errorMessage: errorMessageOf(error) }
     }
     // The connection may end at any time: then others get what the member had.
-    shareSessions.onEnd((ended) => void this.#release(ended))
+    shareSessions.onEnd((ended, isLost) => void this.#release(ended, isLost))
     const session = mayOpen
       ? shareSessions.open(groupId, memberId)
       : shareSessions.find(groupId, memberId, shareSessionEpoch)
@@ -179,9 +179,9 @@ class ShareRequest {
     return { errorCode: kafkaErrorCode(revocation), errorMessage: errorMessageOf(revocation) }
   }
 
-  /** Other members may receive the session's records immediately. */
-  async #release(session: ShareSession): Promise<void> {
-    const outcome = { kind: 'retry', delayMs: 0 } as const
+  /** Other members may receive the session's records immediately. @param isLost whether one of them may have crashed the member. */
+  async #release(session: ShareSession, isLost = false): Promise<void> {
+    const outcome: JobResult['outcome'] = isLost ? { kind: 'lost' } : { kind: 'retry', delayMs: 0 }
     await settleRecords(this.#services, this.#context, session.groupId, session.release(), outcome)
   }
 

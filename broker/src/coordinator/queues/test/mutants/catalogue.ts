@@ -118,8 +118,8 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'leaves-jobs-with-a-worker-that-has-gone',
     'redis#9745',
     'queues/job-dispatch.ts',
-    "this.#transitions.interrupt(taken, 'the worker disconnected while it held the job')",
-    'this.#open.ledgerOf(taken).extend(taken.job, Number.POSITIVE_INFINITY)',
+    'isBound) this.#transitions.interrupt(taken, DISCONNECTED)',
+    'isBound) this.#open.ledgerOf(taken).extend(taken.job, Number.POSITIVE_INFINITY)',
   ),
   plant(
     'begins-before-the-keys-are-known',
