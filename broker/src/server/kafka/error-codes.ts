@@ -1,6 +1,6 @@
 /** Errors as Kafka clients get them. Our codes below 1000 are Kafka's own; this is the only place that translates the others. */
 import { KAFKA_ERRORS, type KafkaErrorName } from '@stratalog/kafka'
-import { ERRORS, type ErrorName, isStratalogError, messageOf } from '@stratalog/proto'
+import { ERRORS, type ErrorName, isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
 
 /** Codes that Kafka does not have: its clients try again after the first four. */
 const TRANSLATED: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
@@ -28,6 +28,15 @@ const TRANSLATED_FOR_TRANSACTIONS: Readonly<Partial<Record<ErrorName, KafkaError
   // The client may have come to the same end as one whose place another has taken: it starts anew.
   TRANSACTION_ABORTED: 'PRODUCER_FENCED',
 }
+/** The partition errors of ShareFetch that all share consumers handle. They report any other to the application, or stop. */
+const KNOWN_TO_SHARE_CONSUMERS: ReadonlySet<number> = new Set([
+  KAFKA_ERRORS.CORRUPT_MESSAGE,
+  KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION,
+  KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER,
+  KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED,
+  KAFKA_ERRORS.KAFKA_STORAGE_ERROR,
+  KAFKA_ERRORS.UNKNOWN_TOPIC_ID,
+])
 const OWN_CODES_MIN = 1000
 /** At three bytes per character this fits into a string of the protocol. */
 const MESSAGE_CHARS_MAX = 10_000
@@ -41,6 +50,12 @@ export function kafkaErrorCode(error: unknown): number {
   if (!isStratalogError(error)) return KAFKA_ERRORS.UNKNOWN_SERVER_ERROR
   const { code } = ERRORS[error.code]
   return code < OWN_CODES_MIN ? code : KAFKA_ERRORS[TRANSLATED[error.code] ?? 'UNKNOWN_SERVER_ERROR']
+}
+
+/** For a partition of a ShareFetch response. An error that consumers do not expect becomes one after which they retry. */
+export function shareFetchErrorCode(error: StratalogError): number {
+  const code = kafkaErrorCode(error)
+  return KNOWN_TO_SHARE_CONSUMERS.has(code) ? code : KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER
 }
 
 /** For requests that only the coordinator of a group answers. Throws what is no StratalogError: it ends the connection, and is logged. */

@@ -20,7 +20,7 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import { revocationOf } from '../../../service/request-context.ts'
 import { type JobResult, MEMBER_ID_CHARS_MAX } from '../../../service/share-groups/share-api.ts'
-import { errorMessageOf, kafkaErrorCode } from '../error-codes.ts'
+import { errorMessageOf, kafkaErrorCode, shareFetchErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { NamedLeaders } from '../named-topic.ts'
 import { type AcknowledgedPartition, acknowledge } from '../share-acknowledgements.ts'
@@ -33,15 +33,6 @@ export type ShareFetchServices = Pick<ClientServices, 'shares' | 'topicNames' | 
 type PartitionAnswer = Draft<ShareFetchResponse['responses'][number]['partitions'][number]>
 
 const OPENING_EPOCH = 0
-/** Consumers stop at any other. */
-const KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
-  KAFKA_ERRORS.CORRUPT_MESSAGE,
-  KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION,
-  KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER,
-  KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED,
-  KAFKA_ERRORS.KAFKA_STORAGE_ERROR,
-  KAFKA_ERRORS.UNKNOWN_TOPIC_ID,
-])
 
 export function shareFetchHandlers(services: ShareFetchServices): readonly KafkaHandler[] {
   return [
@@ -185,12 +176,9 @@ class ShareRequest {
     await settleRecords(this.#services, this.#context, session.groupId, session.release(), outcome)
   }
 
-  #refuse({ topicId, partition }: SharePlace, error: unknown): void {
-    const code = isStratalogError(error, 'LEADER_NOT_AVAILABLE')
-      ? KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER
-      : kafkaErrorCode(error)
+  #refuse({ topicId, partition }: SharePlace, error: StratalogError): void {
     this.#answer(topicId, partition, {
-      errorCode: KNOWN_TO_CONSUMERS.has(code) ? code : KAFKA_ERRORS.UNKNOWN_SERVER_ERROR,
+      errorCode: shareFetchErrorCode(error),
       errorMessage: errorMessageOf(error),
       currentLeader: { leaderId: -1, leaderEpoch: -1 },
       ...this.#leaders.fieldsOf(error),
