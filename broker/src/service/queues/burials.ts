@@ -1,6 +1,7 @@
 /** Takes jobs that nobody could do to the dead letters, however long that takes. */
 import { InvariantError } from '@stratalog/proto'
 import type { DeadJob, JobContent, JobPlace } from '../../coordinator/queues/queue-types.ts'
+import type { Clock } from '../../runtime/clock.ts'
 
 export interface BurialsOptions {
   /** Writes a job to the dead letters. Rejects when it may not be there. */
@@ -12,14 +13,22 @@ export interface BurialsOptions {
   readonly pause: (ms: number) => Promise<void>
   readonly isOver: () => boolean
   readonly warn: (error: unknown, text: string) => void
+  readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
+/** Per queue and group. Each write is a peer request, and a peer link allows 1,000 for all purposes. */
+export const WRITES_IN_FLIGHT_MAX = 32
+const WARNING_INTERVAL_MS = 60_000
 const PAUSE_MIN_MS = 1000
 const PAUSE_MAX_MS = 60_000
 
 export class Burials {
   readonly #options: BurialsOptions
   readonly #running = new Set<Promise<void>>()
+  /** Starts the writes that wait for a slot, oldest first. */
+  readonly #waiting = new Set<() => void>()
+  #inFlightCount = 0
+  #nextWarningMs = Number.NEGATIVE_INFINITY
 
   constructor(options: BurialsOptions) {
     this.#options = options
@@ -36,9 +45,12 @@ export class Burials {
   }
 
   async #bury(dead: DeadJob): Promise<void> {
-    const { bury, read, onBuried, pause, isOver, warn } = this.#options
+    const { bury, read, onBuried, pause, isOver } = this.#options
     for (let pauseMs = PAUSE_MIN_MS; !isOver(); pauseMs = Math.min(PAUSE_MAX_MS, 2 * pauseMs)) {
+      if (this.#inFlightCount < WRITES_IN_FLIGHT_MAX) this.#inFlightCount++
+      else await new Promise<void>((resolve) => this.#waiting.add(resolve))
       try {
+        if (isOver()) return
         const content = dead.content ?? (await read(dead.delivery))
         // Null: retention was first.
         if (content) await bury(dead, content)
@@ -48,9 +60,30 @@ export class Burials {
         }
       } catch (error) {
         if (error instanceof InvariantError) throw error
-        warn(error, 'a job could not be put to the dead letters yet')
+        this.#warn(error)
+      } finally {
+        // Before the pause, so that jobs that keep failing do not block the others.
+        this.#releaseSlot()
       }
       await pause(pauseMs)
     }
+  }
+
+  /** Passes the slot on directly, so that a new write cannot overtake a waiting one. */
+  #releaseSlot(): void {
+    const [start] = this.#waiting
+    if (start === undefined) {
+      this.#inFlightCount--
+      return
+    }
+    this.#waiting.delete(start)
+    start()
+  }
+
+  #warn(error: unknown): void {
+    const { clock, warn } = this.#options
+    if (clock.monotonicMs() < this.#nextWarningMs) return
+    this.#nextWarningMs = clock.monotonicMs() + WARNING_INTERVAL_MS
+    warn(error, `a dead letter could not be written and will be retried; ${this.#running.size} are pending`)
   }
 }
