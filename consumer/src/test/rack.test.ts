@@ -76,9 +76,7 @@ test('a consumer with a rack', { timeout: 180_000 }, async (t) => {
       assert.equal(await countOf(subscription), producedCount)
       assert.equal(source.brokerId, follower)
       await subscription.close()
-      const beyond = consumer
-        .assign({ topics: ['t'], from: { offset: 1_000_000 } })
-        .then(countOf)
+      const beyond = consumer.assign({ topics: ['t'], from: { offset: 1_000_000 } }).then(countOf)
       await assert.rejects(beyond, { code: 'OFFSET_OUT_OF_RANGE' })
     },
   )
