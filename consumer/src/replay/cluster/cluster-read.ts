@@ -136,7 +136,11 @@ class Attempts {
     const { topic, partition, endOffset } = this.#split
     const nowMs = performance.now()
     if (this.#failureCount++ === 0) this.#failingSinceMs = nowMs
-    if (error.code === 'OFFSET_OUT_OF_RANGE') throw this.#outOfRange(error, position)
+    if (error.code === 'OFFSET_OUT_OF_RANGE') {
+      // Each replica applies retention by itself, so the leader may still have what a follower has deleted.
+      if (this.#options.readFrom === 'any' && this.#failureCount === 1) return
+      throw this.#outOfRange(error, position)
+    }
     if (error.code === 'UNKNOWN_TOPIC_ID' && error.metadata['plannedTopicId'] !== undefined) throw error
     if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION' || error.code === 'UNKNOWN_TOPIC_ID') {
       if (++this.#unknownCount >= UNKNOWN_TOPIC_ATTEMPTS) throw error

@@ -290,3 +290,24 @@ test('a cluster that was founded again with the same id does not continue the ba
   assert.equal(status, 2)
   assert.match(stderr, /BACKUP_MISMATCH.*founding id/)
 })
+
+test('records that only a follower has deleted are saved from the leader', async () => {
+  using directory = new TemporaryFolder()
+  await using site = await Site.start(3)
+  const { admin } = site.client
+  const partitionCount = 6
+  await admin.createTopic({ name: 'uneven', partitionCount, replicationFactor: 3 })
+  for (let partition = 0; partition < partitionCount; partition++) {
+    await site.producer.send({ topic: 'uneven', partition, value: 'kept' })
+  }
+  await admin.alterBrokerConfig(2, { set: { 'topic.defaults.retention.ms': '1000' } })
+  site.passTime(60_000)
+  for (let partition = 0; partition < partitionCount; partition++) {
+    const replica = join(site.brokers[1]!.dataDir, 'topics', `uneven-${partition}`)
+    await eventually(async () => assert.ok(!readdirSync(replica).includes(`${'0'.repeat(20)}.log`)))
+  }
+  const { partitions } = (await site.topics()).find(({ name }) => name === 'uneven')!
+  const ledByOthers = partitions.filter(({ leaderId }) => leaderId !== 2).length
+  const { stdout } = await site.run('backup', directory.path, '--topic', 'uneven', '--output', 'json')
+  assert.equal(JSON.parse(String(stdout)).total.recordCount, ledByOthers)
+})
