@@ -14228,6 +14228,9 @@ export namespace stratalog {
             /** StagedOffset value. */
             value?: (stratalog.v1.OffsetValue.$Properties|null);
 
+            /** StagedOffset mayRewind. */
+            mayRewind: boolean;
+
             /**
              * Creates a new StagedOffset instance using the specified properties.
              * @param [properties] Properties to set
@@ -14268,6 +14271,9 @@ export namespace stratalog {
 
                 /** StagedOffset value */
                 value?: (stratalog.v1.OffsetValue.$Properties|null);
+
+                /** StagedOffset mayRewind */
+                mayRewind?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -24242,4 +24248,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 426f59fed447f4a370523a4803de7b998a7b2b0394a84f88f81da6bf0e32db64
+// Seal: d01943c21f95456e77d25c9d7ec2d02f544a8f6abd0b5ba0ddb472f0da1f9959

@@ -19383,6 +19383,7 @@ this[keys[i]] = properties[keys[i]];
 StagedOffset.prototype.topicId = $util.newBuffer([]);
 StagedOffset.prototype.partition = 0;
 StagedOffset.prototype.value = null;
+StagedOffset.prototype.mayRewind = false;
 StagedOffset.create = function(properties) {
 return new StagedOffset(properties);
 };
@@ -19399,6 +19400,8 @@ if (message.partition != null && $Object.hasOwnProperty.call(message, "partition
 writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
 if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
 $root.stratalog.v1.OffsetValue.encode(message.value, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.mayRewind != null && $Object.hasOwnProperty.call(message, "mayRewind") && message.mayRewind !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.mayRewind);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -19453,6 +19456,15 @@ case 3: {
 if (wireType !== 2)
 break;
 message.value = $root.stratalog.v1.OffsetValue.decode(reader, reader.size(), $undefined, _depth + 1, message.value);
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.mayRewind = value;
+else
+delete message.mayRewind;
 continue;
 }
 }
@@ -32893,4 +32905,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 478684bd3c277642f2c00c1f9ec4b6cf6fcdbf5b5b12a4520ae37c04b5887583
+// Seal: df92004f56c53824f84a147fff3a2d9cc1a93196caf0771c2b511eeb859f6a84

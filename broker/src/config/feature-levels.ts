@@ -66,7 +66,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'kafka-settings': { level: 3, what: 'a Kafka setting or value that release 0.2.0 does not know' },
   'kafka-groups': {
     level: 3,
-    what: 'negative committed offsets, and group ids that are empty, longer than 255 characters or have control characters',
+    what: 'negative committed offsets, transactions that move an offset back, and group ids that are empty, longer than 255 characters or have control characters',
   },
   'lowercase-underscored-topics': { level: 3, what: 'a topic name of only underscores and lowercase letters after __' },
   'queue-controls': {

@@ -95,7 +95,7 @@ export class ClassicRequests {
    * Sets offsets, forward or back.
    * @param identity null from outside the group, which must have no members then. A group without members ignores one with a
    *   negative generation: librdkafka sends its member id also when the application assigns the partitions.
-   * @param transaction with which the offsets are committed, as `OffsetRequests.commit` has it: it moves them forward only.
+   * @param transaction with which the offsets are committed: until it ends they are only staged. Null = they are committed now.
    */
   commit(
     groupId: string,

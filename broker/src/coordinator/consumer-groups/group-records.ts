@@ -119,6 +119,8 @@ export interface StagedOffset {
   readonly partition: number
   /** Its time is that at which the transaction first staged an offset of the partition. */
   readonly value: OffsetValue
+  /** It also replaces a higher offset: a Kafka client staged it, and no other commit of the partition has followed. */
+  readonly mayRewind?: true
 }
 
 export interface SettingsValue {

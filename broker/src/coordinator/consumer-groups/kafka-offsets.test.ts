@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { featureGate } from '../../config/feature-levels.ts'
+import type { Outcome } from '../transactions/transaction-types.ts'
+import type { GroupRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
 import type { OffsetCommit } from './group-types.ts'
 import { decodeRecord, encodeRecord } from './record-codec.ts'
@@ -59,6 +61,61 @@ test('below feature level 3 a negative offset deletes the committed one, and unu
   for (const groupId of ['', 'g'.repeat(256), 'a\nb']) {
     refused(commit(fixture, groupId, at(1, 0, 1)), 'INVALID_GROUP_ID', /feature level 3/)
   }
+})
+
+function stage({ shard, nowMs }: ShardFixture, offset: number, transaction = TRANSACTION) {
+  return ok(shard.classic.commit('g', null, [at(1, 0, offset)], nowMs, transaction))
+}
+
+/** @returns the committed offset afterwards. */
+function end(fixture: ShardFixture, outcome: Outcome, { producerId, producerEpoch } = TRANSACTION): number | undefined {
+  ok(fixture.shard.offsets.endStaged('g', producerId, producerEpoch + 1, outcome, fixture.nowMs))
+  return fetched(fixture)[0]?.[0]
+}
+
+test('a transaction moves an offset back when it commits, also after a failover', () => {
+  for (const [outcome, expected] of [['commit', 5] as const, ['abort', 99] as const]) {
+    const fixture = atLevel(3)
+    const records = [...ok(commit(fixture, 'g', at(1, 0, 99))).records, ...stage(fixture, 8).records]
+    records.push(...stage(fixture, 5).records)
+    fixture.failOver(records.map(encodeRecord).map(({ key, value }) => decodeRecord(key, value) as GroupRecord))
+    assert.deepEqual(fetched(fixture), [[99, 1]])
+    assert.equal(end(fixture, outcome), expected)
+  }
+})
+
+test('a transaction moves back the offset of its predecessor, whose end arrives late', () => {
+  const fixture = atLevel(3)
+  const next = { ...TRANSACTION, producerEpoch: 1 }
+  stage(fixture, 10)
+  stage(fixture, 3, next)
+  assert.equal(end(fixture, 'commit'), 10)
+  assert.equal(end(fixture, 'commit', next), 3)
+  assert.equal(end(fixture, 'commit'), 3, 'a repeated end changes nothing')
+})
+
+test('a transaction does not undo a commit that followed its offset', () => {
+  const other = { producerId: 8, producerEpoch: 0 }
+  const laterCommits: ((fixture: ShardFixture, memberEpoch: number) => unknown)[] = [
+    (fixture, memberEpoch) => ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 15))),
+    ({ shard, nowMs }, generation) =>
+      ok(shard.classic.commit('g', { memberId: 'a', instanceId: null, generation }, [at(1, 0, 15)], nowMs)),
+    (fixture) => [stage(fixture, 15, other), end(fixture, 'commit', other)],
+  ]
+  for (const commitLater of laterCommits) {
+    const fixture = atLevel(3)
+    const { memberEpoch } = fixture.join('a', ['orders'])
+    stage(fixture, 10)
+    commitLater(fixture, memberEpoch)
+    assert.equal(end(fixture, 'commit'), 15)
+  }
+})
+
+test('below feature level 3 a transaction does not move an offset back', () => {
+  const fixture = atLevel(2)
+  ok(commit(fixture, 'g', at(1, 0, 99)))
+  assert.deepEqual(stage(fixture, 5).records, [])
+  assert.equal(end(fixture, 'commit'), 99)
 })
 
 test('a negative epoch may commit with any member id, but only while the group has no members', () => {

@@ -27,18 +27,19 @@ export function setKafkaOffsets(
   return setOffsets(pending, commits.map(clamped), isMember, ({ metadata }) => checkMetadata(metadata))
 }
 
-/** See {@link stage}. */
+/** See {@link stage}. The offsets may be lower than the committed ones, except below feature level 3. */
 export function stageKafkaOffsets(
   pending: PendingRecords,
   memberId: string,
   transaction: TransactionId,
   commits: readonly OffsetCommit[],
 ): readonly CommittedOffset[] | StratalogError {
+  const hasKafkaGroups = pending.context.features.allows('kafka-groups')
   const check: CommitCheck = ({ offset, metadata }) => {
-    if (offset >= 0 || pending.context.features.allows('kafka-groups')) return checkMetadata(metadata)
+    if (offset >= 0 || hasKafkaGroups) return checkMetadata(metadata)
     return valueRefusal('INVALID_REQUEST', 'kafka-groups', 'a negative offset in a transaction')
   }
-  return stage(pending, null, memberId, transaction, commits.map(clamped), check)
+  return stage(pending, null, memberId, transaction, commits.map(clamped), check, hasKafkaGroups)
 }
 
 /** See {@link fetch} and {@link fetchStable}. */

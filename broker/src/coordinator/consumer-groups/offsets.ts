@@ -240,6 +240,7 @@ function sameInterruption(left: Interruption | undefined, right: Interruption | 
 
 function write(pending: PendingRecords, { topicId, partition, ...rest }: OffsetCommit): OffsetValue {
   const value = { ...rest, committedAtMs: pending.nowMs }
+  for (const record of pending.group.staged?.rewindCancellations(topicId, partition) ?? []) pending.put(record)
   pending.putOffset(topicId, partition, value)
   return value
 }

@@ -389,10 +389,11 @@ function currentValue(bytes: Uint8Array): CurrentValue {
 function stagedValue(bytes: Uint8Array): StagedValue {
   const { offsets, memberId, jobs } = StagedMessage.decode(bytes)
   return {
-    offsets: offsets.map(({ topicId, partition, value }) => ({
+    offsets: offsets.map(({ topicId, partition, value, mayRewind }) => ({
       topicId: topicIdOf(topicId ?? NO_BYTES),
       partition: countOf(partition, 'partition'),
       value: offsetOf(OffsetMessage.create(value ?? {})),
+      ...(mayRewind && { mayRewind }),
     })),
     memberId,
     ...(jobs.length > 0 && { jobs: jobs.map(stagedJobs) }),

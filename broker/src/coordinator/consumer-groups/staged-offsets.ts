@@ -1,6 +1,6 @@
 /** What transactions have staged in a group, offsets or jobs, as its records have it: see {@link StagedRecord}. */
 import type { TransactionId } from '../transactions/transaction-types.ts'
-import type { StagedRecord, StagedValue } from './group-records.ts'
+import type { StagedOffset, StagedRecord, StagedValue } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
 import { bytesOf } from './record-bytes.ts'
 
@@ -95,6 +95,20 @@ export class StagedOffsets {
       removals.push(this.#recordOf(producerId, producerEpoch, offsets.length + jobs.length === 0 ? null : value))
     }
     return removals
+  }
+
+  /** The records that clear `mayRewind` for the partition, so that no open transaction undoes a later commit. */
+  rewindCancellations(topicId: string, partition: number, exceptProducerId: number | null = null): StagedRecord[] {
+    if (!this.has(topicId, partition)) return []
+    const isAffected = (each: StagedOffset): boolean =>
+      each.mayRewind === true && each.topicId === topicId && each.partition === partition
+    return [...this].flatMap(({ producerId, producerEpoch, ...staged }) => {
+      if (producerId === exceptProducerId || !staged.offsets.some(isAffected)) return []
+      const offsets = staged.offsets.map((each) =>
+        isAffected(each) ? { topicId, partition, value: each.value } : each,
+      )
+      return this.#recordOf(producerId, producerEpoch, { ...staged, offsets })
+    })
   }
 
   /**

@@ -10,6 +10,7 @@
  *
  * Invariant: like other commits, a transaction never moves an offset back. So of two commits the higher one stands, whichever came
  * first, and staging the same offsets again after the transaction has ended does no harm: the coordinator has them aborted.
+ * The exception is a Kafka client's transaction, which replaces any offset that was committed before it staged its own (`mayRewind`).
  * What sets or deletes an offset from outside (a reset, a deletion) takes the place of what is staged there.
  */
 import { StratalogError } from '@stratalog/proto'
@@ -19,7 +20,7 @@ import type { Outcome, TransactionId } from '../transactions/transaction-types.t
 import type { Assignment } from './assignment.ts'
 import type { Group } from './group.ts'
 import { STAGED_BYTES_MAX, STAGED_TRANSACTIONS_MAX, TRANSACTION_BYTES_MAX } from './group-limits.ts'
-import type { OffsetValue, StagedValue } from './group-records.ts'
+import type { StagedOffset, StagedValue } from './group-records.ts'
 import type { CommittedOffset, OffsetCommit, StagedListing } from './group-types.ts'
 import type { Member } from './member.ts'
 import { answer, type CommitCheck, checkMemberCommit, fetch, isChange } from './offsets.ts'
@@ -37,6 +38,7 @@ const NOT_COMMITTED_MS = -1
  *
  * Errors: INVALID_REQUEST, PRODUCER_FENCED, OVERLOADED.
  * @param member null = from outside the group, or not checked against what it owns. @param memberId empty = from outside.
+ * @param mayRewind whether the offsets also replace higher ones.
  */
 export function stage(
   pending: PendingRecords,
@@ -45,33 +47,35 @@ export function stage(
   transaction: TransactionId,
   commits: readonly OffsetCommit[],
   check?: CommitCheck,
+  mayRewind = false,
 ): readonly CommittedOffset[] | StratalogError {
   const { group, nowMs } = pending
   const { groupId, offsets: committed } = group
   const error = checkStaging(pending, group, transaction)
   if (error !== null) return error
   const { producerId, producerEpoch } = transaction
-  const staged = new PartitionMap<OffsetValue>()
+  const staged = new PartitionMap<StagedOffset>()
   for (const each of group.staged?.get(producerId, producerEpoch)?.offsets ?? []) {
-    staged.set(each.topicId, each.partition, each.value)
+    staged.set(each.topicId, each.partition, each)
   }
   let isChanged = false
   const answers = commits.map((each) => {
     const { topicId, partition, ...rest } = each
     const refusal = checkMemberCommit(pending, member, each, check)
     if (refusal !== null) return answer(topicId, partition, committed.get(topicId, partition), refusal)
-    const former = staged.get(topicId, partition)
+    const former = staged.get(topicId, partition)?.value
     const present = former ?? committed.get(topicId, partition)
-    if (present === undefined || isChange(present, each, member)) {
-      staged.set(topicId, partition, { ...rest, committedAtMs: former?.committedAtMs ?? nowMs })
+    if (mayRewind || present === undefined || isChange(present, each, member)) {
+      const value = { ...rest, committedAtMs: former?.committedAtMs ?? nowMs }
+      staged.set(topicId, partition, { topicId, partition, value, ...(mayRewind && { mayRewind }) })
       isChanged = true
     } else if (former === undefined) {
       return answer(topicId, partition, present)
     }
-    return answer(topicId, partition, { ...staged.get(topicId, partition)!, committedAtMs: NOT_COMMITTED_MS })
+    return answer(topicId, partition, { ...staged.get(topicId, partition)!.value, committedAtMs: NOT_COMMITTED_MS })
   })
   if (!isChanged) return answers
-  const offsets = Array.from(staged, ([topicId, partition, value]) => ({ topicId, partition, value }))
+  const offsets = Array.from(staged, ([, , each]) => each)
   const value = { offsets, memberId }
   const overLimit = checkRoom(group, transaction, value)
   if (overLimit !== null) return overLimit
@@ -90,9 +94,12 @@ export function endStaged(pending: PendingRecords, producerId: number, raisedEpo
   for (const { producerEpoch, offsets } of group.staged?.ofProducer(producerId) ?? []) {
     if (producerEpoch >= raisedEpoch) continue
     if (outcome === 'commit' && producerEpoch === raisedEpoch - 1) {
-      for (const { topicId, partition, value } of offsets) {
+      for (const { topicId, partition, value, mayRewind } of offsets) {
         const former = group.offsets.get(topicId, partition)
-        if (former !== undefined && !isChange(former, value, null)) continue
+        if (!mayRewind && former !== undefined && !isChange(former, value, null)) continue
+        // The producer's next transaction has staged its offsets after these, so it may still replace them.
+        for (const record of group.staged?.rewindCancellations(topicId, partition, producerId) ?? [])
+          pending.put(record)
         pending.putOffset(topicId, partition, { ...value, committedAtMs: nowMs })
       }
     }
