@@ -118,7 +118,8 @@ export class ClassicRequests {
     const committed = isTransactional
       ? stageKafkaOffsets(pending, member?.memberId ?? '', transaction, commits)
       : setKafkaOffsets(pending, commits, member !== null)
-    if (!isTransactional) retainGroup(pending)
+    // Below feature level 3 a negative offset deletes the committed one, which must not remove the group.
+    if (!isTransactional && pending.records.length > 0) retainGroup(pending)
     return this.#table.finish(pending, committed)
   }
 

@@ -142,10 +142,19 @@ test('a group without offsets exists for ten minutes, or until it is deleted', (
   assert.equal(fixture.state, 'empty')
   fixture.pass(1)
   assert.equal(shard.groupCount, 0)
-  ok(commit(fixture, 'g', at(1, 0, 1, { metadata: 'x'.repeat(4097) })))
+  ok(commit(fixture, 'g', at(1, 0, 1)))
+  ok(shard.offsets.delete('g', parts(1, 0), fixture.nowMs, true))
   assert.equal(fixture.state, 'empty')
   ok(shard.deleteGroup('g', fixture.nowMs, true))
   assert.equal(shard.groupCount, 0)
+})
+
+test('a commit whose partitions are all refused creates no group', () => {
+  const fixture = atLevel(3)
+  const { response } = ok(commit(fixture, 'g', at(1, 0, 1, { metadata: 'x'.repeat(4097) })))
+  refused(response[0]?.error, 'OFFSET_METADATA_TOO_LARGE')
+  refused(fixture.shard.classic.describe('g'), 'GROUP_ID_NOT_FOUND')
+  assert.equal(fixture.shard.groupCount, 0)
 })
 
 test('a long group id limits the offsets of a commit, because each record repeats it', () => {
