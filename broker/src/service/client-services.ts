@@ -179,6 +179,7 @@ export class ClientServices {
   readonly history: HistoryServices
   readonly #deadLetterAccess: DeadLetterAccess
   readonly #scheduleOwners: ScheduleOwners
+  readonly #internalTopics: InternalTopicReads
   readonly #errorDelay: LeaderErrorDelay
   readonly #hostedQueues = new OpenQueues()
   #hasStarted = false
@@ -228,6 +229,7 @@ export class ClientServices {
     const groupSettings = new GroupSettings({ ...options, coordinators, locator: this.groups.locator })
     this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
     const internalTopics = new InternalTopicReads(metadata)
+    this.#internalTopics = internalTopics
     this.fetch = new FetchApi({ ...shared, internalTopics, nameError: (error) => nameError(error, 'a read') })
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
     const answers = new JobAnswers({ ...options, access, quotas, produce: this.produce })
@@ -321,6 +323,7 @@ export class ClientServices {
   begin(): void {
     this.#hasStarted = true
     this.history.begin()
+    this.#internalTopics.begin()
   }
 
   /** Sends the delayed errors at once. */
@@ -331,6 +334,7 @@ export class ClientServices {
     this.queueAdmin.close()
     this.transactions.close()
     this.history.close()
+    this.#internalTopics.close()
   }
 }
 

@@ -37,14 +37,18 @@ let grpc: WireClient
 before(async () => {
   broker = await startTestBroker({ settings: { 'group.initial.rebalance.delay.ms': 0, 'offsets.topic.partitions': 1 } })
   grpc = new WireClient(broker.bootstrap)
-  kafka = await KafkaWireClient.connect(broker.bootstrap)
   await grpc.call(AdminService.createTopic, { name: TOPIC, partitionCount: 1 })
+  await connectKafka()
+})
+
+async function connectKafka(): Promise<void> {
+  kafka = await KafkaWireClient.connect(broker.bootstrap)
   await kafka.call(FindCoordinator, 4, { coordinatorKeys: ['any'] })
   await waitFor(
     async () => (await kafka.call(OffsetFetch, 7, { groupId: 'any', topics: [] })).errorCode === 0,
     'loading',
   )
-})
+}
 
 after(async () => {
   kafka[Symbol.dispose]()
@@ -123,6 +127,23 @@ test('a classic group has its members and assignments', async () => {
   assert.deepEqual((await eventsOf(groupId)).slice(-3), expected)
 })
 
+test('a classic group gets one tombstone, when it converts to the consumer protocol', async () => {
+  const groupId = 'converted'
+  // Version 0 of a subscription without topics and user data.
+  const metadata = Buffer.from('000000000000ffffffff', 'hex')
+  const join = { groupId, sessionTimeoutMs: 60_000, protocolType: 'consumer', protocols: [{ name: 'range', metadata }] }
+  const { memberId, generationId } = await kafka.call(JoinGroup, 3, join)
+  await kafka.call(SyncGroup, 3, { groupId, memberId, generationId, assignments: [] })
+  const classic = { owners: [`/127.0.0.1 ${metadata} `] }
+  assert.deepEqual(await eventsOf(groupId), [classic])
+  const member = { groupId, rebalanceTimeoutMs: 60_000, subscribedTopicNames: [TOPIC], topicPartitions: [] }
+  for (const memberId of ['first', 'second']) {
+    assert.equal((await kafka.call(ConsumerGroupHeartbeat, 1, { ...member, memberId })).errorCode, 0)
+  }
+  await kafka.call(LeaveGroup, 1, { groupId, memberId })
+  assert.deepEqual(await eventsOf(groupId), [classic, { owners: null }])
+})
+
 test("a group's settings take effect, and readers pass the records that they do not receive", async () => {
   const resource = { resourceType: GROUP_RESOURCE, resourceName: 'tuned' }
   const name = 'consumer.heartbeat.interval.ms'
@@ -183,6 +204,19 @@ test('a deleted topic leaves a tombstone for readers that saw its offsets', asyn
   await grpc.call(AdminService.deleteTopic, { name: 'brief' })
   await waitFor(async () => (await eventsOf('bereft')).length > 0, 'the tombstone')
   assert.deepEqual(await eventsOf('bereft'), [{ topic: 'brief', offset: null }])
+})
+
+test('a deleted topic leaves a tombstone for readers that saw its offsets before a restart', async () => {
+  await grpc.call(AdminService.createTopic, { name: 'gone', partitionCount: 1 })
+  await commit('outlived', 7, 'gone')
+  kafka[Symbol.dispose]()
+  grpc[Symbol.dispose]()
+  await broker.restart()
+  grpc = new WireClient(broker.bootstrap)
+  await connectKafka()
+  await grpc.call(AdminService.deleteTopic, { name: 'gone' })
+  await waitFor(async () => (await eventsOf('outlived')).length > 0, 'the tombstone')
+  assert.deepEqual(await eventsOf('outlived'), [{ topic: 'gone', offset: null }])
 })
 
 test('only committed transactions are shown, and __transaction_state is refused', async () => {

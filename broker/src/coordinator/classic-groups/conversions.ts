@@ -14,7 +14,7 @@ import {
   filterAssignment,
   union,
 } from '../consumer-groups/assignment.ts'
-import type { MemberValue } from '../consumer-groups/group-records.ts'
+import type { GroupValue, MemberValue } from '../consumer-groups/group-records.ts'
 import type { Member } from '../consumer-groups/member.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { sortedNames } from '../consumer-groups/subscriptions.ts'
@@ -53,7 +53,8 @@ export function becomeCoordinated(pending: PendingRecords): void {
   }
   group.classic = null
   if (classic.members.size === 0) return
-  const { targetEpoch, topicsVersion } = group.value
+  const { targetEpoch } = group.value
+  const topicsVersion = Math.max(group.value.topicsVersion, pending.context.topics.version)
   const epoch = Math.max(group.epoch, classic.generation)
   pending.put({
     type: 'group',
@@ -68,6 +69,14 @@ export function becomeCoordinated(pending: PendingRecords): void {
   }
   for (const member of group.members.values()) member.lastHeartbeatMs = nowMs
   pending.events.push(`the coordinator assigns the partitions of group ${groupId} from now on`)
+}
+
+/**
+ * Whether {@link becomeCoordinated} wrote the record. Later records name an assignor. The only other one without an assignor and
+ * classic members notes the first generation of a new classic group, which has no topics version.
+ */
+export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }: GroupValue): boolean {
+  return classic === undefined && assignor === '' && topicsVersion > 0 && emptySinceMs === null
 }
 
 /** If only classic members are left, they assign the partitions themselves again. @returns whether that is so. */

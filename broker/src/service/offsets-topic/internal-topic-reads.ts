@@ -1,5 +1,6 @@
 /** Fetches of internal topics by Kafka clients, which must never receive our record formats under Kafka's topic names. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { ControllerClient } from '../../controller/controller-client.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { socketCost } from '../../runtime/read-charge.ts'
@@ -8,11 +9,28 @@ import { type BatchQuery, failedBatches, type PartitionBatches } from '../partit
 import type { RequestContext } from '../request-context.ts'
 import { OffsetsTranslator, type OffsetsTranslatorOptions } from './offsets-translator.ts'
 
-export class InternalTopicReads {
-  readonly #translator: OffsetsTranslator
+export interface InternalTopicReadsOptions extends OffsetsTranslatorOptions {
+  /** Available from {@link InternalTopicReads.begin} on. */
+  readonly controller: () => Pick<ControllerClient, 'onChange'>
+}
 
-  constructor(options: OffsetsTranslatorOptions) {
+export class InternalTopicReads {
+  readonly #options: InternalTopicReadsOptions
+  readonly #translator: OffsetsTranslator
+  #stopWatching: (() => void) | null = null
+
+  constructor(options: InternalTopicReadsOptions) {
+    this.#options = options
     this.#translator = new OffsetsTranslator(options)
+  }
+
+  /** Starts to watch for deleted topics. */
+  begin(): void {
+    this.#stopWatching = this.#options.controller().onChange((change) => this.#translator.onMetadataChange(change))
+  }
+
+  close(): void {
+    this.#stopWatching?.()
   }
 
   /**

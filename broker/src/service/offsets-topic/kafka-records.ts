@@ -2,6 +2,7 @@
 import { type Draft, KafkaWriter, type MessageType } from '@stratalog/kafka'
 import { GroupMetadataKey, GroupMetadataValue, OffsetCommitKey, OffsetCommitValue } from '@stratalog/kafka/records'
 import { type ClassicValue, NO_BYTES } from '../../coordinator/classic-groups/classic-value.ts'
+import { isConversion } from '../../coordinator/classic-groups/conversions.ts'
 import type { CoordinatorRecord } from '../../coordinator/consumer-groups/group-records.ts'
 import { kafkaOffsetOf } from '../../coordinator/consumer-groups/kafka-offsets.ts'
 import type { EncodedRecord } from '../../coordinator/consumer-groups/record-codec.ts'
@@ -30,7 +31,8 @@ export function kafkaRecordOf(
   if (record.type === 'offset' && topic !== null) return offsetRecord(record, topic)
   if (record.type !== 'group') return null
   const { groupId, value } = record
-  if (value === null) return { key: groupKey(groupId), value: null }
+  // Some monitors forget a group's offsets at a tombstone, so later rebalances of a converted group must not repeat it.
+  if (value === null || isConversion(value)) return { key: groupKey(groupId), value: null }
   return value.classic === undefined ? null : { key: groupKey(groupId), value: groupValue(value.classic, timestampMs) }
 }
 

@@ -17,6 +17,7 @@ import type { CoordinatorRecord } from '../../coordinator/consumer-groups/group-
 import { decodeRecord, type EncodedRecord } from '../../coordinator/consumer-groups/record-codec.ts'
 import { GroupRecordError } from '../../coordinator/consumer-groups/record-error.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { MetadataChange } from '../../metadata/metadata-log.ts'
 import type { TopicLookup } from '../topic-lookup.ts'
 import { kafkaRecordOf, NO_OP_RECORD } from './kafka-records.ts'
 
@@ -42,7 +43,7 @@ const INITIAL_BATCH_BYTES = 256
 
 export class OffsetsTranslator {
   readonly #options: OffsetsTranslatorOptions
-  /** Names by topic id, for the tombstones that follow a topic's deletion. Null = it was deleted before any client read its offsets. */
+  /** Names by topic id, for the tombstones that follow a topic's deletion. Null = it was deleted before this broker started. */
   readonly #names = new Map<string, string | null>()
   #turnRecordCount = 0
 
@@ -72,6 +73,14 @@ export class OffsetsTranslator {
     return { batches: output.finish(), isComplete: true }
   }
 
+  /** Remembers deleted topics, because a reader may have received their offsets from another broker, or before a restart. */
+  onMetadataChange({ before, records }: MetadataChange): void {
+    for (const record of records) {
+      const deleted = record.type === 'topic-deleted' ? before.topicsById.get(record.topicId) : undefined
+      if (deleted !== undefined) this.#remember(deleted.topicId, deleted.name)
+    }
+  }
+
   /** The topic may be deleted, or newer than this broker's metadata. */
   #isUnknown(topicId: string): boolean {
     return !this.#names.has(topicId) && !this.#options.image().topicsById.has(topicId)
@@ -83,11 +92,15 @@ export class OffsetsTranslator {
     const { topicId, value } = record
     const name = this.#options.image().topicsById.get(topicId)?.name ?? null
     const remembered = this.#names.get(topicId) ?? null
+    this.#remember(topicId, name ?? remembered)
+    return value === null ? (name ?? remembered) : name
+  }
+
+  #remember(topicId: string, name: string | null): void {
     if (!this.#names.has(topicId) && this.#names.size >= REMEMBERED_TOPICS_MAX) {
       this.#names.delete(this.#names.keys().next().value!)
     }
-    this.#names.set(topicId, name ?? remembered)
-    return value === null ? (name ?? remembered) : name
+    this.#names.set(topicId, name)
   }
 }
 
