@@ -20,6 +20,8 @@ export interface KnownDifference {
 
 const INVALID_CONFIG = 40
 const INVALID_REQUEST = 42
+const GROUP_ID_NOT_FOUND = 69
+const METADATA_CHARS_MAX = 4096
 
 /** The settings that the step sends to a resource of this type. */
 function settingsOf({ input }: Step, type: keyof typeof RESOURCE_TYPES): readonly Setting[] {
@@ -47,8 +49,20 @@ function isAfterDeleteRecords({ step, earlier }: Difference): boolean {
   return isAboutOffsets && apis.includes('DeleteRecords') && apis.lastIndexOf('Produce') > apis.indexOf('DeleteRecords')
 }
 
+/** Kafka keeps such a group in memory without a record, so only some requests see it. */
+function isAfterRejectedFirstCommit({ step, earlier, kafka, stratalog }: Difference): boolean {
+  const isMissingOnlyHere = [stratalog].flat()[0] === GROUP_ID_NOT_FOUND && [kafka].flat()[0] === 0
+  return isMissingOnlyHere && step.api !== 'OffsetCommit' && earlier.some(hasOversizedMetadata)
+}
+
+function hasOversizedMetadata({ input }: Step): boolean {
+  const { topics } = input as { topics?: { partitions?: { committedMetadata?: string | null }[] }[] }
+  return (topics?.[0]?.partitions?.[0]?.committedMetadata?.length ?? 0) > METADATA_CHARS_MAX
+}
+
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   { row: 'DeleteRecords may also leave a gap', matches: isAfterDeleteRecords },
+  { row: 'a first commit whose partitions are all rejected', matches: isAfterRejectedFirstCommit },
   {
     row: 'accepted although there is no tiered storage',
     matches: acceptedOnlyHere('topic', /^remote\.storage\.enable$/),
