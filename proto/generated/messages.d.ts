@@ -16670,6 +16670,9 @@ export namespace stratalog {
             /** DescribeGroupResponse workerCount. */
             workerCount: number;
 
+            /** DescribeGroupResponse settings. */
+            settings: { [k: string]: string };
+
             /**
              * Creates a new DescribeGroupResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -16734,6 +16737,9 @@ export namespace stratalog {
 
                 /** DescribeGroupResponse workerCount */
                 workerCount?: (number|null);
+
+                /** DescribeGroupResponse settings */
+                settings?: ({ [k: string]: string }|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -24248,4 +24254,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: d01943c21f95456e77d25c9d7ec2d02f544a8f6abd0b5ba0ddb472f0da1f9959
+// Seal: c8af4bec310b4d082871085e76a4c42c04403012c4906304ba37e6c59905df3c

@@ -22599,6 +22599,7 @@ const DescribeGroupResponse = function (properties) {
 this.members = [];
 this.partitions = [];
 this.reasons = [];
+this.settings = {};
 if (properties)
 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -22615,6 +22616,7 @@ DescribeGroupResponse.prototype.reasons = $util.emptyArray;
 DescribeGroupResponse.prototype.protocolType = "";
 DescribeGroupResponse.prototype.isClassic = false;
 DescribeGroupResponse.prototype.workerCount = 0;
+DescribeGroupResponse.prototype.settings = $util.emptyObject;
 DescribeGroupResponse.create = function(properties) {
 return new DescribeGroupResponse(properties);
 };
@@ -22650,6 +22652,9 @@ if (message.isClassic != null && $Object.hasOwnProperty.call(message, "isClassic
 writer.uint32(/* id 10, wireType 0 =*/80).bool(message.isClassic);
 if (message.workerCount != null && $Object.hasOwnProperty.call(message, "workerCount") && message.workerCount !== 0)
 writer.uint32(/* id 11, wireType 0 =*/88).uint32(message.workerCount);
+if (message.settings != null && $Object.hasOwnProperty.call(message, "settings"))
+for (let keys = $Object.keys(message.settings), i = 0; i < keys.length; ++i)
+writer.uint32(/* id 12, wireType 2 =*/98).fork().uint32(/* id 1, wireType 2 =*/10).string(keys[i]).uint32(/* id 2, wireType 2 =*/18).string(message.settings[keys[i]]).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -22662,7 +22667,7 @@ if (_depth === $undefined)
 _depth = 0;
 if (_depth > $Reader.recursionLimit)
 throw $Error("max depth exceeded");
-let end, message, value;
+let end, message, key, value;
 if (length === $undefined)
 end = reader.len;
 else {
@@ -22773,6 +22778,42 @@ if (value = reader.uint32())
 message.workerCount = value;
 else
 delete message.workerCount;
+continue;
+}
+case 12: {
+if (wireType !== 2)
+break;
+if (message.settings === $util.emptyObject)
+message.settings = {};
+let end2 = reader.size() + reader.pos;
+if (end2 > reader.len)
+throw $RangeError("index out of range");
+reader.len = end2;
+key = "";
+value = "";
+while (reader.pos < end2) {
+let tag2 = reader.tag();
+wireType = tag2 & 7;
+switch (tag2 >>>= 3) {
+case 1:
+if (wireType !== 2)
+break;
+key = reader.stringVerify();
+continue;
+case 2:
+if (wireType !== 2)
+break;
+value = reader.stringVerify();
+continue;
+}
+reader.skipType(wireType, _depth, tag2);
+}
+if (reader.pos !== end2)
+throw $RangeError("index out of range");
+reader.len = end;
+if (key === "__proto__")
+$util.makeProp(message.settings, key);
+message.settings[key] = value;
 continue;
 }
 }
@@ -32905,4 +32946,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: df92004f56c53824f84a147fff3a2d9cc1a93196caf0771c2b511eeb859f6a84
+// Seal: 6f85e7ca02f110c3e312d0a41f7b38f2ff1c3a68e01c90e8574e6eccc926bdcd

@@ -45,7 +45,7 @@ export interface ConfigApiOptions {
   /** Known once the broker has its replica of the metadata. */
   readonly controller: () => Pick<ControllerClient, 'changeBrokerSettings'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
-  readonly groupSettings: Pick<GroupSettings, 'of' | 'describe' | 'change' | 'list'>
+  readonly groupSettings: Pick<GroupSettings, 'of' | 'overrides' | 'describe' | 'change' | 'list'>
   readonly revocations: Pick<RevocationGuard, 'check'>
 }
 
@@ -133,6 +133,15 @@ export class ConfigApi {
     const { access, brokerSettings, groupSettings } = this.#options
     access.assert(context, 'describe-configs', 'group', groupId)
     return await groupSettings.describe(groupId, current(brokerSettings))
+  }
+
+  /**
+   * The settings that were set for a group, sorted by name, for its description. A caller without DescribeConfigs gets none,
+   * and no denial is audited. Errors: those of the group's coordinator.
+   */
+  async visibleGroupSettings(context: RequestContext, groupId: string): Promise<Readonly<Record<string, string>>> {
+    const { access, groupSettings } = this.#options
+    return access.allows(context, 'describe-configs', 'group', groupId) ? await groupSettings.overrides(groupId) : {}
   }
 
   /** Errors: GROUP_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST; those of the group's coordinator. */

@@ -26,6 +26,11 @@ export const MEMBER_COLUMNS: readonly Column<GroupMemberDescription>[] = [
   left('HEARD', ({ silentMs }) => `${formatDuration(silentMs)} ago`),
 ]
 
+const SETTING_COLUMNS: readonly Column<readonly [string, string]>[] = [
+  left('SETTING', ([name]) => name),
+  left('VALUE', ([, value]) => value),
+]
+
 /** The workers of a queue group share its partitions, and commit no offsets. */
 const QUEUE_COLUMNS: readonly Column<GroupPartitionDescription>[] = [
   left('QUEUE', ({ topic }) => topic),
@@ -75,9 +80,11 @@ export function renderGroup(
   ])
   const reasonList =
     reasons.length === 0 ? '' : `\nwhat holds it up:\n${reasons.map((each) => `  ${escapeLine(each)}\n`).join('')}`
+  const settings = Object.entries(group.settings ?? {})
+  const settingTable = settings.length === 0 ? '' : `\n${renderTable(SETTING_COLUMNS, settings)}`
   const memberTable = members.length === 0 ? '' : `\n${renderTable(MEMBER_COLUMNS, members)}`
   const partitionTable = partitions.length === 0 ? '' : `\n${renderTable(partitionColumns(group, nowMs), partitions)}`
-  return `${head}${reasonList}${memberTable}${partitionTable}`
+  return `${head}${reasonList}${settingTable}${memberTable}${partitionTable}`
 }
 
 /** Such as `consumer`, or `consumer, classic` when the members assign the partitions themselves. */

@@ -78,6 +78,7 @@ export function toDescription(answer: stratalog.v1.DescribeGroupResponse): Group
     ...(answer.protocolType === 'queue' && { workerCount: answer.workerCount }),
     partitions: answer.partitions.map(toGroupPartition),
     reasons: [...answer.reasons],
+    ...(Object.keys(answer.settings).length > 0 && { settings: { ...answer.settings } }),
   }
 }
 

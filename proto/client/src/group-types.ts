@@ -136,6 +136,8 @@ export interface GroupDescription {
   readonly partitions: readonly GroupPartitionDescription[]
   /** Sentences that say why the group makes no progress; empty when it does. */
   readonly reasons: readonly string[]
+  /** The settings that were set for the group. Absent if there are none, or without DescribeConfigs on the group. */
+  readonly settings?: Readonly<Record<string, string>>
 }
 
 /**

@@ -85,6 +85,10 @@ schemas:
       stalls: { type: array, items: { $ref: Stall } }
       reasons:
         { type: array, items: { type: string }, description: Why the group or a partition of it makes no progress. }
+      settings:
+        type: object
+        additionalProperties: { type: string }
+        description: The settings that were set for the group. Absent if there are none, or without DescribeConfigs on the group.
   GroupMember:
     type: object
     required: [memberId, instanceId, clientId, address, silentMs]

@@ -561,6 +561,10 @@ export interface GroupDetails {
   stalls: Stall[]
   /** Why the group or a partition of it makes no progress. */
   reasons: string[]
+  /** The settings that were set for the group. Absent if there are none, or without DescribeConfigs on the group. */
+  settings?: {
+    [k: string]: string
+  }
 }
 export interface GroupMember {
   memberId: string

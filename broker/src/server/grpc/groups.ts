@@ -1,5 +1,6 @@
 /** The Groups service: consumer groups. */
 import { GroupsService, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
+import type { ConfigApi } from '../../service/config-api.ts'
 import type { GroupApi, GroupHeartbeat, NamedOffset, TopicPartitions } from '../../service/group-api.ts'
 import type { GroupProgress } from '../../service/group-progress.ts'
 import { invalidField } from '../../service/invalid-field.ts'
@@ -15,7 +16,7 @@ import type { RequestLimits } from './request-limits.ts'
 const GROUP_REQUEST: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 200_000, depth: 2 }
 
 /** Decoded messages have all their fields, which the generated types do not say of nested ones: hence the casts. */
-export function bindGroups(server: GrpcServer, groups: GroupApi): void {
+export function bindGroups(server: GrpcServer, groups: GroupApi, configs: ConfigApi): void {
   server.unary(GroupsService.findCoordinator, ({ groupId }, context) => groups.findCoordinator(context, groupId))
   server.unary(
     GroupsService.heartbeat,
@@ -80,7 +81,8 @@ export function bindGroups(server: GrpcServer, groups: GroupApi): void {
     return withProgress ? await addProgress(list, groups, context) : list
   })
   server.unary(GroupsService.describeGroup, async ({ groupId }, context) => {
-    return groupDetailsMessage(await groups.describe(context, groupId))
+    const details = await groups.describe(context, groupId)
+    return { ...groupDetailsMessage(details), settings: await configs.visibleGroupSettings(context, groupId) }
   })
 }
 

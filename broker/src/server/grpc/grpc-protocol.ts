@@ -78,7 +78,7 @@ export class GrpcProtocol implements ProtocolServer {
     this.#bindStreams(assertServing)
     bindProduceCalls(server, services, settings['limits.message.bytes.max'], assertServing)
     bindFetchCalls(server, services.fetch, assertServing)
-    bindGroups(server, services.groups)
+    bindGroups(server, services.groups, services.configs)
     bindQueues(server, services.queues, assertServing)
     bindQueueControls(server, services.queueAdmin)
     bindDelayedJobs(server, services)

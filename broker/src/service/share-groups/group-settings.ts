@@ -13,7 +13,13 @@ import type { SettingsChange } from '../../config/stored-settings.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import {
+  EMPTY_BODY,
+  isUnknownRequest,
+  jsonBody,
+  type PeerRequests,
+  type PeerRequestType,
+} from '../../peer/peer-requests.ts'
 import type { GroupLocator } from '../group-locator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
@@ -89,6 +95,19 @@ export class GroupSettings {
     // Before the first group there is no coordinator, and whoever only asks needs none.
     if (locator.placeOf(groupId) === null) return {}
     return await coordinators.ask(groupId, GROUP_SETTINGS, { groupId })
+  }
+
+  /** As {@link of}, sorted by name, and empty for a group that cannot have settings. Errors: those of the coordinator. */
+  async overrides(groupId: string): Promise<Texts> {
+    // The empty group id is valid for offsets only.
+    if (groupId === '') return {}
+    try {
+      return Object.fromEntries(Object.entries(await this.of(groupId)).sort(([a], [b]) => (a < b ? -1 : 1)))
+    } catch (error) {
+      // The coordinator runs release 0.1.0.
+      if (isUnknownRequest(error, GROUP_SETTINGS)) return {}
+      throw error
+    }
   }
 
   /** Groups for which something was set, by name. Errors: COORDINATOR_NOT_AVAILABLE or COORDINATOR_LOAD_IN_PROGRESS while a part of the groups has no coordinator. */

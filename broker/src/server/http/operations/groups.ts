@@ -8,7 +8,7 @@ import type { HandlerOptions, Handlers } from '../handlers.ts'
 import { readResetTarget } from './groups/reset-target.ts'
 
 export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOperations> {
-  const { groups } = services
+  const { groups, configs } = services
   return {
     listGroups: async (call) => {
       const list = await groups.listProgress(call)
@@ -16,7 +16,9 @@ export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOper
     },
     describeGroup: async (call, { group }) => {
       const [details, { groups: all }] = await Promise.all([groups.describe(call, group), groups.listProgress(call)])
-      return detailsAsJson(details, all.find(({ groupId }) => groupId === group)?.stalls ?? [])
+      const description = detailsAsJson(details, all.find(({ groupId }) => groupId === group)?.stalls ?? [])
+      const settings = await configs.visibleGroupSettings(call, group)
+      return Object.keys(settings).length === 0 ? description : { ...description, settings }
     },
     deleteGroup: async (call, { group }) => {
       await groups.changes.delete(call, group)
