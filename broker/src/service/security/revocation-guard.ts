@@ -56,8 +56,7 @@ export class RevocationGuard {
     if (image.brokers.size < 2) return
     const certificates = await this.#certificatesOfLiveBrokers(image)
     const revokedIds = [...certificates.keys()].filter((brokerId) => isNewlyRevoked(certificates.get(brokerId)))
-    const remains = ({ brokerId }: ReplicaId): boolean => certificates.has(brokerId) && !revokedIds.includes(brokerId)
-    if (revokedIds.length > 0) assertQuorums(image, revokedIds, remains)
+    if (revokedIds.length > 0) assertQuorums(image, revokedIds, new Set(certificates.keys()))
     if (revokedIds.includes(this.#options.brokerId)) throw ownBrokerError(this.#options.brokerId)
   }
 
@@ -82,14 +81,13 @@ function assertLevel({ featureLevel }: MetadataImage): void {
 }
 
 /** The controllers must keep their majority. So must the partitions, except those of a broker that was drained for this. */
-function assertQuorums(
-  image: MetadataImage,
-  revokedIds: readonly number[],
-  remains: (replica: ReplicaId) => boolean,
-): void {
+function assertQuorums(image: MetadataImage, revokedIds: readonly number[], liveIds: ReadonlySet<number>): void {
   const { controllers, brokers } = image
+  const remains = ({ brokerId }: ReplicaId): boolean => liveIds.has(brokerId) && !revokedIds.includes(brokerId)
   if (controllers.filter(remains).length < quorumOf(controllers.length)) {
-    const text = `the certificate is in use by broker ${revokedIds.join(', ')}; the controllers would lose their quorum`
+    const unreachableIds = controllers.map(({ brokerId }) => brokerId).filter((brokerId) => !liveIds.has(brokerId))
+    const unreachable = unreachableIds.length > 0 ? `, and broker ${unreachableIds.join(', ')} is unreachable` : ''
+    const text = `the certificate is in use by broker ${revokedIds.join(', ')}${unreachable}; the controllers would lose their quorum`
     throw new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: REPLACE_FIRST })
   }
   for (const brokerId of revokedIds.filter((id) => !brokers.get(id)?.isDrained)) {

@@ -222,6 +222,10 @@ test('the active controller can be revoked, and then refuses clients until that 
   await until(isRefusing, t.signal)
   await succeeds('security', 'unrevoke', '--broker', String(controllerId))
   await until(async () => !(await isRefusing()) && (await run('cluster', 'health')).status === 0, t.signal)
+  // Each pair of brokers reconnects after its own backoff, and a revocation counts only reachable brokers.
+  for (const seenFrom of [1, 2, 3]) {
+    await until(async () => (await brokerStates(seenFrom)) === 'running running running', t.signal)
+  }
 })
 
 test('a revoked broker is disconnected, and returns with a new certificate', LIMIT, async (t) => {
@@ -230,6 +234,10 @@ test('a revoked broker is disconnected, and returns with a new certificate', LIM
     await until(async () => (await brokerStates(seenFrom)) === 'running unreachable running', t.signal)
   }
   await until(async () => (await brokerStates(2)) === 'unreachable running unreachable', t.signal)
+  await fails(
+    /in use by broker 3, and broker 2 is unreachable/,
+    ...revoke('--broker', '3', '--bootstrap', addressOf(1)),
+  )
   await succeeds('topic', 'create', 'meanwhile', '--replication-factor', '2', '--bootstrap', addressOf(1))
 
   await nextSecond()
