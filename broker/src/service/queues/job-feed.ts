@@ -124,7 +124,7 @@ export class JobFeed {
   }
 
   async #read(partitions: readonly number[], state: 'isReading' | 'isPolling'): Promise<void> {
-    const { reader, onRead, pause } = this.#options
+    const { dispatch, reader, onRead, pause } = this.#options
     for (const partition of partitions) this.#partitions[partition]![state] = true
     const positions = this.#partitions.map(({ position }) => position)
     const limits = { count: READ_COUNT_MAX, waitMs: state === 'isPolling' ? POLL_MS : 0 }
@@ -137,7 +137,10 @@ export class JobFeed {
       return !isAccepted || isStuck
     })
     for (const partition of partitions) this.#partitions[partition]![state] = failed.includes(partition)
-    onRead()
+    // A long poll at another broker returns few bytes. Reading the rest first keeps a producer's batch in one delivery.
+    const isTruncated = (partition: number): boolean => this.isBehind(partition) && dispatch.needsMore(partition)
+    if (state === 'isPolling' && failed.length === 0 && partitions.some(isTruncated)) this.readAhead()
+    else onRead()
     if (failed.length === 0) return
     await pause(RETRY_PAUSE_MS)
     for (const partition of failed) this.#partitions[partition]![state] = false

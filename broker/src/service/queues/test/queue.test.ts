@@ -68,6 +68,27 @@ test('a `done` that is repeated is answered when the first one is stored', async
   assert.deepEqual(answers, ['first', 'again'])
 })
 
+test('a batch that a long poll returns only in part is delivered whole', async () => {
+  const written = Promise.withResolvers<void>()
+  let endOffset = 0
+  const { queue, worker } = await openQueue({
+    read: async (request, signal) => {
+      const { queries, maxWaitMs } = request
+      if (queries[0]!.offset === JOBS.length) return await read(request, signal)
+      if (maxWaitMs > 0) await written.promise
+      await turn()
+      const nextOffset = maxWaitMs > 0 ? 1 : endOffset
+      const records = [encodeRecords(JOBS.slice(queries[0]!.offset ?? 0, nextOffset))]
+      return [{ ...(await read(request, signal))[0]!, visibleEnd: endOffset, nextOffset, records }]
+    },
+  })
+  const taking = queue.take(worker, 10, 1000, new AbortController().signal)
+  await settled()
+  endOffset = JOBS.length
+  written.resolve()
+  assert.equal((await taking).length, JOBS.length)
+})
+
 // rabbitmq-server#3776
 test('the log does not grow while a job is released again and again', async () => {
   const rules = { ...RULES, attemptsMax: Number.POSITIVE_INFINITY }
