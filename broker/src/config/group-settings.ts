@@ -21,6 +21,7 @@ export interface ShareGroupConfig extends GroupTiming {
   /** Overrides `queue.attempts` of the topics; null = not set. */
   readonly deliveryCountLimit: number | null
   readonly allowsRenew: boolean
+  readonly isolation: 'committed' | 'uncommitted'
 }
 
 /** The broker settings that bound the settings of groups. */
@@ -124,11 +125,12 @@ const SETTINGS: Readonly<Record<string, GroupSetting>> = {
     default: 'latest',
     documentation: 'Where the group starts in a topic: at the first record, after the last one, or a duration ago.',
   },
-  [ISOLATION]: noEffect(
-    string('read_uncommitted or read_committed', (text) => /^read_(un)?committed$/.test(text)),
-    'read_uncommitted',
-    'members receive committed records only',
-  ),
+  [ISOLATION]: {
+    ...string('read_uncommitted or read_committed', (text) => /^read_(un)?committed$/.test(text)),
+    // Not Kafka's default: a queue must not deliver the jobs of an aborted transaction.
+    default: 'read_committed',
+    documentation: 'Whether members also receive the records of open and aborted transactions.',
+  },
   [LOCK]: {
     ...integer(1000, 12 * HOUR_MS),
     default: '30000',
@@ -178,6 +180,7 @@ export function shareGroupConfig(settings: GroupSettingValues, defaultStart: Gro
     lockMs: Number(settings[LOCK] ?? SETTINGS[LOCK]!.default),
     deliveryCountLimit: numberOrNull(settings[DELIVERY_LIMIT]),
     allowsRenew: settings[RENEW] !== 'false',
+    isolation: settings[ISOLATION] === 'read_uncommitted' ? 'uncommitted' : 'committed',
   }
 }
 

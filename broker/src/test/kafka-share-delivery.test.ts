@@ -7,8 +7,11 @@ import {
   DeleteRecords,
   DeleteShareGroupOffsets,
   type Draft,
+  EndTxn,
   Fetch,
   FindCoordinator,
+  IncrementalAlterConfigs,
+  InitProducerId,
   KAFKA_ERRORS,
   Metadata,
   Produce,
@@ -19,6 +22,7 @@ import {
 } from '@stratalog/kafka'
 import { NEVER_MS } from '@stratalog/test-support'
 import { dataBatch } from '../testing/batches.ts'
+import { clientBatch } from '../testing/client-batches.ts'
 import { requestHttp } from '../testing/http-request.ts'
 import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
@@ -133,6 +137,65 @@ test('only the first batch may exceed max_bytes, over all partitions', OPTIONS, 
       expected,
     )
   }
+})
+
+test('records of open and aborted transactions are delivered only with read_uncommitted', OPTIONS, async (t) => {
+  const name = 'isolated'
+  const member = await begin(t, name, [0], 5)
+  const client = await connect(t)
+  const setIsolation = async (value: string): Promise<void> => {
+    const configs = [{ name: 'share.isolation.level', value, configOperation: 0 }]
+    const resources = [{ resourceType: 32, resourceName: name, configs }]
+    assert.equal((await client.call(IncrementalAlterConfigs, 1, { resources })).responses[0]!.errorCode, 0)
+  }
+  const beginTransaction = async () => {
+    let identity = { producerId: -1, producerEpoch: -1 }
+    await waitFor(async () => {
+      await client.call(FindCoordinator, 6, { keyType: 1, coordinatorKeys: [name] })
+      const response = await client.call(InitProducerId, 5, { transactionalId: name, transactionTimeoutMs: 600_000 })
+      identity = { producerId: response.producerId, producerEpoch: response.producerEpoch }
+      return response.errorCode === 0
+    }, 'a producer id')
+    const records = clientBatch('value', { ...identity, baseSequence: 0, transactional: true })
+    const topicData = [{ name, partitionData: [{ index: 0, records }] }]
+    const { responses } = await client.call(Produce, 12, {
+      transactionalId: name,
+      acks: -1,
+      timeoutMs: 10_000,
+      topicData,
+    })
+    const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!
+    assert.equal(errorCode, 0)
+    const end = async (committed: boolean): Promise<void> => {
+      assert.equal((await client.call(EndTxn, 5, { transactionalId: name, ...identity, committed })).errorCode, 0)
+    }
+    return { offset: baseOffset, end }
+  }
+  const receive = async (): Promise<string[]> => {
+    for (;;) {
+      const records = await member.fetch()
+      if (records.length > 0) return records
+    }
+  }
+
+  const first = await beginTransaction()
+  assert.deepEqual(await member.fetch({ maxWaitMs: 0 }), [])
+  await setIsolation('read_uncommitted')
+  assert.deepEqual(await receive(), [`0@${first.offset}#1`])
+  await member.accept(first.offset)
+  await first.end(false)
+  const aborted = await beginTransaction()
+  await aborted.end(false)
+  assert.deepEqual(await receive(), [`0@${aborted.offset}#1`])
+  await member.accept(aborted.offset)
+
+  // The broker has read this record ahead when the level changes.
+  const hidden = await beginTransaction()
+  await setIsolation('read_committed')
+  await hidden.end(false)
+  const committed = await beginTransaction()
+  await committed.end(true)
+  assert.deepEqual(await receive(), [`0@${committed.offset}#1`])
 })
 
 test('records that do not fit into a response are available to other members', OPTIONS, async (t) => {

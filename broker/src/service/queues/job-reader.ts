@@ -2,6 +2,7 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
+import type { Isolation } from '../../partition/partition-types.ts'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
 import { decodeRecords } from '../peer-requests.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from '../plain-records/record-types.ts'
@@ -19,6 +20,8 @@ export type ReadRecords = (request: RecordRequest, signal: AbortSignal) => Promi
 export interface JobReaderOptions {
   readonly topic: QueueTopic
   readonly read: ReadRecords
+  /** Default `committed`. */
+  readonly isolation?: Isolation
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
 }
 
@@ -144,7 +147,8 @@ export class JobReader {
     const end = (): void => done.abort(READ_OVER)
     this.#closing.addEventListener('abort', end, { once: true })
     try {
-      const answers = await this.#options.read({ ...request, isReplay: false, isDecoded: true }, done.signal)
+      const { read, isolation = 'committed' } = this.#options
+      const answers = await read({ ...request, isolation, isReplay: false, isDecoded: true }, done.signal)
       return answers.map(({ records, decoded, ...rest }) => {
         return { ...rest, jobs: (decoded ?? decodeRecords(records)).map(jobOf) }
       })

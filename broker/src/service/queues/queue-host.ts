@@ -4,7 +4,7 @@
  */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { type GroupStart, shareGroupConfig } from '../../config/group-settings.ts'
+import { type GroupStart, type ShareGroupConfig, shareGroupConfig } from '../../config/group-settings.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
 import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
@@ -65,6 +65,7 @@ interface Hosted {
   readonly groupId: string
   /** The group's `share.delivery.count.limit` that they follow. */
   deliveryLimit: number | null
+  isolation: ShareGroupConfig['isolation']
   /** By partition: jobs below it are deleted. */
   deletedEnds: readonly number[]
   /** When more of them are, at the earliest. */
@@ -136,9 +137,10 @@ export class QueueHost {
       return await this.open({ queue: name, groupId })
     }
     const topic = { name, topicId, partitionCount: partitions.length }
-    const deliveryLimit = deliveryLimitOf(active, groupId)
+    const { deliveryCountLimit: deliveryLimit, isolation } = groupConfigOf(active, groupId)
     const queue = Queue.open({
       ...{ topic, groupId, active, read, warn, clock, random: Math.random },
+      isolation,
       rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
       savesDeliveries: this.#options.savesDeliveries ?? false,
@@ -151,7 +153,17 @@ export class QueueHost {
       onDiscarded: this.#discardReporter({ queue: name, groupId }),
     }).then((opened) => this.#options.openQueues.add(active, groupId, topicId, opened))
     const deletedEnds = partitions.map(() => 0)
-    this.#hosted.set(key, { active, queue, topic, followed, groupId, deliveryLimit, deletedEnds, nextDeletionMs: 0 })
+    this.#hosted.set(key, {
+      active,
+      queue,
+      topic,
+      followed,
+      groupId,
+      deliveryLimit,
+      isolation,
+      deletedEnds,
+      nextDeletionMs: 0,
+    })
     queue.catch(() => {
       if (this.#hosted.get(key)?.queue === queue) this.#hosted.delete(key)
     })
@@ -239,18 +251,25 @@ export class QueueHost {
     }
   }
 
-  #isOutdated({ followed, active, groupId, deliveryLimit }: Hosted): boolean {
-    if (deliveryLimitOf(active, groupId) !== deliveryLimit) return true
+  #isOutdated({ followed, active, groupId, deliveryLimit, isolation }: Hosted): boolean {
+    const config = groupConfigOf(active, groupId)
+    if (config.deliveryCountLimit !== deliveryLimit || config.isolation !== isolation) return true
     return (this.#options.image().topicsById.get(followed.topicId) ?? followed) !== followed
   }
 
-  /** Applies the topic's current configuration, which may close the queue. */
+  /** Applies the current configuration of the topic and the group, which may close the queue. */
   #follow(hosted: Hosted, queue: Queue): TopicConfig {
     const { image, topicDefaults } = this.#options
     hosted.followed = image().topicsById.get(hosted.topic.topicId) ?? hosted.followed
     const { name, configs, partitions } = hosted.followed
     const config = resolveTopicConfig(configs, topicDefaults)
-    hosted.deliveryLimit = deliveryLimitOf(hosted.active, hosted.groupId)
+    const { deliveryCountLimit, isolation } = groupConfigOf(hosted.active, hosted.groupId)
+    if (isolation !== hosted.isolation) {
+      // The records in memory were read with the previous level.
+      hosted.isolation = isolation
+      queue.close(new StratalogError('NOT_COORDINATOR', 'the isolation level has changed: retry the request'))
+    }
+    hosted.deliveryLimit = deliveryCountLimit
     queue.follow(rulesOf(name, config, hosted.deliveryLimit), partitions.length)
     return config
   }
@@ -304,9 +323,8 @@ function fixedBudget(bytesMax: number): DeliveryBudget {
   }
 }
 
-function deliveryLimitOf(active: ActiveCoordinator, groupId: string): number | null {
-  const settings = active.settingsOf(groupId)
-  return settings === null ? null : shareGroupConfig(settings).deliveryCountLimit
+function groupConfigOf(active: ActiveCoordinator, groupId: string): ShareGroupConfig {
+  return shareGroupConfig(active.settingsOf(groupId) ?? {})
 }
 
 /** Nobody looks after the dead letters of dead letters. */

@@ -36,7 +36,7 @@ import { ConfirmedLead } from './confirmed-lead.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import { JobFeed } from './job-feed.ts'
 import { JobListing } from './job-listing.ts'
-import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
+import { JobReader, type JobReaderOptions, type QueueTopic, type ReadRecords } from './job-reader.ts'
 import { type WaitingQueue, waitForJobs } from './job-waits.ts'
 import { QueueSaves } from './queue-saves.ts'
 import type { JobsWanted, PartitionProgress, QueueSnapshot, QueueStats } from './queue-stats.ts'
@@ -45,7 +45,7 @@ import { QueueView } from './queue-view.ts'
 
 export type { PartitionProgress, QueueStats } from './queue-stats.ts'
 
-export interface QueueOptions extends Pick<BurialsOptions, 'bury'> {
+export interface QueueOptions extends Pick<BurialsOptions, 'bury'>, Pick<JobReaderOptions, 'isolation'> {
   readonly topic: QueueTopic
   readonly groupId: string
   readonly active: ActiveCoordinator
