@@ -70,6 +70,7 @@ export class GroupEnd {
     if (!this.#isRead(subscription.assignment)) return
     this.#isChecking = true
     try {
+      if (await this.#isBeyondLog(subscription.assignment)) return
       const group = await this.#admin.describeGroup(subscription.group)
       const own = group.members.find(({ memberId }) => memberId === subscription.memberId)
       const isSettled = group.state !== 'assigning' && own !== undefined && own.revoking.length === 0
@@ -87,6 +88,15 @@ export class GroupEnd {
     } finally {
       this.#isChecking = false
     }
+  }
+
+  /** Whether a committed offset is out of range. The subscription reports or resets it at its first fetch. */
+  async #isBeyondLog(assignment: readonly AssignedPartition[]): Promise<boolean> {
+    const ahead = assignment.filter((each) => each.position > this.#ends.get(keyOf(each))!)
+    if (ahead.length === 0) return false
+    const queries = ahead.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
+    const results = await this.#admin.listOffsets(queries)
+    return results.some(({ error, highWatermark }, index) => error === null && ahead[index]!.position > highWatermark)
   }
 
   #mustWaitFor(owners: readonly UnreadOwner[]): boolean {

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { after, before, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
+import { createClient } from '@stratalog/client'
 import { startCommand } from './command-process.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
 
@@ -398,6 +399,15 @@ test('a group is watched until Ctrl-C', async () => {
   )
   watch.kill('SIGINT')
   assert.deepEqual(await once(watch, 'close'), [0, null])
+})
+
+test('consume reports a committed offset beyond the end of the log', async () => {
+  await fill('beyond', 1, 5)
+  await using client = createClient({ bootstrap: broker.bootstrap })
+  await client.admin.commitOffsets('ahead', [{ topic: 'beyond', partition: 0, offset: 99 }])
+  const { status, stderr } = await command('consume', 'beyond', '--group', 'ahead')
+  assert.notEqual(status, 0)
+  assert.match(stderr, /OFFSET_OUT_OF_RANGE/)
 })
 
 test('what was deleted before a group read it sets off no alarm', async () => {
