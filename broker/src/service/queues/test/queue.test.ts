@@ -1,7 +1,7 @@
 /** What a queue answers and keeps, while the groups' log is slow or the dead letters have no room. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, withResolvers } from '@stratalog/proto'
 import { readBatchHeader } from '@stratalog/proto/records'
 import type { Worker } from '../../../coordinator/queues/waiting-workers.ts'
 import { ManualClock, settled, turn } from '../../../testing/manual-clock.ts'
@@ -69,7 +69,7 @@ test('a `done` that is repeated is answered when the first one is stored', async
 })
 
 test('a batch that a long poll returns only in part is delivered whole', async () => {
-  const written = Promise.withResolvers<void>()
+  const written = withResolvers<void>()
   let endOffset = 0
   const { queue, worker } = await openQueue({
     read: async (request, signal) => {
