@@ -11,6 +11,7 @@ import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { isStratalogError } from '@stratalog/proto'
 import { missingTool } from '@stratalog/test-support'
 import { BrokerProcess, type BrokerProcessOptions } from '../../cluster/broker-process.ts'
 import { freePorts, planDevCluster } from '../../cluster/dev-topology.ts'
@@ -101,18 +102,24 @@ async function verifyQueue(bootstrap: string, what: string): Promise<void> {
   await queue.put('plain')
   await queue.put('delayed', { delayMs: 10, id: what })
   await queue.put('fails')
-  const finished: string[] = []
-  for (let count = 0; count < 3; count++) {
-    const job = await queue.take()
-    await (job.value === 'fails' ? job.fail(new Error(what)) : job.done())
-    finished.push(job.value)
+  /** A group that returns to its preferred coordinator after a restart redelivers the jobs in flight. */
+  const finishNext = async (failing: string | null): Promise<string> => {
+    for (;;) {
+      const job = await queue.take()
+      try {
+        await (job.value === failing ? job.fail(new Error(what)) : job.done())
+        return job.value
+      } catch (error) {
+        if (!isStratalogError(error, 'LOCK_LOST')) throw error
+      }
+    }
   }
+  const finished: string[] = []
+  for (let count = 0; count < 3; count++) finished.push(await finishNext('fails'))
   assert.deepEqual(finished.sort(), ['delayed', 'fails', 'plain'], `jobs after ${what}`)
   while ((await queue.dead.count()) === 0) await delay(PACE_MS)
   await queue.dead.retry()
-  const redriven = await queue.take()
-  assert.equal(redriven.value, 'fails', `the redriven job after ${what}`)
-  await redriven.done()
+  assert.equal(await finishNext(null), 'fails', `the redriven job after ${what}`)
 }
 
 const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS.commit], { cwd: ROOT }).status === 0
