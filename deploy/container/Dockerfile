@@ -2,7 +2,7 @@
 #
 #   docker build --file deploy/container/Dockerfile --tag stratalog .
 #
-# docs/service.md says how to run it. BASE is any image with Node 22.18 or later and npm.
+# docs/deployment.md says how to run it. BASE is any image with Node 22.18 or later and npm.
 ARG BASE=node:24-bookworm-slim
 
 FROM ${BASE} AS build

@@ -22,7 +22,7 @@ export const EXIT_STATUS = {
 
 export type ExitStatus = (typeof EXIT_STATUS)[keyof typeof EXIT_STATUS]
 
-/** For `--help`; docs/command.md has the same table. */
+/** For `--help`; docs/cli.md has the same table. */
 export const EXIT_STATUS_TEXT: readonly (readonly [ExitStatus, string])[] = [
   [EXIT_STATUS.ok, 'done'],
   [EXIT_STATUS.failure, 'failed; the error says why'],

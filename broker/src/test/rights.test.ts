@@ -43,8 +43,8 @@ test('every request that is served has a row', () => {
   assert.deepEqual([...listed].sort(), served.sort())
 })
 
-test('docs/rights.md is made from the table', () => {
-  const path = new URL('../../../docs/rights.md', import.meta.url)
+test('docs/acl-reference.md is made from the table', () => {
+  const path = new URL('../../../docs/acl-reference.md', import.meta.url)
   if (process.env['UPDATE'] === '1') writeFileSync(path, rightsPage())
   assert.equal(readFileSync(path, 'utf8'), rightsPage(), 'run this test with UPDATE=1')
 })

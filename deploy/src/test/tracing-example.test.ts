@@ -1,4 +1,4 @@
-/** The example of docs/failing-records.md, as it is there: a trace goes from the code that sends to the handler. */
+/** The example of docs/error-handling.md, as it is there: a trace goes from the code that sends to the handler. */
 import assert from 'node:assert/strict'
 import type { AsyncLocalStorage } from 'node:async_hooks'
 import { readFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 
-const PAGE = new URL('../../../docs/failing-records.md', import.meta.url)
+const PAGE = new URL('../../../docs/error-handling.md', import.meta.url)
 
 test('the tracing example links a handler to the code, or the HTTP request, that sent its record', async () => {
   const [, example = ''] = /## Tracing[\s\S]*?```js\n([\s\S]*?)```/.exec(readFileSync(PAGE, 'utf8')) ?? []

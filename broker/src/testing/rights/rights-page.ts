@@ -1,4 +1,4 @@
-/** docs/rights.md, made from the table that the handlers are tested with. */
+/** docs/acl-reference.md, made from the table that the handlers are tested with. */
 import { ERRORS, type ErrorName } from '@stratalog/proto'
 import { GRPC_ROWS } from './grpc-rows.ts'
 import { httpRows } from './http-rows.ts'

@@ -17,7 +17,6 @@ const PAGES: readonly string[] = [
   'docs/embedding.md',
   'docs/queues.md',
   'docs/replay.md',
-  'docs/replay-reading.md',
   'docs/security.md',
   'docs/transactions.md',
 ]

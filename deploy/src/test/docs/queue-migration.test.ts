@@ -1,4 +1,4 @@
-/** Every example of docs/coming-from.md, each with a queue of its own. */
+/** Every example of docs/queue-migration.md, each with a queue of its own. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { TemporaryFolder } from '../temporary-folder.ts'
 import { ExampleProgram, typeErrorsIn } from './example-program.ts'
 import { examplesOf, installInto, ROOT } from './examples.ts'
 
-const PAGE = 'docs/coming-from.md'
+const PAGE = 'docs/queue-migration.md'
 const GIVEN_TYPES = 'declare global { function send(email: { to: string }): Promise<void> }\nexport {}\n'
 const GIVEN = "globalThis.send = async ({ to }) => console.log('sent to', to)\n"
 const ENDED = 'the example has ended'
