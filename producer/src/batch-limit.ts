@@ -1,18 +1,19 @@
 /**
- * Limits the batches in flight to one broker by their number. Pure: time comes in as a number.
+ * Limits the number of batches in flight to one broker. Pure: time is a parameter.
  *
- * Each batch that waits at a broker keeps a Raft group awake. With thousands, their heartbeats take most of its time.
- * Batches count only in the round in which they were sent, so that partitions that do not answer cannot hold up the others for ever.
+ * Each batch pending at a broker keeps a Raft group awake, and the heartbeats of thousands of groups take most of the
+ * broker's time. Batches count only in the round in which they were sent, so unresponsive partitions cannot block the
+ * others indefinitely.
  */
 
 const ROUND_COUNT_MAX = 400
-/** A round that is full ends when it has lasted this long. */
+/** Maximum duration of a full round. */
 const ROUND_MS = 3_000
 
 export class BatchLimit {
   #round = 0
   #roundEndMs = 0
-  /** Unanswered batches of this round. */
+  /** Unacknowledged batches of this round. */
   #count = 0
 
   hasRoom(nowMs: number): boolean {
@@ -30,7 +31,7 @@ export class BatchLimit {
     if (round === this.#round) this.#count--
   }
 
-  /** No batch counts any more. */
+  /** Resets the count. */
   clear(): void {
     this.#round++
     this.#count = 0

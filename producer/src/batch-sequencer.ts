@@ -1,9 +1,9 @@
 /**
- * Identity and sequences of one partition's batches, for idempotent producers.
+ * Assigns the producer identity and sequence numbers to one partition's batches, for idempotent producers.
  *
- * Invariant: sequences of an identity are given out without gaps. After a stamped batch has failed for good, nothing new
- * is stamped before another identity is adopted, and that happens only when nothing that may have been written under the
- * old one is outstanding.
+ * Invariant: the sequence numbers of an identity have no gaps. After a stamped batch fails permanently, no batch is
+ * stamped until a new identity is adopted, which happens only when no batch that may have been written under the old
+ * one is outstanding.
  */
 import { invariant, type StratalogError } from '@stratalog/proto'
 import { addSequence } from '@stratalog/proto/records'
@@ -12,10 +12,10 @@ import type { ProducerBatch } from './producer-batch.ts'
 
 export class BatchSequencer {
   #identity: ProducerIdentity | null = null
-  /** Under the next identity. */
+  /** First sequence number under the next identity. */
   #firstSequence: number
   #nextSequence = 0
-  /** The log lacks a sequence of `#identity`: no further one would be accepted. */
+  /** The log lacks a sequence number of `#identity`, so it would reject all later ones. */
   #hasGap = false
   /** Whether a batch under the present identity was acknowledged lately and nothing has failed since. */
   isEstablished = false
@@ -31,10 +31,10 @@ export class BatchSequencer {
   }
 
   /**
-   * Gives the batch its identity and sequence, unless it has them; false when it must wait for an identity.
+   * Assigns identity and sequence to the batch, unless it has them. Returns false if it must wait for an identity.
    *
    * @param current the producer's identity; `null` while one is requested.
-   * @param unsent further batches of the partition that are not in flight.
+   * @param unsent the partition's other batches that are not in flight.
    */
   stamp(
     batch: ProducerBatch,
@@ -66,17 +66,17 @@ export class BatchSequencer {
     if (batch.identity === this.#identity) this.isEstablished = true
   }
 
-  /** The batch is not sent again, or its topic was deleted and created again: the log will lack its sequence. */
+  /** Records a gap in the sequence: the batch will not be retried, or its topic was deleted and re-created. */
   breakSequence(batch: ProducerBatch): void {
     if (batch.identity !== null && batch.identity === this.#identity) this.#hasGap = true
   }
 
   /**
-   * The broker does not accept the batch's sequence. That is expected behind a batch that is not written yet. Otherwise
-   * the broker lacks what came before, or does not know the producer.
+   * Handles a rejected sequence number. That is expected after a batch that is not written yet. Otherwise the broker
+   * lacks earlier batches or does not know the producer.
    *
-   * @param isBehindOther whether an earlier batch has no answer yet, or is to be sent again.
-   * @returns whether the batch may be sent again.
+   * @param isBehindOther whether an earlier batch is still in flight or awaits a retry.
+   * @returns whether the batch may be retried.
    */
   refused(batch: ProducerBatch, error: StratalogError, isBehindOther: boolean): boolean {
     if (isBehindOther && !this.#hasGap) return true
@@ -85,7 +85,7 @@ export class BatchSequencer {
     return isExpected && !batch.uncertain
   }
 
-  /** Lets batches get a new stamp: the first that no attempt has written, and all after it, whose sequences follow. */
+  /** Removes the stamp of the first batch that is certainly unwritten, and of all batches after it. */
   unstampRefused(batches: readonly ProducerBatch[]): void {
     const stamped = batches.filter(({ identity }) => identity !== null).sort((a, b) => a.ordinal - b.ordinal)
     const firstRefused = stamped.findIndex(({ uncertain }) => !uncertain)

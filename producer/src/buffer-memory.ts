@@ -1,11 +1,11 @@
 /**
- * The bytes that a producer may hold, and the callers that wait for room, first come first served.
+ * Accounts for a producer's buffer memory, and queues callers that wait for space in FIFO order.
  *
- * Records on their way to a broker use bytes, which become free by themselves. Records of transactions that are not to be sent yet hold
- * bytes: never more than half, so that whoever waits always gets room.
+ * Records being sent *use* bytes, which are released without action by the application. Records buffered in open
+ * transactions *hold* bytes: at most half of the buffer, so that every waiter eventually gets space.
  *
- * Invariant: nothing is granted that lets `usedBytes` exceed `capacityBytes`, or `boundBytes` except by a single larger record. A caller
- * that asks while others wait is put behind them, so that records keep the order of their `send` calls.
+ * Invariant: no grant lets `usedBytes` exceed `capacityBytes`, or `boundBytes` except for a single larger record. A new
+ * caller queues behind existing waiters, so that records keep the order of their `send` calls.
  */
 import { onAbort } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
@@ -18,7 +18,7 @@ interface Waiter {
 
 export class BufferMemory {
   readonly capacityBytes: number
-  /** What the brokers take in time. */
+  /** Bytes that the brokers can accept within the time limit. */
   #takenBytes: number
   #boundBytes: number
   #heldBytes = 0
@@ -31,7 +31,7 @@ export class BufferMemory {
     this.#boundBytes = boundBytes
   }
 
-  /** The most to use at present; takes effect at the next release. */
+  /** The current usage limit. A change takes effect at the next release. */
   get boundBytes(): number {
     return this.#boundBytes
   }
@@ -59,7 +59,10 @@ export class BufferMemory {
     return true
   }
 
-  /** Waits for room; zero bytes wait for the callers before them. Errors: CANCELLED; that of `refuseWaiters`. */
+  /**
+   * Waits for buffer space. A request for zero bytes waits for earlier callers. Errors: CANCELLED; the error given to
+   * `refuseWaiters`.
+   */
   reserve(bytes: number, signal?: AbortSignal): Promise<void> {
     invariant(bytes <= this.capacityBytes, 'more than the whole buffer can never be reserved')
     if (this.tryReserve(bytes)) return Promise.resolve()
@@ -90,7 +93,10 @@ export class BufferMemory {
     this.#grant()
   }
 
-  /** For a record that is not to be sent yet: others make room for it later. False = too much is held. */
+  /**
+   * Holds space for a record that is not sent yet, without waiting for other records to release it. Returns false if
+   * too much is held.
+   */
   tryHold(bytes: number): boolean {
     const heldBytes = this.#heldBytes + bytes
     if (heldBytes > this.capacityBytes / 2) return false
@@ -103,7 +109,7 @@ export class BufferMemory {
     this.#grant()
   }
 
-  /** Records that were held are sent now: their bytes are to be released as those of others. */
+  /** Converts held bytes to used bytes when their records are sent. They are then released like any others. */
   useHeld(bytes: number): void {
     this.#setHeld(this.#heldBytes - bytes)
     this.#usedBytes += bytes

@@ -1,13 +1,14 @@
 /**
- * Batch builders, and the memory (slabs) that they fill.
+ * Pool of batch builders and their memory (slabs).
  *
- * A builder of a small batch is used again with its slab, so that many small batches allocate only their own bytes. A
- * large batch takes its slab along and returns it once it is acknowledged: memory outside of V8's heap triggers garbage
- * collections far more often than objects do.
+ * The builder of a small batch is reused with its slab, so that small batches allocate only their own bytes. A large
+ * batch keeps its slab and returns it when it is acknowledged, because off-heap allocations trigger garbage collections
+ * far more often than objects do.
  *
- * Invariant: nobody else refers to a slab that is returned; the caller makes sure of that.
- * Bound: at most BUILDERS_MAX idle builders, whose slabs are at most IDLE_BYTES_MAX. So are the idle slabs, or BUSY_BYTES_MAX
- * while batches are outstanding. Idle slabs are dropped one by one with each small batch, and when they have become too small.
+ * Invariant: the caller ensures that a returned slab has no other references.
+ * Bound: at most BUILDERS_MAX idle builders, whose slabs are at most IDLE_BYTES_MAX. The same limit applies to the idle
+ * slabs, or BUSY_BYTES_MAX while batches are outstanding. Idle slabs are dropped one per small batch, and when they
+ * have become too small.
  */
 import { type CompressionName, RecordBatchBuilder } from '@stratalog/proto/records'
 
@@ -18,7 +19,10 @@ const BUSY_BYTES_MAX = 32 * 1024 * 1024
 const SMALL_BYTES = 16 * 1024
 /** Sizes of new slabs are multiples of this, so that a slab fits other batches of about its size. */
 const SLAB_STEP_BYTES = 32 * 1024
-/** What each large batch leaves of the expected size, unless it is larger itself: sizes vary, and to outgrow a slab costs a copy. */
+/**
+ * Decay of the expected size per large batch that does not exceed it. Slow, because sizes vary and outgrowing a slab
+ * costs a copy.
+ */
 const EXPECTED_SHARE = 0.99
 /** A slab is used again if it has this share of the expected size. */
 const FITTING_SHARE = 0.75
@@ -77,7 +81,7 @@ export class BuilderPool {
     this.#slabs.push(Buffer.from(buffer))
   }
 
-  /** No batch is outstanding. */
+  /** Trims the pool. Called when no batch is outstanding. */
   shrink(): void {
     while (this.#slabBytes > IDLE_BYTES_MAX) this.#popSlab()
   }
@@ -95,7 +99,7 @@ export class BuilderPool {
     if (Math.max(bytesMin, this.#expectedBytes) <= SMALL_BYTES) return null
     let slab = this.#popSlab()
     while (slab !== null && !this.#fits(slab.length)) slab = this.#popSlab()
-    // One batch that is larger than the others does not cost all of them their slabs.
+    // A single unusually large batch must not evict the slabs of all others.
     return slab !== null && slab.length >= bytesMin ? slab : null
   }
 

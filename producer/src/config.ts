@@ -1,4 +1,4 @@
-/** Options of a producer: defaults, ranges, and contradictions. */
+/** Producer options: defaults and validation. */
 import {
   BYTES_SERDE,
   type ClientWarning,
@@ -13,47 +13,53 @@ import { Compression, type CompressionName, checkCodec } from '@stratalog/proto/
 import type { ProducerRecord } from './record.ts'
 import type { DeliveryFailure } from './record-ack.ts'
 
-/** Who must have a batch before it counts as sent: a majority of replicas, the leader, or nobody. */
+/** The acknowledgement that a batch requires: from a majority of replicas (`all`), from the leader, or none. */
 export type AcksName = 'all' | 'leader' | 'none'
 
 /** @returns 0..partitionCount-1, or `null` for the built-in choice: by key, or sticky without one. */
 export type Partitioner<K, V> = (record: ProducerRecord<K, V>, partitionCount: number) => number | null
 
 export interface ProducerOptions<K, V> {
-  /** Default of both: bytes (`Uint8Array` or string) as they are. */
+  /** Key and value serializers. By default, a `Uint8Array` or string is sent unchanged. */
   readonly keySerde?: Serialize<K>
   readonly valueSerde?: Serialize<V>
   /** Default `all`. */
   readonly acks?: AcksName
-  /** No duplicates from retries, and order is kept. Default true, but false with `acks: 'none'`. */
+  /** Prevents duplicates from retries and preserves order. Default true, but false with `acks: 'none'`. */
   readonly idempotent?: boolean
   /** How long a batch may wait for more records; 0..60,000 ms, default 0: until the end of the tick. */
   readonly lingerMs?: number
-  /** A batch is sent when it would grow beyond this; 1 KiB..16 MiB, default 1 MiB. */
+  /** Maximum size of a batch; 1 KiB..16 MiB, default 1 MiB. */
   readonly batchBytesMax?: number
-  /** Largest record; one beyond `batchBytesMax` has a batch of its own. 1 KiB..48 MiB, default 8 MiB. */
+  /** Maximum size of a record; 1 KiB..48 MiB, default 8 MiB. A record above `batchBytesMax` gets its own batch. */
   readonly recordBytesMax?: number
   /** Default `none`. */
   readonly compression?: CompressionName
   /** Level for the codec of `compression`; default: the codec's own. */
   readonly compressionLevel?: number
-  /** Unanswered batches of one partition; 1..5 (1..100 when not idempotent), default 5. */
+  /** Maximum batches in flight per partition; 1..5 (1..100 when not idempotent), default 5. */
   readonly maxInFlight?: number
-  /** Bytes of records not acknowledged yet; 64 KiB..16 GiB, default 64 MiB. `send` waits when it is reached. */
+  /** Maximum bytes of unacknowledged records; 64 KiB..16 GiB, default 64 MiB. At the limit, `send` waits. */
   readonly bufferMemoryBytes?: number
-  /** From `send` to the acknowledgement, retries included; 1..86,400,000 ms, default 120,000. */
+  /** Time limit from `send` to the acknowledgement, including retries; 1..86,400,000 ms, default 120,000. */
   readonly deliveryTimeoutMs?: number
   /** How long one attempt may take; 1..3,600,000 ms, default 30,000. */
   readonly requestTimeoutMs?: number
-  /** How long `close` waits unless the call has a time; 0..3,600,000 ms. Default: the client's `closeTimeoutMs`. */
+  /**
+   * How long `close` waits unless the call gives a timeout; 0..3,600,000 ms. Default: the client's `closeTimeoutMs`.
+   */
   readonly closeTimeoutMs?: number
   readonly partitioner?: Partitioner<K, V>
   /**
-   * Called for failures that no promise reports: batches with records given to `enqueue`, and with `acks: 'none'` records that
-   * counted as sent but were rejected or not confirmed. Default: they are logged as errors, or without a logger warnings of Node.
+   * Called for failures that no promise reports: batches with records from `enqueue`, and, with `acks: 'none'`, records
+   * that counted as sent but were rejected or not confirmed. By default they are logged as errors, or emitted as
+   * process warnings if there is no logger.
    */
   readonly onError?: (failure: DeliveryFailure) => void
-  /** Called once for each kind of probable mistake. Default: they are logged, or without a logger warnings of Node. */
+  /**
+   * Called once for each kind of likely mistake. By default they are logged, or emitted as process warnings if there is
+   * no logger.
+   */
   readonly onWarning?: (warning: ClientWarning) => void
 }
 
@@ -82,7 +88,7 @@ export const PRODUCER_OPTIONS_ADVICE: Advice = Object.fromEntries(
   Object.keys(OPTIONS).map((name) => [name, `it is the producer's: createProducer(clientOrOptions, { ${name} })`]),
 )
 
-/** Without the options that are functions. */
+/** The resolved options, except those that are functions. */
 export interface ProducerConfig {
   readonly acks: AcksName
   readonly idempotent: boolean
@@ -100,12 +106,12 @@ export interface ProducerConfig {
 
 const KIB = 1024
 const MIB = 1024 * KIB
-/** The broker remembers five batches per producer and partition: it recognises a repetition of these only. */
+/** The broker remembers five batches per producer and partition, and can deduplicate only those. */
 export const IDEMPOTENT_IN_FLIGHT_MAX = 5
 const RANGES = {
   lingerMs: { default: 0, min: 0, max: 60_000 },
-  // Batches grow only while `maxInFlight` are unanswered, so a large limit costs no latency. Each is handled once by
-  // every replica: 1 MiB instead of 512 KiB took an eighth off the CPU time of three brokers.
+  // Batches grow only while `maxInFlight` are in flight, so a large limit adds no latency. Every replica has a fixed
+  // cost per batch: 1 MiB instead of 512 KiB cut the CPU time of three brokers by an eighth.
   batchBytesMax: { default: MIB, min: KIB, max: 16 * MIB },
   recordBytesMax: { default: 8 * MIB, min: KIB, max: 48 * MIB },
   bufferMemoryBytes: { default: 64 * MIB, min: 64 * KIB, max: 16 * KIB * MIB },
@@ -123,7 +129,7 @@ export function resolveProducerConfig<K, V>(options: ProducerOptions<K, V>): Pro
   const acks = checkedChoice('acks', options.acks, ['all', 'leader', 'none'], 'all')
   const idempotent = options.idempotent ?? acks !== 'none'
   if (idempotent && acks === 'none') {
-    throw invalidOption('idempotent', true, 'false with acks "none", as nothing is answered that could be retried')
+    throw invalidOption('idempotent', true, 'false with acks "none", because retries require acknowledgements')
   }
   const maxInFlight = { default: 5, min: 1, max: idempotent ? IDEMPOTENT_IN_FLIGHT_MAX : 100 }
   const codecs = Object.keys(Compression) as CompressionName[]

@@ -1,6 +1,6 @@
 /**
- * The callers that wait for the records of a batch, in runs of records that were sent the same way, so that a record
- * costs its promise and nothing else.
+ * Tracks the callers that wait for the records of a batch. Consecutive records sent by the same method form a run, so
+ * that a record costs only its promise.
  *
  * Invariant: each run is settled exactly once, by its batch.
  */
@@ -99,7 +99,7 @@ export class BulkRun implements DeliveryRun {
 /** Records of `enqueue`: only their numbers are kept (see EnqueuedRecords). */
 export class UnawaitedRun implements DeliveryRun {
   recordCount = 0
-  /** First number and count of each stretch of consecutive numbers, in turn. */
+  /** Flat pairs of first number and count, one for each range of consecutive numbers. */
   readonly #stretches: number[] = []
 
   get firstNumber(): number {

@@ -1,13 +1,18 @@
-/** Limits the bytes that a producer holds by the rate of acknowledgements: else 64 MiB would time out on a slow line. */
+/**
+ * Limits a producer's buffered bytes by the acknowledgement rate. Otherwise a full 64 MiB buffer would time out on a
+ * slow link.
+ */
 import { LineRate } from '@stratalog/proto'
 import type { ProducerBatch } from './producer-batch.ts'
 
-/** The share of the delivery timeout that a record may wait for those before it. The rest is for failures. */
+/**
+ * The fraction of the delivery timeout that a record may spend queued behind others. The rest is reserved for retries.
+ */
 const WAIT_SHARE = 0.25
 const WAIT_MS_MAX = 3_000
 /** Bytes that may be held before the rate is known: half a minute at 0.3 Mbit/s. */
 const FIRST_BYTES = 1024 * 1024
-/** Bytes that may be held however slow the line is. */
+/** Bytes that may be buffered however slow the link is. */
 const LEAST_BYTES = 256 * 1024
 
 export class DrainRate {

@@ -1,8 +1,9 @@
 /**
- * Up to which number all records given to `enqueue` are acknowledged: where to continue with an input after a failure.
+ * Tracks the contiguous prefix of `enqueue` records that are acknowledged, which is where to resume an input after a
+ * failure.
  *
- * Records are numbered from 0 in the order of the calls. Batches know the numbers of their records. Only records that
- * are in no batch, or have a callback, are kept here, so that the others cost nothing.
+ * Records are numbered from 0 in call order. Batches know the numbers of their records. Only records that are in no
+ * batch or have a callback are stored here, so the others cost nothing.
  */
 
 export class EnqueuedRecords {

@@ -1,4 +1,4 @@
-/** What to do with a batch that a broker has answered with an error. */
+/** Maps a broker's error for a batch to the producer's action. */
 import type { ErrorName, StratalogError } from '@stratalog/proto'
 
 /**
@@ -38,12 +38,14 @@ const LEADER_ERRORS: ReadonlySet<ErrorName> = new Set([
   'UNKNOWN_TOPIC_OR_PARTITION',
 ] as const)
 
-/** A leader that steps down may have written what it then refuses, so other retriable errors leave that open. */
+/**
+ * A leader that steps down may reject a batch that it has written, so other retriable errors leave the outcome unknown.
+ */
 export function actionFor(error: StratalogError): ErrorAction {
   return ACTIONS.get(error.code) ?? (error.retriable ? 'retry' : 'fail')
 }
 
-/** Whether a broker and this client do not let each other in, which no other attempt changes. */
+/** Whether the broker and this client reject each other's connection or credentials. A retry cannot fix that. */
 export function isNotAdmitted({ code }: StratalogError): boolean {
   return code === 'SASL_AUTHENTICATION_FAILED' || code === 'BROKER_NOT_TRUSTED'
 }

@@ -1,11 +1,11 @@
 /**
- * The producer id and epoch (identity) of a producer: requested once, and renewed when a sequence was abandoned.
+ * Manages the producer id and epoch (the identity): requested once, and renewed after a sequence number is abandoned.
  *
- * A renewal keeps the id and raises the epoch, which fences batches of the old epoch that are still on their way;
- * when epochs are used up the broker gives a new id. Partitions adopt a new identity one by one, each when nothing of
- * its old one is outstanding (batch-sequencer.ts).
+ * A renewal keeps the id and bumps the epoch, which fences in-flight batches of the old epoch. When the epochs are
+ * exhausted, the broker assigns a new id. Each partition adopts the new identity once it has no outstanding batch of
+ * the old one (batch-sequencer.ts).
  *
- * Invariant: at most one call runs. `current` never goes back to an identity that was renewed.
+ * Invariant: at most one request is in flight. `current` never returns to an identity that was renewed.
  */
 import { backoffDelayMs, type Logger, RETRY_BACKOFF } from '@stratalog/client'
 import { asStratalogError, type StratalogError } from '@stratalog/proto'
@@ -23,7 +23,7 @@ export interface ProducerIdentity {
 export interface IdentitySource {
   /** `null` while there is none. */
   readonly current: ProducerIdentity | null
-  /** Batches wait because `stale` can stamp nothing new in some partition; `null` = because there is no identity. */
+  /** Requests a new identity because some partition can no longer use `stale`; `null` if there is no identity yet. */
   renew(stale: ProducerIdentity | null): void
 }
 
@@ -33,7 +33,7 @@ export interface IdentityPort {
   readonly after: (ms: number, callback: () => void) => void
   readonly random: () => number
   readonly onIdentity: () => void
-  /** The broker gives no identity, and a retry would not help. */
+  /** Called when the request for an identity fails with a non-retriable error. */
   readonly onRefused: (error: StratalogError) => void
   readonly logger: Logger
 }
@@ -61,7 +61,7 @@ export class Idempotence implements IdentitySource {
     void this.#ask()
   }
 
-  /** Replaces `stale`, which must not stamp anything new in some partition, unless it was replaced before. */
+  /** Replaces `stale`, which some partition can no longer use, unless it was already replaced. */
   renew(stale: ProducerIdentity | null): void {
     if (this.#current !== null && this.#current === stale) {
       this.#previous = stale

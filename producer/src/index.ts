@@ -40,9 +40,9 @@ export type { SeriesInput, SeriesOptions, TransactionSeries } from './transactio
 export type { TransactionOptions } from './transactions/transactions.ts'
 
 /**
- * Creates a producer; connects when first used.
+ * Creates a producer, which connects on first use.
  *
- * @param clientOrOptions a client to share, or the options of one that the producer closes with itself.
+ * @param clientOrOptions a shared client, or options for a client that the producer owns and closes.
  * Errors: INVALID_CONFIG naming the option, its value and what is allowed.
  */
 export function createProducer<K = Bytes, V = Bytes>(

@@ -1,11 +1,11 @@
 /**
- * Looks up topics whose partition leaders are unknown, have failed or are silent.
+ * Refreshes the metadata of topics whose partition leaders are unknown, failed or unresponsive.
  *
- * Only one lookup of a topic runs at a time. Lookups in a row are spaced more and more, until a batch of each partition
- * concerned was acknowledged. Between them a broker is asked to answer as soon as the partition has another leader, so that the gap
- * after an election is short; brokers of release 0.1.0 cannot do that, and are asked again and again. Lookups that fail are spaced by the
- * port. A lookup names only the partitions that were requested since they were last named: thousands may wait for their turn at a
- * leader that is known.
+ * At most one lookup per topic is in flight. Consecutive lookups back off until each affected partition has had a batch
+ * acknowledged; the port backs off after failed lookups. Between lookups, a long poll returns as soon as the partition
+ * has a new leader, which keeps the gap after an election short. Brokers of release 0.1.0 lack the long poll and are
+ * polled repeatedly. A lookup names only the partitions requested since they were last named, because thousands may be
+ * queued for a known leader.
  */
 import { leaderBackoffDelayMs } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
@@ -13,9 +13,9 @@ import type { PartitionQueue } from './partition-queue.ts'
 import type { SenderPort } from './sender-port.ts'
 
 interface TopicLookups {
-  /** Answered lookups of each partition since it first needed one. */
+  /** Completed lookups per partition since it first needed one. */
   readonly counts: Map<PartitionQueue, number>
-  /** Those of them for the next lookup. */
+  /** The partitions to name in the next lookup. */
   readonly wanted: Set<PartitionQueue>
   running: boolean
 }
@@ -31,7 +31,10 @@ export class LeaderLookups {
     this.#onDone = onDone
   }
 
-  /** Looks the partition's topic up, at once or when the backoff allows; does nothing while a lookup is due or runs. */
+  /**
+   * Looks up the partition's topic as soon as the backoff allows. Does nothing while a lookup is scheduled or in
+   * flight.
+   */
   request(queue: PartitionQueue): void {
     let lookups = this.#topics.get(queue.topic)
     if (lookups === undefined) {
@@ -63,7 +66,7 @@ export class LeaderLookups {
     if (lookups.counts.size === 0 && !lookups.running) this.#topics.delete(queue.topic)
   }
 
-  /** Looks the topic up after the delay, unless the partition has another leader before. */
+  /** Looks up the topic after the delay, unless the partition gets a new leader first. */
   #awaitLeader({ topic, partition }: PartitionQueue, lookups: TopicLookups, delayMs: number): void {
     let isOver = false
     const cancel = this.#port.after(delayMs, () => {

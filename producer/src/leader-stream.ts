@@ -2,11 +2,11 @@
  * The produce stream to one broker. A message carries batches of several partitions; each is acknowledged by its
  * correlation id.
  *
- * Invariant: a batch is in `#awaited` from the message that carries it to its answer, or to the end of the stream. With
- * `acks: 'none'` it counts as answered once the message was handed to the socket, and moves to `#unconfirmed`.
+ * Invariant: a batch is in `#awaited` from when it is added to a message until its response or the end of the stream.
+ * With `acks: 'none'` it counts as acknowledged once the message is written to the socket, and moves to `#unconfirmed`.
  * Invariant: every batch in `#unconfirmed` is either confirmed (see `confirm`) or reported by `onUndelivered`.
- * Invariant: after a failure the next stream is opened no sooner than a capped, jittered backoff allows, unless the
- * broker has been elected since.
+ * Invariant: after a failure, the next stream opens only after a capped, jittered backoff, unless the broker has since
+ * won an election.
  */
 import {
   type BrokerAddress,
@@ -51,18 +51,22 @@ export interface LeaderStreamEvents {
   readonly onRoom: () => void
 }
 
-/** The broker itself answers when `requestTimeoutMs` is over; how much later its answer may arrive. */
+/** Extra time to wait for the response that the broker itself sends when `requestTimeoutMs` expires. */
 const ANSWER_GRACE_MS = 2_000
-/** The line may take this many times as long as expected. */
+/** A transfer may take this many times as long as the link's rate predicts. */
 const LINE_TIME_FACTOR = 3
 /**
- * A broker that has sent nothing for this time after an answer was due may not lead its partitions any more: the others are asked. Less
- * than brokers need to notice it, so that the client already waits for the next leader then.
+ * A broker that is silent for this long after a response was due may have lost its leaderships, so other brokers are
+ * queried. This is shorter than the brokers' own failure detection, so the client is already waiting when the next
+ * leader is elected.
  */
 const SILENCE_MS = 400
-/** How long a batch grows at most while the broker has several messages to answer. Small ones would only add to its work. */
+/**
+ * Maximum time for a batch to grow while the broker has several messages pending. Small batches would only add to its
+ * work.
+ */
 const GROWTH_MS = 50
-/** The same while it has so much to answer that it would come to a further batch much later anyway. */
+/** The same limit while the broker's backlog is so large that another batch would wait much longer anyway. */
 const BUSY_GROWTH_MS = 10_000
 const BUSY_BYTES = 4 * 1024 * 1024
 const BUSY_BATCH_COUNT = 100
@@ -85,14 +89,17 @@ const NO_ACK: BatchAck = { baseOffset: -1, leaderEpoch: 0, logAppendTimeMs: -1, 
 
 export class LeaderStream {
   readonly broker: BrokerAddress
-  /** It has lost the leadership of a partition while it was silent, and has not answered since: it may have lost all. */
+  /**
+   * The broker lost a partition's leadership while unresponsive and has not responded since. It may have lost all of
+   * them.
+   */
   isDeposed = false
   readonly #port: SenderPort
   readonly #options: Pick<ProducerConfig, 'acks' | 'requestTimeoutMs'>
   readonly #events: LeaderStreamEvents
-  /** Batches without an answer, by correlation id. */
+  /** Batches in flight, by correlation id. */
   readonly #awaited = new Map<number, SentBatch>()
-  /** Of the batches in `#awaited`. */
+  /** Total size of the batches in `#awaited`. */
   #awaitedBytes = 0
   readonly #window = new SendWindow()
   readonly #limit = new BatchLimit()
@@ -113,7 +120,7 @@ export class LeaderStream {
   /** Not 0: V8 would store it as an integer until the first failure, and then discard the sender's code again and again. */
   #retryAtMs = -Infinity
   #lastAnswerMs = 0
-  /** Until then the broker reads nothing, as the client is over its quota: no answer is late. */
+  /** Until this time the broker throttles the client for exceeding its quota, so no response counts as late. */
   #throttledUntilMs = 0
   #receivedBytes = 0
 
@@ -139,7 +146,7 @@ export class LeaderStream {
     this.#retryAtMs = 0
   }
 
-  /** How long batches should grow instead of being sent, as the broker has enough to answer, ms; 0 when it has not. */
+  /** How long batches should grow before they are sent because the broker is busy, in ms; 0 if it is not. */
   growthMs(nowMs: number): number {
     const isBusy = this.#awaitedBytes >= BUSY_BYTES || this.#awaited.size >= BUSY_BATCH_COUNT
     // A batch that was sent to a silent broker shows that another one may lead its partition by now.
@@ -156,7 +163,7 @@ export class LeaderStream {
     return this.#window
   }
 
-  /** Whether anything has come from the broker since the last call, while answers are outstanding. */
+  /** Returns whether any data has arrived from the broker since the last call, while responses are outstanding. */
   takeSignOfLife(): boolean {
     const { receivedBytes = 0 } = this.#stream ?? {}
     const isNew = receivedBytes > 0 && receivedBytes !== this.#receivedBytes
@@ -164,7 +171,7 @@ export class LeaderStream {
     return isNew && this.#awaited.size > 0
   }
 
-  /** Partitions whose answers are late while the broker sends nothing. */
+  /** Returns the partitions whose responses are overdue while the broker is silent. */
   silentQueues(nowMs: number): Set<PartitionQueue> {
     const silent = new Set<PartitionQueue>()
     const limitMs = SILENCE_MS + this.#window.expectedMs
@@ -173,14 +180,17 @@ export class LeaderStream {
     return silent
   }
 
-  /** When its partitions count as silent unless something comes before, ms since 1970; Infinity while nothing is awaited. */
+  /**
+   * The time at which the broker counts as silent unless data arrives first, in ms since 1970; Infinity if nothing is
+   * in flight.
+   */
   get silentAtMs(): number {
     const [oldest] = this.#awaited.values()
     if (this.#options.acks === 'none' || oldest === undefined) return Infinity
     return Math.max(this.#lastAnswerMs, oldest.batch.sentAtMs) + SILENCE_MS + this.#window.expectedMs
   }
 
-  /** For a partition that another broker leads by now. The batches returned may have been written. */
+  /** Removes and returns the in-flight batches of a partition that has a new leader. They may have been written. */
   abandon(queue: PartitionQueue): AwaitedBatch[] {
     const abandoned: AwaitedBatch[] = []
     for (const [correlationId, awaited] of this.#awaited) {
@@ -227,7 +237,10 @@ export class LeaderStream {
     this.#room = this.#stream.write(message, bytes, listeners)
   }
 
-  /** Ends the stream when an answer is overdue. All on it must be sent again then, so the line gets time as well. */
+  /**
+   * Ends the stream when a response is overdue. That forces a resend of everything in flight, so the limit includes
+   * transfer time.
+   */
   checkStall(nowMs: number): void {
     const lineMs = Math.ceil(this.#window.expectedMs * LINE_TIME_FACTOR)
     const limitMs = this.#options.requestTimeoutMs + ANSWER_GRACE_MS + lineMs
@@ -366,7 +379,7 @@ export class LeaderStream {
     this.#events.onRefused(error)
   }
 
-  /** The batch is answered, or will not be. */
+  /** Removes a batch that has received its response or never will. */
   #settle(correlationId: number): void {
     const { sizeBytes, round } = this.#awaited.get(correlationId)!
     this.#awaitedBytes -= sizeBytes
@@ -405,7 +418,10 @@ export class LeaderStream {
   }
 }
 
-/** The memory of one message: freed when it is written and the broker, which has read all of it, answers any batch. */
+/**
+ * The memory of one message. It is freed once the message is written and any of its batches has a response, which shows
+ * that the broker has read all of it.
+ */
 class FrameLease implements WriteListeners {
   #frame: Uint8Array | null = null
   #written = false

@@ -1,6 +1,6 @@
 /**
- * Reports lost records that no promise or callback reports: those of `enqueue`, and of `acks: 'none'`.
- * Without a logger the first of each kind is a warning of Node; later ones are counted and reported together.
+ * Reports lost records that no promise or callback covers: those of `enqueue` and of `acks: 'none'`. Without a logger,
+ * the first loss of each kind is emitted as a process warning; later ones are counted and reported together.
  */
 import type { Client } from '@stratalog/client'
 import type { DeliveryFailure } from './record-ack.ts'
@@ -25,7 +25,7 @@ export class LostRecordReporter {
     else this.#count(failure, failure.recordCount)
   }
 
-  /** Resolves when Node has printed the warnings: the process may end after it. */
+  /** Resolves when Node has printed the warnings, so that the process can exit. */
   async printed(): Promise<void> {
     await this.#printing
   }

@@ -1,8 +1,10 @@
 /**
- * A produce stream to one broker, whose requests move to a data connection once they are bulk data: there batches are not copied,
- * and cost the broker less. Where the broker has none to offer, or it cannot be reached, the stream goes on as it is.
+ * A produce stream to one broker that moves its requests to a data connection once the traffic is bulk. On a data
+ * connection, batches are not copied and cost the broker less. If the broker offers none, or it is unreachable, the
+ * stream continues unchanged.
  *
- * When the data connection is lost, the stream's writing side is ended: the broker answers what it has got, and ends the stream.
+ * When the data connection is lost, the stream is half-closed: the broker responds to what it has received and ends the
+ * stream.
  */
 import type { Socket } from 'node:net'
 import {
@@ -17,11 +19,14 @@ import type { ProduceHandlers, ProduceStream } from './sender-port.ts'
 
 type ProduceRequest = stratalog.v1.ProduceRequest.$Properties
 
-/** So much within a second is worth another connection. On a slower line the stream's flow control shows that data arrives. */
+/**
+ * Bytes per second that justify a data connection. On a slower link, the stream's flow control is kept to show
+ * progress.
+ */
 const BULK_BYTES = 4 * 1024 * 1024
 const BULK_MS = 1000
 const NOTICE_BYTES = 8
-/** Hosts on the way may forget an idle connection without a word. */
+/** Middleboxes may silently drop an idle connection. */
 const KEEP_ALIVE_MS = 30_000
 
 export class MovingStream implements ProduceStream {
@@ -98,14 +103,14 @@ export class MovingStream implements ProduceStream {
   #open(ticket: Uint8Array): void {
     const socket = this.#client.openDataSocket(this.#stream.address, ticket)
     this.#socket = socket
-    // Nothing comes, but the end must be noticed. The sender's timers hold the process open while batches are under way.
+    // Read only to detect the close. The sender's timers keep the process alive while batches are in flight.
     socket.resume().unref().setKeepAlive(true, KEEP_ALIVE_MS)
     socket.once('close', () => {
       if (this.#hasMoved && !this.#stream.ended) this.#stream.end()
     })
   }
 
-  /** The socket reads the batches where they are: they must not change before the broker has answered them. */
+  /** Writes the batches without copying them, so they must not change until the broker has responded. */
   #writeData(socket: Socket, message: ProduceRequest): boolean {
     if (socket.destroyed) return false
     writeFrame(socket, produceFrame(message), () => this.#onWritten(socket))

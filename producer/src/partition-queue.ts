@@ -1,20 +1,22 @@
 /**
- * The batches of one partition: in which order they are sent, sent again, and failed. Pure: time comes in as a number,
- * events go out through `QueueEvents`.
+ * Orders the sending, retrying and failing of one partition's batches. Pure: time is a parameter, and events go to
+ * `QueueEvents`.
  *
  * ```
  *   append -> open -> ready -> in flight -> acknowledged | failed
  *              (full or due)      |   ^
- *                                 v   |   all in flight answered, backoff over
+ *                                 v   |   nothing in flight, backoff over
  *                               resend
  * ```
- * Invariant: batches leave in the order of their ordinals. After a failure nothing is sent until every batch in flight
- * has been answered; then those to be repeated go first, in their old order, with their old sequences.
+ * Invariant: batches are sent in ordinal order. After a failure, nothing is sent until every batch in flight has a
+ * response; then the retries go first, with their original order and sequence numbers.
  * Invariant (idempotent): the first batch after a start, a failure or a long pause is sent alone. A broker accepts any
- * sequence from a producer that it does not know: a second batch could overtake the first and make it a duplicate.
- * Invariant: a batch of several records that is too large is split in its place. Its parts keep its sequences, and stay
- * uncertain if it was: they fail rather than be written twice. A queue may be told to keep batches whole, which then fail.
- * Invariant (not idempotent): a batch that may have been written is never sent again.
+ * sequence number from an unknown producer, so a second batch could overtake the first and make it look like a
+ * duplicate.
+ * Invariant: an oversized batch of several records is split in place. The parts keep its sequence numbers and its
+ * `uncertain` flag, so they fail rather than be written twice. With `keepsBatchesWhole`, an oversized batch fails
+ * instead.
+ * Invariant (not idempotent): a batch that may have been written is never retried.
  */
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
@@ -50,7 +52,7 @@ export interface QueueEvents {
 }
 
 const BATCH_BACKOFF: BackoffOptions = { initialMs: 20, maxMs: 1_000 }
-/** After an error that ends with an election. */
+/** Backoff after errors that a leader election resolves. */
 const LEADER_BACKOFF: BackoffOptions = { initialMs: 20, maxMs: 250 }
 /** After a pause of this length the broker may have forgotten the producer. */
 const PAUSE_MS = 60_000
@@ -67,7 +69,7 @@ export class PartitionQueue {
   readonly partition: number
   /** The known leader has failed: nothing is sent before it was looked up again. */
   leaderSuspect = false
-  /** Limits batches to what the line to the leader takes at a time. */
+  /** Limits the batch size according to the rate of the link to the leader. */
   batchBound: BatchBound = UNKNOWN_LINE
   /** The batch being filled. */
   open: ProducerBatch | null = null
@@ -139,9 +141,9 @@ export class PartitionQueue {
   }
 
   /**
-   * Whether `take` may return a batch, identity aside. Seals the open batch when it is due; it goes on filling while
-   * `maxInFlight` are unanswered.
-   * @param growthMs how long it should grow, as the leader is busy; 0 when it is not.
+   * Returns whether `take` may return a batch, provided there is an identity. Seals the open batch when it is due; it
+   * keeps filling while `maxInFlight` batches are in flight.
+   * @param growthMs how long the batch should grow because the leader is busy; 0 if it is not.
    */
   prepare(nowMs: number, flushing: boolean, growthMs: number): boolean {
     this.#growthMs = growthMs
@@ -207,7 +209,7 @@ export class PartitionQueue {
         break
       case 'refused':
         if (error.code === 'UNKNOWN_TOPIC_ID') {
-          // The topic was created again: nothing of this batch is in it, and sequences start over.
+          // The topic was re-created: it contains nothing of this batch, and sequence numbers restart.
           batch.uncertain = false
           this.#sequencer.breakSequence(batch)
         }
@@ -215,7 +217,7 @@ export class PartitionQueue {
         break
       case 'sequence':
       case 'written': {
-        // Of one in flight the answer may come later: it went to another broker, as the leader has changed in between.
+        // An earlier batch may still be in flight to the previous leader.
         const isBehindOther = [...this.#resend, ...this.#inFlight].some(({ ordinal }) => ordinal < batch.ordinal)
         if (this.#sequencer.refused(batch, error, isBehindOther)) this.#resend.push(batch)
         else this.#fail(batch, error)
@@ -254,7 +256,7 @@ export class PartitionQueue {
       const last = lastError === null ? '' : `, the last error: ${lastError.code}: ${lastError.message}`
       const text = `not acknowledged within ${limitMs} ms, after ${attempts}${last}`
       const cause = lastError ?? undefined
-      // Said only of what was certainly not written.
+      // QUEUE_FULL is reported only for batches that were certainly not written.
       const isRefused = lastError?.code === 'QUEUE_FULL' && !batch.uncertain && !this.#inFlight.includes(batch)
       const code = isRefused ? 'QUEUE_FULL' : 'DELIVERY_TIMED_OUT'
       this.failBatch(batch, new StratalogError(code, text, { topic, partition, cause }))
@@ -269,7 +271,7 @@ export class PartitionQueue {
 
   failBatch(batch: ProducerBatch, error: StratalogError): void {
     const isOther = (other: ProducerBatch): boolean => other !== batch
-    // Its answer may still be on the way.
+    // Its response may still arrive.
     if (this.#inFlight.includes(batch)) batch.uncertain = true
     if (this.open === batch) this.open = null
     this.#ready = this.#ready.filter(isOther)
@@ -321,7 +323,7 @@ export class PartitionQueue {
     this.#events.failed(batch, error)
   }
 
-  /** Once nothing is in flight, puts the batches to be repeated back to the front. */
+  /** Moves the batches to retry to the front of the queue once nothing is in flight. */
   #maybeResume(nowMs: number, backoff: BackoffOptions | null = BATCH_BACKOFF): void {
     if (this.#inFlight.length > 0) return
     if (this.identityToRenew !== null) this.#sequencer.unstampRefused([...this.#resend, ...this.#ready])

@@ -1,9 +1,9 @@
 /**
- * One batch: records being gathered, then bytes, then a result.
+ * One batch through its life cycle: collecting records, encoded, settled.
  *
  * Invariant: `builder` is set until the batch is encoded, `bytes` from then on.
- * Invariant: a stamped batch keeps its identity and sequence for every attempt, unless it is certain that no attempt
- * has written it; only then may it get a new stamp.
+ * Invariant: a stamped batch keeps its identity and sequence for every attempt. It may get a new stamp only if it is
+ * certain that no attempt has written it.
  */
 import { invariant, type StratalogError, type UnderWay } from '@stratalog/proto'
 import {
@@ -56,9 +56,9 @@ export class ProducerBatch {
   sentAtMs = 0
   /** The batch as DrainRate counts it; null while it is not in flight. */
   underWay: UnderWay | null = null
-  /** Whether the batch is settled; later answers are ignored. */
+  /** Whether the batch is settled; later responses are ignored. */
   done = false
-  /** Whether somebody else needs the bytes after the acknowledgement. */
+  /** Whether the bytes are still needed elsewhere after the acknowledgement. */
   #isShared = false
   #runs: DeliveryRun[] = []
   #recordCount = 0
@@ -117,7 +117,7 @@ export class ProducerBatch {
     run.add(timestamp, resolve, reject)
   }
 
-  /** The record appended last is the one at `index` of a `sendBatch` call. */
+  /** Registers the last appended record as the one at `index` of a `sendBatch` call. */
   partOf(timestamp: number, bulk: BulkSend, index: number): void {
     const last = this.#runs.at(-1)
     const isSame = last instanceof BulkRun && last.bulk === bulk
@@ -125,7 +125,9 @@ export class ProducerBatch {
     run.add(timestamp, index)
   }
 
-  /** The record appended last has no callback. @param number among those given to `enqueue`. */
+  /**
+   * Registers the last appended record as having no callback. @param number its number among the records of `enqueue`.
+   */
   unawaited(number: number): void {
     const last = this.#runs.at(-1)
     const run = last instanceof UnawaitedRun ? last : this.#begin(new UnawaitedRun())
@@ -157,10 +159,10 @@ export class ProducerBatch {
   }
 
   /**
-   * Divides the records into several batches in its place, of about as many records each, which keep its sequences.
-   * This batch then counts as settled, and none of its callbacks is called.
+   * Replaces this batch with several of about equal record count, which keep its sequence numbers. This batch then
+   * counts as settled, and none of its callbacks is called.
    *
-   * @param partCount at least 2; at most as many as there are records.
+   * @param partCount at least 2, and at most the number of records.
    */
   split(partCount: number, pool: BuilderPool): ProducerBatch[] {
     const { bytes, recordCount } = this
@@ -225,7 +227,10 @@ export class ProducerBatch {
     }
   }
 
-  /** Ends the batch and drops its references: it is old, and would keep all promises until the next full collection. */
+  /**
+   * Settles the batch and drops its references. An old-generation batch would otherwise retain its promises until the
+   * next full GC.
+   */
   #settle(): DeliveryRun[] {
     invariant(!this.done, 'a batch is settled once')
     const runs = this.#runs
@@ -248,7 +253,7 @@ export class ProducerBatch {
   }
 }
 
-/** The share of `total` of the first `count` of `of` records; all of it for all records. */
+/** Returns the part of `total` that falls to the first `count` out of `of` records; exactly `total` for all records. */
 function share(total: number, count: number, of: number): number {
   return Math.floor((total * count) / of)
 }

@@ -5,7 +5,7 @@ import { MovingStream } from './moving-stream.ts'
 import type { KnownLeader, ProduceHandlers, ProduceStream, SenderPort } from './sender-port.ts'
 import { SteadyTime } from './steady-time.ts'
 
-/** Timers hold the process open: there are only any while something is outstanding. */
+/** The timers keep the process alive. They exist only while work is outstanding. */
 export class ProducerPort implements SenderPort {
   readonly random: () => number = Math.random
   readonly #client: Client

@@ -1,4 +1,4 @@
-/** Counts what a producer has done, by batches, so that it costs nothing per record. */
+/** Producer statistics. They are counted per batch, so they cost nothing per record. */
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
 
@@ -17,11 +17,11 @@ export interface ProducerStats {
   /** Bytes of records that were accepted and are neither acknowledged nor failed. */
   readonly bufferedBytes: number
   readonly outstandingBatchCount: number
-  /** Sends that wait for room. */
+  /** Sends that are waiting for buffer space. */
   readonly waitingSendCount: number
   /**
-   * Records of `enqueue` that are acknowledged (with `acks: 'none'`: confirmed) without a gap: where to continue with an input after a
-   * failure.
+   * Number of leading `enqueue` records that are all acknowledged (with `acks: 'none'`: confirmed). Resume an input
+   * here after a failure.
    */
   readonly enqueuedAcknowledgedEnd: number
 }

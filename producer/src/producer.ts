@@ -1,9 +1,9 @@
 /**
- * The producer: takes records, waits for room, passes them to the accumulator, and settles their promises.
+ * The producer: accepts records, waits for buffer space, passes them to the accumulator and settles their promises.
  *
  * Order: records of one partition are written in the order of their `send`, `sendBatch` and `enqueue` calls.
- * Bound: bytes of unsettled records never exceed `bufferMemoryBytes`, nor what the brokers take in a quarter of the
- * delivery timeout.
+ * Bound: the bytes of unsettled records never exceed `bufferMemoryBytes`, nor what the brokers accept in a quarter of
+ * the delivery timeout.
  */
 import type { Writable } from 'node:stream'
 import {
@@ -42,7 +42,7 @@ import { openTransactions, type TransactionOptions, type Transactions } from './
 import type { LostRecords } from './unconfirmed-batches.ts'
 
 export interface SendOptions {
-  /** Ends the waiting with CANCELLED. A record that is in the buffer by then may still be written. */
+  /** Aborts the wait with CANCELLED. A record that is already buffered may still be written. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -64,7 +64,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly #port: ProducerPort
   readonly #sender: Sender
   readonly #topics: TopicDirectory
-  /** `null` before the first. */
+  /** `null` until the first transaction. */
   #transactions: Transactions<K, V> | null = null
   readonly #counters = new ProducerCounters()
   readonly #enqueued = new EnqueuedRecords()
@@ -81,7 +81,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #closingTime: ClosingTime | null = null
   readonly #lostRecords: LostRecordReporter
   readonly #releaseClient: () => void
-  /** The error of all later records, once `close` has stopped waiting. */
+  /** The error for all later records, once `close` has stopped waiting. */
   #ended: StratalogError | null = null
 
   constructor(client: Client, options: ProducerOptions<K, V>, ownsClient: boolean) {
@@ -132,13 +132,12 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /**
-   * Sends one record. The promise waits for room in the buffer, which is the backpressure, then for the
-   * acknowledgement.
+   * Sends one record. Waits for buffer space (backpressure) and then for the acknowledgement.
    *
-   * Durability: as the acknowledgement says; with `acks: 'all'` a majority has the record, by the topic's flush
-   * policy.
+   * Durability: reported in the acknowledgement. With `acks: 'all'`, a majority of replicas has the record, subject to
+   * the topic's flush policy.
    * Errors: DELIVERY_TIMED_OUT, RECORD_TOO_LARGE, SERIALIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, CANCELLED,
-   * CLIENT_CLOSED, and what the broker refuses for good.
+   * CLIENT_CLOSED, and non-retriable broker errors.
    */
   send(record: ProducerRecord<K, V>, options: SendOptions = NO_OPTIONS): Promise<RecordAck> {
     if (!isSendTraced()) return this.#send(record, options)
@@ -146,8 +145,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /**
-   * Acknowledgements come in the order given. Errors: SendBatchError, with each record's result; CANCELLED;
-   * CLIENT_CLOSED.
+   * Sends several records and returns their acknowledgements in the same order. Errors: SendBatchError, with each
+   * record's result; CANCELLED; CLIENT_CLOSED.
    */
   async sendBatch(records: readonly ProducerRecord<K, V>[], options: SendOptions = NO_OPTIONS): Promise<RecordAck[]> {
     const signal = signalOf('sendBatch', options)
@@ -178,9 +177,9 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /**
-   * Takes a record without a promise, for the highest rates; failures go to the `onError` option.
+   * Buffers a record without creating a promise, for maximum throughput. Failures are reported to the `onError` option.
    *
-   * @returns false when the buffer is full and the record was NOT taken: await `ready()` and give it again.
+   * @returns false if the buffer is full and the record was NOT accepted: await `ready()` and enqueue it again.
    * Errors, thrown: RECORD_TOO_LARGE, SERIALIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, CLIENT_CLOSED.
    */
   enqueue(record: ProducerRecord<K, V>): boolean {
@@ -213,7 +212,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     return true
   }
 
-  /** For a record whose topic is being described, or that is traced. */
+  /** Slow path, for a record that is traced or whose topic metadata is still being fetched. */
   #place(topic: TopicBuffer, prepared: PreparedRecord, traced: TracedRecord<K, V> | null): void {
     const { timestamp } = prepared
     const batch = topic.partitionCount > 0 ? this.#append(topic, prepared) : null
@@ -240,8 +239,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /**
-   * Waits for room for the record that `enqueue` refused, and for a tenth of the buffer. Errors: CANCELLED,
-   * CLIENT_CLOSED.
+   * Waits until the buffer has space for the record that `enqueue` rejected, and at least a tenth of it is free.
+   * Errors: CANCELLED, CLIENT_CLOSED.
    */
   async ready(options: SendOptions = NO_OPTIONS): Promise<void> {
     const signal = signalOf('ready', options)
@@ -257,12 +256,13 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /**
-   * Runs `work` and writes what it has sent, in any number of partitions, with the offsets that it has committed: all or nothing. Nothing is
-   * written if it throws. May be called any number of times at once.
+   * Runs `work` and atomically commits the records that it sends, to any number of partitions, together with the
+   * offsets that it commits. Nothing is written if it throws. Any number of transactions may run concurrently.
    *
-   * Resolves with what `work` returns when the transaction is durable.
-   * Errors: what `work` throws; those of `send`; TRANSACTION_ABORTED and TRANSACTION_FENCED; CANCELLED; CLIENT_CLOSED. With all of them nothing
-   * is committed. TRANSACTION_OUTCOME_UNKNOWN: see TransactionOutcomeError.
+   * Resolves with the result of `work` once the transaction is durable.
+   * Errors: any error thrown by `work`; those of `send`; TRANSACTION_ABORTED, TRANSACTION_FENCED, CANCELLED,
+   * CLIENT_CLOSED. In all these cases nothing is committed. For TRANSACTION_OUTCOME_UNKNOWN, see
+   * TransactionOutcomeError.
    */
   async transaction<T>(work: (tx: Transaction<K, V>) => T | Promise<T>, options: TransactionOptions = {}): Promise<T> {
     this.#check(undefined)
@@ -295,12 +295,12 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /**
-   * Takes no more records, sends the others, and ends; fails what is not acknowledged by then with CLIENT_CLOSED. With
-   * `acks: 'none'`, records that no broker has confirmed by then are reported to `onError`.
+   * Stops accepting records, flushes the buffer and closes the producer. Records still unacknowledged at the timeout
+   * fail with CLIENT_CLOSED. With `acks: 'none'`, records still unconfirmed are reported to `onError`.
    *
-   * @param options how long to wait for acknowledgements. Default: 30 s while brokers answer, and until none has
-   * answered for 3 s. A later call returns the same promise, and may shorten the time.
-   * Errors: INVALID_CONFIG for an invalid time.
+   * @param options how long to wait for acknowledgements. By default it waits up to 30 s, but stops once no broker has
+   * responded for 3 s. A later call returns the same promise and may shorten the timeout.
+   * Errors: INVALID_CONFIG for an invalid timeout.
    */
   close(options: CloseOptions = {}): Promise<void> {
     let timeoutMs: number | undefined
@@ -362,7 +362,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     })
   }
 
-  /** Waits for room first. Once there is room the record is sent, even if the signal is aborted later. */
+  /** Waits for buffer space first. Once it is granted, the record is sent even if the signal is aborted later. */
   async #sendLater(topic: string, prepared: PreparedRecord, signal: AbortSignal | undefined): Promise<RecordAck> {
     this.#sender.wake()
     await this.#memory.reserve(prepared.recordBytes, signal)
@@ -381,7 +381,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
   }
 
-  /** Throws once the producer is closed, which may have happened while the record waited for room. */
+  /** Throws if the producer is closed, which may have happened while the record waited for buffer space. */
   #admit(topicName: string, prepared: PreparedRecord): TopicBuffer {
     if (this.#ended === null) return this.#topics.topic(topicName)
     this.#memory.release(prepared.recordBytes)
@@ -441,7 +441,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     })
   }
 
-  /** Zero bytes are granted after all callers that wait for room now, so that their records are placed by then. */
+  /** A reservation of zero bytes is granted after all current waiters, so their records are in batches by then. */
   async #flushAll(): Promise<void> {
     this.#flushCount++
     try {
@@ -455,7 +455,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     await this.#sender.confirm()
   }
 
-  /** Time without a sign of life from the brokers that owe answers, ms. */
+  /** Time since any broker with outstanding requests last sent data, in ms. */
   #unservedMs(): number {
     return Math.max(this.#sender.unservedMs(), this.#topics.unservedMs(), this.#transactions?.unservedMs() ?? 0)
   }
@@ -492,7 +492,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
 /** Called for every `send`. Errors: INVALID_CONFIG naming an unknown option. */
 function signalOf(taker: string, options: SendOptions): AbortSignal | undefined {
   if (options === NO_OPTIONS) return undefined
-  // `records.map(producer.send, producer)` gives the record's index.
+  // `records.map(producer.send, producer)` passes the record's index as `options`.
   if (typeof options === 'object') checkOptions(taker, options, SEND_OPTIONS)
   return options.signal
 }

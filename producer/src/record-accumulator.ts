@@ -1,10 +1,10 @@
 /**
- * Gathers records into batches, by partition. Pure: time comes in as a number.
+ * Collects records into batches per partition. Pure: time is a parameter.
  *
  * Invariant: `active` holds every queue with a batch that is not in flight.
  * Invariant: `#outstanding` holds every unsettled batch, oldest first.
- * Invariant: a batch never grows beyond its limits, those of the topic, the producer and the line to the leader, unless
- * its first record alone does.
+ * Invariant: a batch never exceeds the size limits of the topic, the producer and the link to the leader, unless its
+ * first record alone does.
  */
 import type { MeasuredRecord } from '@stratalog/proto/records'
 import type { BuilderPool } from './builder-pool.ts'
@@ -120,7 +120,7 @@ export class RecordAccumulator implements SenderQueues {
     return batch
   }
 
-  /** Adds a complete batch to its queue, behind all that the queue has. @param takenMs as for `append`. */
+  /** Appends a complete batch to its queue. @param takenMs as for `append`. */
   appendEncoded(encoded: EncodedBatch, takenMs: number): ProducerBatch {
     const queue = this.queue(encoded.topic, encoded.partition)
     const batch = ProducerBatch.of(encoded, this.#nextOrdinal++, takenMs)

@@ -5,11 +5,13 @@ import type { StratalogError } from '@stratalog/proto'
 export interface RecordAck {
   readonly topic: string
   readonly partition: number
-  /** -1 when the broker did not say: with `acks: 'none'`, or for a duplicate from too long ago. */
+  /**
+   * -1 if the broker did not report it: with `acks: 'none'`, or for a duplicate of a batch that it no longer remembers.
+   */
   readonly offset: number
-  /** ms since 1970: the record's own, or the broker's where the topic says so. */
+  /** In ms since 1970: the record's own timestamp, or the broker's append time if the topic is configured for that. */
   readonly timestamp: number
-  /** What holds the record; `none` with `acks: 'none'`. */
+  /** The durability that the record has reached; `none` with `acks: 'none'`. */
   readonly durability: Durability | 'none'
   /** Epoch of the leader that wrote it. */
   readonly leaderEpoch: number

@@ -1,4 +1,6 @@
-/** Serialises and measures records. One object serves all, as each is encoded in the same turn. */
+/**
+ * Serializes and measures records. A single result object is reused, because each record is encoded in the same tick.
+ */
 import { type ClientWarning, isUsualTimestamp, type Serialize, unitHint, unitWarning } from '@stratalog/client'
 import { messageOf, StratalogError } from '@stratalog/proto'
 import { estimateMeasuredBytes, fieldLength, type RecordBytes } from '@stratalog/proto/records'
@@ -29,7 +31,7 @@ export class RecordPreparer<K, V> {
     takenMs: 0,
   }
 
-  /** @param dateOf returns the system time at a moment of the producer's time */
+  /** @param dateOf converts a time of the producer's steady clock to system time. */
   constructor(
     options: ProducerOptions<K, V>,
     config: ProducerConfig,
@@ -119,7 +121,7 @@ type RecordField = 'key' | 'value' | 'headers'
 function unserialisable(topic: string, field: RecordField, cause: unknown): StratalogError {
   const hint =
     field === 'headers'
-      ? 'Give headers as an object of strings, or as a list of {key, value}.'
+      ? 'Pass headers as an object of strings, or as a list of {key, value}.'
       : `Give a string or bytes, or a serialiser: createProducer(client, { ${field}Serde: jsonSerde() }).`
   const text = `the ${field} of a record for topic ${topic}: ${messageOf(cause)}`
   return new StratalogError('SERIALIZATION_FAILED', text, { topic, hint, cause, metadata: { field } })
@@ -131,12 +133,15 @@ function checked(bytes: RecordBytes): RecordBytes {
   throw new TypeError(`the serialiser returned ${typeof bytes}; a string, a Uint8Array or null is needed`)
 }
 
-/** While a record waited, the memory of its views may have been transferred to a thread. Errors: SERIALIZATION_FAILED. */
+/**
+ * Detects a key or value whose memory was transferred to another thread while the record waited. Errors:
+ * SERIALIZATION_FAILED.
+ */
 export function checkUnchanged({ key, keyLength, value, valueLength }: PreparedRecord, topic: string): void {
   if (hasLength(key, keyLength) && hasLength(value, valueLength)) return
   throw new StratalogError('SERIALIZATION_FAILED', `a record for topic ${topic} changed while it waited to be sent`, {
     topic,
-    hint: 'Leave the memory of key and value alone until the record is settled.',
+    hint: 'Do not modify or transfer the memory of the key or value until the record is acknowledged or has failed.',
   })
 }
 

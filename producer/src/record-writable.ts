@@ -1,9 +1,9 @@
 /**
- * A Node stream into a producer.
+ * A Node writable stream that feeds a producer.
  *
- * A write is done when the producer has room for the record, which is the backpressure; `finish` comes when all
- * records are acknowledged. The first failed record destroys the stream with its error; records after it may have been
- * written.
+ * A write completes when the producer has buffer space for the record, which provides backpressure. `finish` is emitted
+ * when all records are acknowledged. The first failed record destroys the stream with its error; later records may have
+ * been written.
  */
 import { Writable } from 'node:stream'
 import type { ProducerRecord } from './record.ts'

@@ -1,4 +1,4 @@
-/** Records as users give them, and their checks. */
+/** The producer's input records and their validation. */
 import type { Bytes } from '@stratalog/client'
 import { nearestName, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { RecordBytes, RecordHeaderInput } from '@stratalog/proto/records'
@@ -15,15 +15,15 @@ export interface ProducerRecord<K = Bytes, V = Bytes> {
   readonly headers?: RecordHeaders | undefined
   /** Default: by key, sticky without one, or as the `partitioner` says. */
   readonly partition?: number | undefined
-  /** ms since 1970; default: now. A topic may be set to take the broker's clock instead. */
+  /** In ms since 1970; default: now. A topic can be configured to use the broker's append time instead. */
   readonly timestamp?: number | undefined
 }
 
 /**
- * Refuses unknown fields: a misspelt one would be ignored silently. `offset` and `leaderEpoch` are allowed, so that a
- * record that was read can be sent on as it is.
+ * Rejects unknown fields, so that a misspelled one is not silently ignored. `offset` and `leaderEpoch` are allowed, so
+ * that a consumed record can be forwarded unchanged.
  *
- * Called for every record: a switch over the names costs some 30 ns, a look into a table or a set four times as much.
+ * Called for every record: a switch over the names costs about 30 ns, a lookup in a table or set four times as much.
  * Errors: INVALID_RECORD naming the field.
  */
 export function checkFields(record: ProducerRecord<unknown, unknown>): void {
@@ -44,7 +44,7 @@ export function checkFields(record: ProducerRecord<unknown, unknown>): void {
   }
 }
 
-/** The error, returned, for a record without topic or value: only null is a tombstone. */
+/** Returns the error for a record without a topic or value. Only null is a tombstone, not undefined. */
 export function missingField(record: ProducerRecord<unknown, unknown>): StratalogError {
   return typeof record.topic === 'string'
     ? invalidRecord(record, 'value', 'has no value; a tombstone is written as `value: null`')

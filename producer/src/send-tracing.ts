@@ -1,9 +1,9 @@
 /**
- * Reports each record through `node:diagnostics_channel`, for OpenTelemetry and others: the tracing channel
- * `stratalog:producer:send`, whichever method sends.
+ * Publishes each record, whichever method sends it, on the `node:diagnostics_channel` tracing channel
+ * `stratalog:producer:send`, for OpenTelemetry and similar tools.
  *
- * `start` comes before the record is encoded, so that a subscriber can add headers such as `traceparent`; `asyncEnd`
- * after the acknowledgement, `error` after a failure. Nothing is made or called without subscribers.
+ * `start` fires before the record is encoded, so that a subscriber can add headers such as `traceparent`. `asyncEnd`
+ * fires after the acknowledgement, `error` after a failure. Without subscribers, nothing is allocated or called.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { isTraced } from '@stratalog/client'
@@ -79,7 +79,7 @@ export class TracedBulkSend<K, V> extends BulkSend {
   }
 
   override settle(index: number, result: RecordAck | StratalogError): void {
-    // None when the call was aborted before the record's turn.
+    // Undefined if the call was aborted before it reached this record.
     const traced = this.#traced[index]
     if (result instanceof Error) traced?.failed(result)
     else traced?.settled(result)
@@ -88,7 +88,7 @@ export class TracedBulkSend<K, V> extends BulkSend {
 }
 
 function traceOf<K, V>(record: ProducerRecord<K, V>): SendTrace {
-  // What is no record at all is refused where records are checked.
+  // A non-object is rejected later, by record validation.
   if (typeof record !== 'object' || record === null) return { topic: '', record }
   return { topic: record.topic, record: copyOf(record) }
 }

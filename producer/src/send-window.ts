@@ -1,9 +1,9 @@
 /**
- * The messages in flight to one broker: how much more may be sent, how large batches should be, and how long an answer
- * may take, all by the rate at which earlier messages were answered.
+ * Flow control for the messages in flight to one broker. Derives the send window, the batch size and the expected
+ * response time from the rate at which earlier messages were acknowledged.
  *
- * An answer to one batch of a message shows that all of the message has arrived. The rate is kept when the stream is
- * replaced: the line stays the same.
+ * A response for any batch of a message shows that the whole message has arrived. The rate is kept when the stream is
+ * replaced, because the link is the same.
  */
 import { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from '@stratalog/proto'
 
@@ -14,7 +14,7 @@ const BUSY_MESSAGE_COUNT = 5
 /** Smaller batches would be half headers, and a write of their own on every broker. */
 const BATCH_BYTES_MIN = 16 * 1024
 
-/** The limit of batches for one broker; changes with the rate of the line. */
+/** The batch size limit for one broker. It follows the rate of the link. */
 export interface BatchBound {
   readonly batchBytesMax: number
 }
@@ -26,7 +26,7 @@ export class SendWindow implements BatchBound {
   readonly #line = new LineRate()
   readonly #unanswered = new Map<object, UnderWay>()
 
-  /** Whether batches should grow instead of being sent at once: the broker has enough messages to answer. */
+  /** Whether the broker has enough messages pending that batches should grow instead of being sent immediately. */
   get isBusy(): boolean {
     return this.#unanswered.size >= BUSY_MESSAGE_COUNT
   }
@@ -36,7 +36,7 @@ export class SendWindow implements BatchBound {
     return Math.min(MESSAGE_BYTES, this.#line.messageBytes)
   }
 
-  /** How long the line needs for what is in flight, ms. */
+  /** Expected transfer time of the data in flight, in ms. */
   get expectedMs(): number {
     return this.#line.expectedMs
   }

@@ -1,4 +1,4 @@
-/** What the sender needs from outside: time, metadata, streams. A simulation provides virtual ones. */
+/** The sender's dependencies: time, metadata and streams. Simulations provide virtual ones. */
 import type { BrokerAddress, WriteListeners } from '@stratalog/client'
 import type { StratalogError, stratalog } from '@stratalog/proto'
 import type { PartitionQueue } from './partition-queue.ts'
@@ -38,7 +38,7 @@ export interface ProduceHandlers {
 }
 
 export interface SenderPort {
-  /** ms since 1970, which go on evenly when the system time is set. */
+  /** Returns ms since 1970, unaffected by changes of the system time. */
   readonly now: () => number
   /** Calls back in a later turn of the event loop. */
   readonly soon: (callback: () => void) => void
@@ -50,8 +50,9 @@ export interface SenderPort {
   /** Describes these partitions again. `null`, or why that failed. Never rejects; spaces failures out. */
   readonly refresh: (topic: string, partitions: readonly number[]) => Promise<StratalogError | null>
   /**
-   * Waits until the partition has a later leader than the known one. Resolves with whether it has, and with false after `maxMs` or when no
-   * broker can tell. Never rejects. @param partitions whose leaders are taken over as well.
+   * Waits until the partition has a newer leader than the known one. Resolves with true if so, and with false after
+   * `maxMs` or if no broker can report it. Never rejects. @param partitions further partitions whose leaders are
+   * updated.
    */
   readonly nextLeader: (
     topic: string,
@@ -59,11 +60,11 @@ export interface SenderPort {
     maxMs: number,
     partitions: readonly number[],
   ) => Promise<boolean>
-  /** The broker owes answers: others are asked first, such as for the partition's leader. */
+  /** Marks a broker with overdue responses, so that other brokers are preferred for requests such as leader lookups. */
   readonly doubt: (broker: BrokerAddress) => void
-  /** Takes over the leader that an error names. Returns whether it is newer than the known one. */
+  /** Adopts the leader named in an error. Returns whether it is newer than the known one. */
   readonly applyLeader: (error: StratalogError) => boolean
-  /** Connects to the brokers that may lead the partition next, so that the next leader is reached at once. */
+  /** Connects in advance to the brokers that may lead the partition next, to shorten a failover. */
   readonly prepare: (topic: string, partition: number) => void
   readonly openStream: (broker: BrokerAddress, handlers: ProduceHandlers) => ProduceStream
 }

@@ -1,11 +1,11 @@
 /**
- * Sends batches from the queues to the leaders of their partitions, and reports the results back to the queues. All
- * waiting goes through its port, so that a simulation can run it on virtual time.
+ * Sends batches from the queues to their partition leaders and reports the results to the queues. All waiting goes
+ * through the port, so that a simulation can run it on virtual time.
  *
- * Invariant: batches are taken only in `#drain`, which runs at most once a turn; what one turn takes for one broker
- * leaves in as few messages as possible.
- * Invariant: while any batch is outstanding a timer runs at least every TICK_MS. It looks up the leaders of partitions
- * whose broker is silent, and ends streams and batches that are out of time.
+ * Invariant: batches are taken only in `#drain`, which runs at most once per event loop turn and sends each broker as
+ * few messages as possible.
+ * Invariant: while any batch is outstanding, a timer fires at least every TICK_MS. It looks up the leaders of
+ * partitions whose broker is silent, and times out streams and batches.
  */
 import { type BrokerAddress, formatAddress, type Logger } from '@stratalog/client'
 import { messageOf, StratalogError } from '@stratalog/proto'
@@ -22,7 +22,9 @@ import type { BatchAck } from './record-ack.ts'
 import type { SenderPort, SenderQueues } from './sender-port.ts'
 import type { LostRecords } from './unconfirmed-batches.ts'
 
-/** Whom batches that could linger would keep waiting: callers that want room, or those that want all sent. Null = nobody. */
+/**
+ * The callers that lingering would delay: those waiting for buffer space, those waiting for a flush, or none (null).
+ */
 export type WaitingCallers = 'for-room' | 'for-all' | null
 
 export interface SenderOptions {
@@ -40,9 +42,11 @@ export interface SenderOptions {
 }
 
 const TICK_MS = 250
-/** So many queues that must wait are looked through at most once a ms, which is a tenth of the time. */
+/** Limits the scanning of blocked queues to this many per ms, which is about a tenth of the time. */
 const WAITING_QUEUES_PER_MS = 250
-/** A timer that is this late shows a pause of the process: then nothing times out for GRACE_MS, once per interval. */
+/**
+ * A timer that fires this late indicates a process pause. Timeouts are then suspended for GRACE_MS, once per interval.
+ */
 const PAUSE_MS = 250
 const GRACE_MS = 1_000
 const GRACE_INTERVAL_MS = 10_000
@@ -51,18 +55,18 @@ export class Sender {
   readonly #options: SenderOptions
   /** Streams to leaders, by `host:port`. */
   readonly #streams = new Map<string, LeaderStream>()
-  /** The same, found without writing the address again. */
+  /** The same streams by address object, to avoid formatting the address. */
   readonly #streamsTo = new WeakMap<BrokerAddress, LeaderStream>()
   readonly #lookups: LeaderLookups
   #scheduled = false
-  /** Until then the queues are not looked through again, ms since 1970. */
+  /** The queues are not scanned again before this time, in ms since 1970. */
   #restEndMs = 0
   #cancelRest: () => void = () => {}
   #cancelTimer: () => void = () => {}
   #timerAtMs = Infinity
-  /** When a broker with outstanding answers last sent anything, ms since 1970. */
+  /** The last time that a broker with outstanding requests sent data, in ms since 1970. */
   #servedMs = 0
-  /** Streams and batches do not time out before, ms since 1970. */
+  /** Streams and batches do not time out before this time, in ms since 1970. */
   #graceEndMs = 0
   #closed = false
   retryCount = 0
@@ -72,7 +76,7 @@ export class Sender {
     this.#lookups = new LeaderLookups(options.port, (topic, error) => this.#onLookedUp(topic, error))
   }
 
-  /** Time without a sign of life from any broker that owes answers, ms; 0 when no batch is outstanding. */
+  /** Time since any broker with outstanding requests last sent data, in ms; 0 if no batch is outstanding. */
   unservedMs(): number {
     let oldestMs = Infinity
     for (const queue of this.#options.accumulator.queues()) oldestMs = Math.min(oldestMs, queue.oldestMs)
@@ -110,7 +114,7 @@ export class Sender {
     this.#options.accumulator.active.clear()
   }
 
-  /** The queue is not used any more: answers to its batches are ignored. */
+  /** Drops a queue that is no longer used. Responses for its batches are ignored. */
   forget(queue: PartitionQueue): void {
     this.#options.accumulator.active.delete(queue)
     for (const stream of this.#streams.values()) stream.abandon(queue)
@@ -142,7 +146,7 @@ export class Sender {
     for (const queue of accumulator.active) {
       if (queue.hasUnsent && !this.#sendOne(queue, nowMs, waiting)) continue
       accumulator.active.delete(queue)
-      // Behind the others, which have waited longer; this loop comes to it again.
+      // Re-add it behind the queues that have waited longer; this loop reaches it again.
       if (queue.hasUnsent) accumulator.active.add(queue)
     }
     for (const stream of this.#streams.values()) stream.flush()
@@ -161,7 +165,7 @@ export class Sender {
     if (leader.kind === 'leader' && queue.noteLeader(leader.leaderEpoch)) stream?.resetBackoff()
     if (stream?.isDeposed) this.#lookups.request(queue)
     if (stream !== null) queue.batchBound = stream.batchBound
-    // Who wants all sent adds nothing to it.
+    // A caller that waits for a flush adds no more records, so the batch would not grow.
     const growthMs = waiting === 'for-all' ? 0 : (stream?.growthMs(nowMs) ?? 0)
     if (!queue.prepare(nowMs, waiting !== null, growthMs)) return false
     if (leader.kind === 'missing') {
@@ -231,7 +235,7 @@ export class Sender {
     this.#continue(queue)
   }
 
-  /** Only for `acks: 'none'`. The batch is lost; those that come after it need not be. */
+  /** Handles a rejection with `acks: 'none'`. The batch is lost, but later ones can still be delivered. */
   #onRefused(broker: BrokerAddress, error: StratalogError): void {
     const { topic, partition } = error
     if (topic === null) return
@@ -244,7 +248,10 @@ export class Sender {
     if (needsLeaderLookup(error) && !isNewLeader) this.#suspect(queue, broker)
   }
 
-  /** The broker does not serve the partition, which does not matter if another one leads it by now. */
+  /**
+   * Marks the leader as suspect because the broker does not serve the partition, unless the partition already has a new
+   * leader.
+   */
   #suspect(queue: PartitionQueue, broker: BrokerAddress): void {
     const leader = this.#options.port.leaderOf(queue.topic, queue.partition)
     if (leader.kind === 'leader' && formatAddress(leader.broker) !== formatAddress(broker)) return
@@ -298,7 +305,9 @@ export class Sender {
     this.wake()
   }
 
-  /** Looks up who leads the partitions of brokers that owe answers, again and again until an answer comes or another one leads. */
+  /**
+   * Looks up the leaders of partitions on silent brokers, repeatedly, until the broker responds or the leader changes.
+   */
   #lookUpSilent(): void {
     const { port } = this.#options
     for (const stream of this.#streams.values()) {
@@ -311,7 +320,7 @@ export class Sender {
     }
   }
 
-  /** Sends batches again that wait for a silent broker, if another one leads their partition by now. */
+  /** Resends batches that wait for a silent broker if their partition has a new leader. */
   #leaveSilentBrokers(topic: string): void {
     const { port, logger } = this.#options
     for (const [broker, stream] of this.#streams) {
@@ -319,7 +328,10 @@ export class Sender {
         if (queue.topic !== topic) continue
         const leader = port.leaderOf(topic, queue.partition)
         if (leader.kind !== 'leader' || formatAddress(leader.broker) === broker) continue
-        const error = new StratalogError('NETWORK_EXCEPTION', `broker ${broker} is silent and leads no more`)
+        const error = new StratalogError(
+          'NETWORK_EXCEPTION',
+          `broker ${broker} is unresponsive and no longer the leader`,
+        )
         logger.warn({ broker, topic, partition: queue.partition }, 'a silent broker lost its leadership')
         stream.isDeposed = true
         this.#onLost(stream.abandon(queue), error)
@@ -327,7 +339,10 @@ export class Sender {
     }
   }
 
-  /** A batch of the queue is not in flight any more: its next one may follow, or one of any partition that waits for the broker. */
+  /**
+   * Called when a batch is no longer in flight: the queue's next batch, or that of any partition waiting for the
+   * broker, may follow.
+   */
   #continue(queue: PartitionQueue): void {
     const { active } = this.#options.accumulator
     if (queue.hasUnsent) active.add(queue)
@@ -345,7 +360,7 @@ export class Sender {
       if (silentAtMs > nowMs) atMs = Math.min(atMs, silentAtMs)
     }
     atMs = Math.max(atMs, this.#restEndMs)
-    // One that is due may not be replaced: under load it would never run.
+    // Do not replace a timer that is due: under load it would never fire.
     if (atMs === Infinity || atMs >= this.#timerAtMs) return
     this.#cancelTimer()
     this.#timerAtMs = atMs

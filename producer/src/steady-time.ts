@@ -1,5 +1,6 @@
 /**
- * The time for deadlines, pauses and ages: ms since 1970 that go on evenly when the system time is set. Costs one look at the system time.
+ * A clock for deadlines, pauses and ages: ms since 1970, unaffected by changes of the system time. A reading costs one
+ * system time call.
  */
 
 /** A system time within that time of the last comparison with the monotonic clock is taken as it is. */
@@ -8,7 +9,7 @@ const COMPARED_FOR_MS = 50
 const TOLERANCE_MS = 25
 
 export class SteadyTime {
-  /** By how much the system time was set ahead. */
+  /** Total amount by which the system time was set forward. */
   #aheadMs = 0
   #comparedMs = Date.now()
   #comparedMonotonicMs = performance.now()

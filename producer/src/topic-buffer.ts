@@ -78,7 +78,10 @@ export class TopicBuffer {
     return this.queues[partition ?? this.#choose(record, random)]!
   }
 
-  /** Index by key. Without a key the last partition is kept until its batch is closed or full, so that batches grow. */
+  /**
+   * Chooses the partition by key. Without a key, it sticks to the last partition until its batch is closed or full, so
+   * that batches grow.
+   */
   #choose({ key, recordBytes }: PreparedRecord, random: () => number): number {
     if (key !== null) return partitionForKey(key, this.partitionCount)
     if (this.#sticky < 0) {

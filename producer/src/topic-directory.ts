@@ -1,9 +1,9 @@
 /**
- * The topics that a producer writes to: describes each when it is first used, keeps its metadata up to date, and places
- * the records that waited for them.
+ * The topics that a producer writes to. Fetches each topic's metadata on first use, keeps it current, and batches the
+ * records that waited for it.
  *
- * Invariant: at most one description of a topic runs. A topic that does not exist is removed together with the records
- * that waited for it, so that it may be created and used later.
+ * Invariant: at most one metadata request per topic is in flight. A topic that does not exist is removed together with
+ * its waiting records, so that it can be created and used later.
  */
 import { type BackoffOptions, backoffDelayMs, delay, type MetadataCache, startDeadline } from '@stratalog/client'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
@@ -17,7 +17,7 @@ const PAUSE: BackoffOptions = { initialMs: 10, maxMs: 250 }
 
 export interface DirectoryOptions {
   readonly metadata: MetadataCache
-  /** The time that records were taken at is one of these. */
+  /** The clock that the records' `takenMs` refers to. */
   readonly now: () => number
   readonly accumulator: RecordAccumulator
   readonly config: ProducerConfig
@@ -135,7 +135,7 @@ export class TopicDirectory {
     const expired = waiting.splice(0, keptFrom < 0 ? waiting.length : keptFrom)
     const problem = `topic ${name} could not be looked up within ${deliveryTimeoutMs} ms`
     const text = `${problem}, the last error: ${cause.code}: ${cause.message}`
-    const hint = 'The record was not sent. See the cause; raise deliveryTimeoutMs to ride out longer outages.'
+    const hint = 'The record was not sent. See the cause, or raise deliveryTimeoutMs to tolerate longer outages.'
     this.#failWaiting(expired, new StratalogError('DELIVERY_TIMED_OUT', text, { topic: name, cause, hint }))
   }
 

@@ -1,7 +1,8 @@
 /**
- * Bounds the closing of a queue or a worker, by the rules of {@link ClosingTime}.
+ * Limits the time to close a queue or a worker, by the rules of {@link ClosingTime}.
  *
- * A queue waits for handlers, streams, calls and a producer. One probe tells for all of them whether the cluster responds.
+ * A queue waits for handlers, streams, calls and a producer. A single probe checks for all of them whether the cluster
+ * responds.
  */
 import { ClosingTime } from '@stratalog/client'
 import { Milestone } from '../change-signal.ts'

@@ -1,4 +1,4 @@
-/** The controls of a group (pause, rate limit, bindings) as applications state them, and as the protocol does. */
+/** Converts the controls of a group (pause, rate limit, bindings) between their API and protocol forms. */
 import { isUtf8 } from 'node:buffer'
 import { checkedInteger, type NumberRange } from '@stratalog/client'
 import { checkOptions, type OptionNames, type stratalog } from '@stratalog/proto'

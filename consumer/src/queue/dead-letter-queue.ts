@@ -11,11 +11,13 @@ import { isUnimplemented, type QueueCalls } from './queue-calls.ts'
 
 /** Its headers also record where and when it failed: see DEAD_LETTER_HEADERS. */
 export interface DeadLetter extends PeekedJob<Buffer> {
-  /** What the handler threw last. If it threw nothing, `message` is the reason and the other fields are empty. */
+  /**
+   * The last error that the handler threw. If it threw nothing, `message` is the reason and the other fields are empty.
+   */
   readonly error: JobError
   /** The group in which it failed. */
   readonly group: string
-  /** The attempts that it had there. */
+  /** The number of attempts in that group. */
   readonly attempts: number
 }
 
@@ -27,7 +29,7 @@ export interface RedriveOptions extends QueueCallOptions {
 const REDRIVE: OptionNames<RedriveOptions> = { ids: 'list', signal: true }
 const STACK_HEADER = 'stratalog.dead-letter.stack'
 const LETTER_ID = /^\d+@\d+$/
-/** Of one request. */
+/** Maximum dead letters per redrive request. */
 const REDRIVE_COUNT_MAX = 1000
 
 export class DeadLetterQueue<_Value = unknown> {
@@ -41,12 +43,12 @@ export class DeadLetterQueue<_Value = unknown> {
     this.#letters = new QueueBacklog(calls, source + DEAD_SUFFIX, source + DEAD_SUFFIX, BYTES_SERDE)
   }
 
-  /** The oldest ones. @param count default 10; at most 1,000. */
+  /** Returns the oldest dead letters. @param count default 10; at most 1,000. */
   peek(count?: number, options: QueueCallOptions = {}): Promise<DeadLetter[]> {
     return this.#calls.track(async () => (await this.#letters.peek(count, options)).map(letterOf))
   }
 
-  /** All of them, oldest first. */
+  /** Iterates over all dead letters, oldest first. */
   async *jobs(options: QueueCallOptions = {}): AsyncGenerator<DeadLetter> {
     for await (const job of this.#letters.jobs({ signal: signalOf('jobs', options) })) yield letterOf(job)
   }

@@ -140,7 +140,10 @@ export class JobExecutor<T> {
 
   #warnUnstored(job: Job<T>, error: unknown): void {
     const { client, queue } = this.#context
-    client.options.logger.warn({ queue, job: job.id, err: error }, 'the end of a job was not stored: it may come again')
+    client.options.logger.warn(
+      { queue, job: job.id, err: error },
+      'the result of a job was not stored, so it may be redelivered',
+    )
   }
 }
 

@@ -17,7 +17,7 @@ export interface JobInfo<T> extends PeekedJob<T> {
   readonly state: JobState
   /** When a delayed job is redelivered, ms since 1970. */
   readonly retryAt: number | null
-  /** What its current worker last passed to `job.progress`; null if nothing. */
+  /** The value that its current worker last passed to `job.progress`; null if there is none. */
   readonly progress: unknown
   /** The error of its last failed attempt, if that is known. */
   readonly lastError: string | null

@@ -10,7 +10,7 @@ export type JobDelivery = stratalog.v1.JobDelivery.$Properties
 export type JobOutcome = Omit<stratalog.v1.JobResult.$Properties, 'delivery'>
 type HeaderMessage = stratalog.v1.JobHeader.$Properties
 
-/** What a handler threw, as a dead letter records it. */
+/** A handler's error, as a dead letter records it. */
 export interface JobError {
   /** The code of a StratalogError, the name of another Error, or the type of any other value. */
   readonly name: string

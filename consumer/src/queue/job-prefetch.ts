@@ -1,7 +1,8 @@
 /**
- * Jobs that a worker has before there is room for them, so that it need not wait for the broker between two jobs.
+ * Prefetches jobs beyond a worker's concurrency, so that it need not wait for the broker between two jobs.
  *
- * There are as many as it does in {@link AHEAD_MS}: others could have them. When handlers take long there are none.
+ * It prefetches only as many jobs as the worker completes in {@link AHEAD_MS}, because other workers could process
+ * them. With slow handlers it prefetches none.
  */
 import type { HeldJob } from './job-locks.ts'
 import type { JobDelivery, JobMessage } from './job-messages.ts'
@@ -10,11 +11,11 @@ import type { WorkStream } from './work-stream.ts'
 const AHEAD_MS = 50
 const COUNT_MAX = 1000
 const BYTES_MAX = 4 * 1024 * 1024
-/** Handlers that take longer do not notice the way to the broker. */
+/** For slower handlers the round trip to the broker is negligible. */
 const HANDLER_MS_MAX = 10
-/** Of the speed. */
+/** The window for measuring throughput. */
 const WINDOW_MS = 10
-/** The last so many jobs count for the averages. */
+/** The number of recent jobs that the averages cover. */
 const AVERAGE_OF = 16
 
 class WaitingJob implements HeldJob {
@@ -38,7 +39,7 @@ class WaitingJob implements HeldJob {
 export class JobPrefetch {
   readonly #stream: Pick<WorkStream, 'hold' | 'release' | 'giveBack'>
   readonly #countMax: number
-  /** Some may be lost. */
+  /** The prefetched jobs. Some may have lost their locks. */
   readonly #jobs: WaitingJob[] = []
   #lostCount = 0
   readonly #onLost = (): void => {
@@ -50,7 +51,7 @@ export class JobPrefetch {
   #jobBytes = 0
   #windowStartMs = 0
   #windowCount = 0
-  /** How many there should be. */
+  /** The desired number of prefetched jobs. */
   #target = 0
 
   constructor(stream: Pick<WorkStream, 'hold' | 'release' | 'giveBack'>, countMax: number) {
@@ -58,7 +59,7 @@ export class JobPrefetch {
     this.#countMax = Math.min(COUNT_MAX, countMax)
   }
 
-  /** How many more there should be. */
+  /** The number of jobs still needed to reach the target. */
   get missingCount(): number {
     return this.#target - (this.#jobs.length - this.#lostCount)
   }
@@ -70,7 +71,7 @@ export class JobPrefetch {
     this.#jobBytes += ((message.value?.length ?? 0) - this.#jobBytes) / AVERAGE_OF
   }
 
-  /** The next one; null when there is none. */
+  /** Removes and returns the next job; null if there is none. */
   take(): JobMessage | null {
     for (let job = this.#jobs.shift(); job !== undefined; job = this.#jobs.shift()) {
       if (job.isLost) {
@@ -84,7 +85,7 @@ export class JobPrefetch {
     return null
   }
 
-  /** A handler has ended. */
+  /** Records that a handler has finished. */
   handled(startMs: number, nowMs: number): void {
     const ms = nowMs - startMs
     this.#handlerMs = this.#handlerMs === null ? ms : this.#handlerMs + (ms - this.#handlerMs) / AVERAGE_OF
@@ -98,13 +99,13 @@ export class JobPrefetch {
     this.#windowCount = 0
   }
 
-  /** To be called now and then: when none was taken since the last time, others get them. */
+  /** Returns the jobs to the broker if none was taken since the previous call. Must be called periodically. */
   giveBackIfStuck(): void {
     if (this.#takenCount === this.#checkedCount) void this.giveBack()
     this.#checkedCount = this.#takenCount
   }
 
-  /** Others get them. Resolves when that is stored. */
+  /** Returns the jobs to the broker for other workers. Resolves when that is stored. */
   async giveBack(): Promise<void> {
     this.#target = 0
     const given: Promise<void>[] = []

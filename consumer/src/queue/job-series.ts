@@ -1,7 +1,7 @@
 /**
- * Commits what the handlers of jobs send together with the ends of their jobs, many in one transaction.
+ * Commits the outputs of job handlers together with the jobs' acknowledgements, many jobs per transaction.
  *
- * Each job is a lane of its own: none waits for another one, and one whose lock is lost takes only its own outputs along.
+ * Each job has its own lane, so no job waits for another, and a lost lock discards only that job's outputs.
  */
 import type { Outputs, SeriesInput, TransactionOffsets, TransactionSeries } from '@stratalog/producer'
 import { type StratalogError, withResolvers } from '@stratalog/proto'
@@ -12,9 +12,9 @@ type Series = TransactionSeries<unknown, unknown, JobOutputs>
 
 export interface JobSeriesOptions {
   readonly transactions: TransactionSource<unknown, unknown>
-  /** Nothing can be committed any more. */
+  /** Called on a fatal error, after which nothing can be committed. */
   readonly onFailed: (error: StratalogError) => void
-  /** The run is over: handlers wait for nothing any more. */
+  /** Aborts the handlers' waits when the run ends. */
   readonly signal: AbortSignal
 }
 
@@ -38,7 +38,9 @@ export class JobSeries {
     this.#series = series
   }
 
-  /** Null while there is room for what further handlers send; otherwise resolves when that may have changed. */
+  /**
+   * Returns null while there is capacity for more outputs, or else a promise that resolves when that may have changed.
+   */
   room(): Promise<void> | null {
     return this.#series.isFull ? this.#series.changed() : null
   }
@@ -47,19 +49,19 @@ export class JobSeries {
     return new JobOutputs(this.#series, job)
   }
 
-  /** To be called when no handler is at work. What is not committed after `timeoutMs` is dropped. */
+  /** Ends the series; no handler may be running. Jobs still uncommitted after `timeoutMs` are dropped. */
   end(timeoutMs: number): Promise<void> {
     return this.#series.end(timeoutMs)
   }
 }
 
-/** What the handler of one job sends. */
+/** The outputs of one job's handler. */
 export class JobOutputs {
   readonly #job: Job<unknown>
   readonly #input: SeriesInput<unknown, unknown>
-  /** The end of the job. */
+  /** The job's acknowledgement. */
   readonly part: TransactionOffsets
-  /** For the handler. */
+  /** The `tx` that the handler receives. */
   readonly tx: Outputs<unknown, unknown>
   readonly #ended = withResolvers<boolean>()
 
@@ -82,18 +84,21 @@ export class JobOutputs {
     return this.#job.signal
   }
 
-  /** Resolves when the job is done with what its handler has sent; false = it was lost. Errors: why the cluster does not take what was sent. */
+  /**
+   * Resolves with true when the job and its outputs are committed, or false if the job was lost. Rejects if the cluster
+   * rejects the outputs.
+   */
   commit(): Promise<boolean> {
     this.#input.finish()
     return this.#ended.promise
   }
 
-  /** The next transaction is not to wait for more jobs. */
+  /** Starts the next transaction without waiting for more jobs. */
   hurry(): void {
     void this.#input.settled()
   }
 
-  /** Nothing that was sent is wanted. */
+  /** Discards the outputs. */
   drop(): void {
     this.#input.drop()
   }
@@ -108,7 +113,7 @@ export class JobOutputs {
   }
 }
 
-/** All are staged at the same time, and each that is refused learns it. */
+/** Combines the parts. They are staged concurrently, and each rejected part receives its own error. */
 function together(parts: readonly TransactionOffsets[]): TransactionOffsets {
   return {
     groupId: parts[0]!.groupId,

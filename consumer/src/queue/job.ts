@@ -31,7 +31,7 @@ export interface JobOrigin<T> {
   readonly queue: string
   readonly stream: WorkStream
   readonly serde: Deserialize<T>
-  /** Whether a run commits the end of a job together with what its handler sends. */
+  /** Whether the run commits a job's acknowledgement together with its handler's outputs. */
   readonly isTransactional: boolean
   /** Null if the cluster is known to support the feature; otherwise rejects with INVALID_REQUEST unless it does by now. */
   readonly checkFeature: (feature: string) => Promise<void> | null
@@ -110,7 +110,7 @@ export class Job<T> {
     await this.#end({ done: true })
   }
 
-  /** Has the job redelivered, to any worker. Errors: as {@link done}; INVALID_CONFIG. */
+  /** Returns the job for redelivery to any worker. Errors: as {@link done}; INVALID_CONFIG. */
   async retry(options: RetryOptions = {}): Promise<void> {
     checkOptions('retry', options, RETRY)
     const { delayMs, error } = options

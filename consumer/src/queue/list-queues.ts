@@ -14,7 +14,7 @@ export interface QueueSummary {
   readonly scheduled: number | null
   /** Dead letters; null if unknown, or if the queue has no topic for them. */
   readonly dead: number | null
-  /** Those that the user may describe, by name. */
+  /** The groups that the user may describe, sorted by name. */
   readonly groups: readonly QueueGroupSummary[]
 }
 

@@ -7,7 +7,7 @@ import { checkedBoolean, checkedName, checkedSignal, invalidValue } from './opti
 export interface QueueOptions<T> {
   /** The group of workers; default: the queue's name. Each group receives all jobs that match its bindings. */
   readonly group?: string
-  /** How long a job stays locked after the last sign of life from its worker, ms. Default 30,000; 1,000 to 12 h. */
+  /** How long a job stays locked after its worker's last heartbeat, ms. Default 30,000; 1,000 to 12 h. */
   readonly lockMs?: number
   /** Default: JSON. */
   readonly serde?: Serde<T>

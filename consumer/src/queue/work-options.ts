@@ -6,7 +6,7 @@ import { checkTransactions, type RecordTransaction, type TransactionSource } fro
 import type { Job } from './job.ts'
 import { checkedBoolean, checkedRetryDelay, checkedSignal, invalidValue } from './option-checks.ts'
 
-/** What happens to a job whose handler has thrown. */
+/** The action for a job whose handler has thrown. */
 export type FailureDecision = 'retry' | 'fail' | { readonly retryAfterMs: number }
 
 // biome-ignore lint/suspicious/noConfusingVoidType: with `undefined`, a hook that only logs would not compile
@@ -43,7 +43,10 @@ export interface WorkOptions<T> {
 /** Options of a run whose handler writes with `tx`. */
 export interface TransactionalWorkOptions<T, OutKey = Bytes, OutValue = Bytes>
   extends Omit<WorkOptions<T>, 'handler' | 'transactions'> {
-  /** What it sends with `tx` is committed together with the end of the job, or not at all. Calls must begin before it returns. */
+  /**
+   * The records that it sends with `tx` are committed atomically with the job's acknowledgement. Calls must start
+   * before it returns.
+   */
   readonly handler: (
     job: Job<T>,
     context: { readonly signal: AbortSignal; readonly tx: RecordTransaction<OutKey, OutValue> },

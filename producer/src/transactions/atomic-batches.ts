@@ -1,8 +1,9 @@
 /**
- * Transactions of a single batch. A batch is written as a whole or not at all: it needs an idempotent producer id and no coordinator.
+ * Single-batch transactions. A batch is written atomically, so it needs only an idempotent producer id and no
+ * coordinator.
  *
- * Each batch under way has a producer id of its own. After a time-out that id is left alone, so the same batch can be sent again later to
- * find out whether it was written: no other one has come after it.
+ * Each batch in flight has its own producer id. After a timeout that id is not reused, so resending the same batch
+ * later reveals whether it was written.
  */
 import { type Logger, onAbort, throwIfAborted } from '@stratalog/client'
 import { asStratalogError, type StratalogError, topicPartitionKey } from '@stratalog/proto'
@@ -17,7 +18,7 @@ import type { WrittenEnd } from './visibility.ts'
 /** A producer id that one batch uses at a time. */
 interface Lane {
   readonly identity: ProducerIdentity
-  /** Of the next batch, by partition. */
+  /** Sequence number of the next batch, by partition. */
   readonly sequences: Map<string, number>
 }
 
@@ -29,7 +30,7 @@ interface Attempt {
   readonly ends: readonly WrittenEnd[]
 }
 
-/** Producer ids under which a batch is tried, one after another, as partitions do not accept them. */
+/** Maximum number of producer ids to try for a batch when the partition rejects them. */
 const ATTEMPTS_MAX = 5
 /** Partitions whose sequences are remembered; a producer id with more of them is not used again. */
 const PARTITIONS_MAX = 10_000
@@ -42,7 +43,7 @@ export interface AtomicBatchesOptions {
 
 export class AtomicBatches {
   readonly #options: AtomicBatchesOptions
-  /** The one that was used last is last: few are used if that will do. */
+  /** A stack, so that as few producer ids as possible are in use. */
   readonly #idle: Lane[] = []
   #closed: StratalogError | null = null
 
@@ -66,12 +67,12 @@ export class AtomicBatches {
     }
   }
 
-  /** Nothing is sent any more. */
+  /** Stops all sending. */
   close(error: StratalogError): void {
     this.#closed = error
   }
 
-  /** Writes the batch unless it is written. */
+  /** Resolves the outcome by resending the batch, which writes it unless it is already written. */
   async #outcome(lane: Lane, batch: EncodedBatch): Promise<TransactionOutcome> {
     const nowMs = this.#options.writers.port.now()
     const failure = this.#closed ?? (await this.#attempt(lane, batch, nowMs, true)).failure
@@ -96,12 +97,12 @@ export class AtomicBatches {
     }
     writer.end()
     sequences.set(key, addSequence(firstSequence, batch.recordCount))
-    // Once a batch was in doubt, somebody may ask about it again.
+    // Do not reuse the id of a batch in doubt, because the application may query its outcome later.
     if (!mayBeWritten && sequences.size <= PARTITIONS_MAX) this.#idle.push(lane)
     return { failure: null, isUncertain: false, ends: writer.ends }
   }
 
-  /** Errors: what the brokers refuse for good; the signal's. */
+  /** Errors: non-retriable broker errors; the signal's reason. */
   #newIdentity(signal: AbortSignal): Promise<ProducerIdentity> {
     const { writers, calls, logger } = this.#options
     return new Promise((resolve, reject) => {

@@ -1,8 +1,9 @@
 /**
  * Writes the batches of one transaction under one identity.
  *
- * Invariant: a batch that fails for good fails the writer, as the transaction is not whole without it. Its user then stops it.
- * Invariant: the identity is never renewed. Partitions that refuse it fail the writer with one of OUTDATED_ERRORS.
+ * Invariant: a batch that fails permanently fails the writer, because the transaction is incomplete without it. The
+ * owner then stops the writer.
+ * Invariant: the identity is never renewed. A partition that rejects it fails the writer with one of OUTDATED_ERRORS.
  */
 import { type ErrorName, StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import type { BuilderPool } from '../builder-pool.ts'
@@ -18,7 +19,7 @@ import type { PreparedRecord } from '../topic-buffer.ts'
 import type { TransactionQueues } from './transaction-queues.ts'
 import type { WrittenEnd } from './visibility.ts'
 
-/** What all writers of a producer share. */
+/** State shared by all writers of a producer. */
 export interface WriterContext {
   readonly port: SenderPort
   readonly sender: Pick<Sender, 'wake' | 'compress' | 'forget'>
@@ -38,7 +39,10 @@ export interface WriterOptions {
   readonly release?: (bytes: number) => void
 }
 
-/** The partition has seen a later epoch, or does not know what came before: the batches can be written under another identity. */
+/**
+ * The partition has seen a later epoch or lacks earlier sequence numbers. The batches can be written under a new
+ * identity.
+ */
 export const OUTDATED_ERRORS: ReadonlySet<ErrorName> = new Set([
   'INVALID_PRODUCER_EPOCH',
   'INVALID_TXN_STATE',
@@ -108,12 +112,12 @@ export class BatchWriter {
     return this.#isUncertain
   }
 
-  /** Those that may have got a batch. Complete when all is written, or after `stop`. */
+  /** The partitions that may have received a batch. Complete once everything is written, or after `stop`. */
   get partitions(): readonly TopicPartition[] {
     return [...this.#partitions.values()]
   }
 
-  /** Behind the last batch of each partition, as far as brokers have said where it is. */
+  /** The position after the last batch in each partition, where brokers have reported it. */
   get ends(): readonly WrittenEnd[] {
     return [...this.#ends.values()]
   }
@@ -138,7 +142,7 @@ export class BatchWriter {
     this.#context.sender.wake()
   }
 
-  /** Resolves when all that was given so far is acknowledged. Errors: why something is not. */
+  /** Resolves when everything added so far is acknowledged. Rejects with the writer's failure. */
   async written(): Promise<void> {
     for (const queue of this.#accumulator.queues()) queue.seal()
     this.#context.sender.wake()
@@ -151,7 +155,7 @@ export class BatchWriter {
     this.#context.queues.delete(this.#accumulator)
   }
 
-  /** Sends nothing more. What is on its way may still be written. */
+  /** Stops sending. Batches in flight may still be written. */
   stop(error: StratalogError): void {
     this.#fail(error)
     for (const queue of this.#accumulator.queues()) {

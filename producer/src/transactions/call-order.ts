@@ -1,4 +1,7 @@
-/** Records of an application's function, in the order of its calls: one that has to wait, such as for its topic, holds back those behind it. */
+/**
+ * Keeps the records of a transaction callback in call order. A record that must wait, for example for topic metadata,
+ * blocks later ones.
+ */
 import { asStratalogError } from '@stratalog/proto'
 
 export const TAKEN: Promise<void> = Promise.resolve()
@@ -6,10 +9,10 @@ export const TAKEN: Promise<void> = Promise.resolve()
 export class CallOrder {
   #failure: Error | null = null
   #waitingCount = 0
-  /** When the last record that waits is taken or refused. */
+  /** Resolves when the last waiting record is accepted or rejected. */
   #lastTaken: Promise<void> = TAKEN
 
-  /** That of the first call that has failed; `null` = none has. */
+  /** The error of the first failed call; `null` if none has failed. */
   get failure(): Error | null {
     return this.#failure
   }
@@ -18,7 +21,7 @@ export class CallOrder {
     return this.#waitingCount > 0
   }
 
-  /** A call has failed. @returns its error. */
+  /** Records a failed call and returns its error. */
   fail(thrown: unknown): Error {
     const error = errorOf(thrown)
     this.#failure ??= error

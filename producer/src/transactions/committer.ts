@@ -1,15 +1,15 @@
 /**
- * Writes and commits transactions whose function has returned.
+ * Writes and commits transactions whose callback has returned.
  *
  * ```
- *   batches to all partitions, offsets to their groups, at the same time
+ *   batches to all partitions and offsets to their groups, concurrently
  *     ├─ all acknowledged ─> End(commit) ─┬─ committed
- *     │                                   ├─ aborted by the cluster ─> all of it again, under the next identity
- *     │                                   └─ no answer ─> TransactionOutcomeError
- *     └─ one has failed ───> End(abort), for which nobody waits
+ *     │                                   ├─ aborted by the cluster ─> retry all under the next identity
+ *     │                                   └─ no response ─> TransactionOutcomeError
+ *     └─ one has failed ───> End(abort), in the background
  * ```
- * Invariant: a transaction is written again only when its last attempt is certainly not committed, nor will ever be.
- * Invariant: an identity whose outcome is unknown is not used again.
+ * Invariant: a transaction is retried only when it is certain that its last attempt can never commit.
+ * Invariant: an identity whose outcome is unknown is not reused.
  */
 import { type Logger, onAbort, throwIfAborted, withAbort } from '@stratalog/client'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
@@ -43,26 +43,26 @@ export interface CommitterOptions {
 export interface Commit {
   readonly offsets: readonly TransactionOffsets[]
   readonly timeoutMs: number
-  /** Ends it, unless the cluster has been asked to commit it. */
+  /** Aborts the transaction, unless the commit request has been sent. */
   readonly signal: AbortSignal
 }
 
 /** The transaction was not committed and never will be. */
 interface Aborted {
   readonly error: StratalogError
-  /** For the next attempt; `null` = it takes another one. */
+  /** The identity for the next attempt; `null` if another one must be acquired. */
   readonly next: TransactionIdentity | null
 }
 
-/** Attempts that the cluster may abort. */
+/** Maximum attempts for a transaction that the cluster aborts. */
 const ATTEMPTS_MAX = 10
-/** After the delivery timeout of the batches: their own errors say more. */
+/** Added to the delivery timeout, so that the batches' more specific errors come first. */
 const DEADLINE_GRACE_MS = 1_000
 /** The least time to wait for an outcome, however long the batches took. */
 const END_TIMEOUT_MS_MIN = 5_000
-/** How long an abort is repeated. The cluster does it by itself after the transaction's timeout. */
+/** How long an abort is retried. The cluster aborts the transaction anyway after its timeout. */
 const ABORT_TIMEOUT_MS = 10_000
-/** Aborts under way; beyond it they are left to the cluster. */
+/** Maximum aborts in flight. Further ones are left to the cluster. */
 const ABORTS_MAX = 1_000
 /** Coordinators remember an outcome for an hour after the last transaction of its producer id. */
 const OUTCOME_KEPT_MS = 1_800_000
@@ -75,12 +75,15 @@ export class Committer {
     this.#options = options
   }
 
-  /** Resolves when no abort is under way. Never rejects. */
+  /** Resolves when no abort is in flight. Never rejects. */
   async idle(): Promise<void> {
     await Promise.all(this.#aborts)
   }
 
-  /** Commits what is still in the client. Errors: TransactionOutcomeError; with any other one nothing is committed. */
+  /**
+   * Commits a transaction that is still fully buffered. Errors: TransactionOutcomeError; with any other error nothing
+   * is committed.
+   */
   async commit(batches: readonly EncodedBatch[], commit: Commit): Promise<readonly WrittenEnd[]> {
     const { writers, atomicBatches, identities, config } = this.#options
     const { offsets, timeoutMs } = commit
@@ -109,7 +112,7 @@ export class Committer {
     }
   }
 
-  /** Commits what has left the client, at least in part. Errors: TRANSACTION_ABORTED, and those of `commit`. */
+  /** Commits a transaction that is at least partly sent. Errors: TRANSACTION_ABORTED, and those of `commit`. */
   async commitWritten(
     writer: BatchWriter,
     identity: TransactionIdentity,
@@ -192,7 +195,7 @@ export class Committer {
       return each.stage(transactionOf(identity), Math.max(1, deadlineMs - this.#options.writers.port.now()))
     }
     const independent = Promise.all(offsets.filter(({ isIndependent }) => isIndependent).map(stage))
-    // Whoever waits for it may have been told of another error.
+    // Avoids an unhandled rejection: the caller may already have received another error.
     independent.catch(() => {})
     for (const each of offsets) {
       if (each.isIndependent) continue
@@ -213,7 +216,10 @@ export class Committer {
     throw new TransactionOutcomeError(error, () => this.#outcome(ending, offsets, askedMs))
   }
 
-  /** Whether the answer to a commit means that the transaction was aborted, or will be. @param askedMs first time, ms since 1970. */
+  /**
+   * Whether this commit error means that the transaction was or will be aborted. @param askedMs time of the first
+   * request, in ms since 1970.
+   */
   #isAborted({ code }: StratalogError, askedMs: number): boolean {
     const isRemembered = this.#options.writers.port.now() - askedMs < OUTCOME_KEPT_MS
     return code === 'TRANSACTION_ABORTED' || (code === 'UNKNOWN_PRODUCER_ID' && isRemembered)

@@ -1,4 +1,4 @@
-/** The calls of transactions to the brokers that decide about them. */
+/** The RPCs that transactions make to their coordinators. */
 import { type Client, type TransactionId, throwIfAborted } from '@stratalog/client'
 import {
   fromErrorDetail,
@@ -10,12 +10,12 @@ import {
 } from '@stratalog/proto'
 import type { ProducerIdentity } from '../idempotence.ts'
 
-/** Names one transaction; its end brings the identity of another one. */
+/** Identifies one transaction. Ending it returns the identity for the next one. */
 export interface TransactionIdentity extends ProducerIdentity {
   readonly transactional: true
   /** How long the transaction may stay open after its first batch. */
   readonly timeoutMs: number
-  /** The broker that decides about it, as last heard; any other one passes its end on. `null` = unknown. */
+  /** The last known coordinator; `null` if unknown. Any other broker forwards the end request to it. */
   readonly coordinatorId: number | null
 }
 
@@ -23,29 +23,31 @@ export interface Ending {
   readonly identity: TransactionIdentity
   /** False = abort. */
   readonly commit: boolean
-  /** All that may have got a batch. */
+  /** All partitions that may have received a batch. */
   readonly partitions: readonly TopicPartition[]
-  /** All at which offsets may be staged. */
+  /** All groups in which offsets may be staged. */
   readonly groupIds: readonly string[]
 }
 
 export interface EndAnswer {
-  /** `null` = it ended as asked for. */
+  /** `null` if the transaction ended as requested. */
   readonly error: StratalogError | null
-  /** For another transaction; `null` = there is none. */
+  /** The identity for the next transaction; `null` if there is none. */
   readonly next: TransactionIdentity | null
 }
 
 export interface CoordinatorCalls {
   /** Up to `count` identities, at least one. */
   readonly init: (count: number, timeoutMs: number) => Promise<readonly TransactionIdentity[]>
-  /** One answer for each, in their order. @param coordinatorId the broker to ask; `null` = any. */
+  /**
+   * Ends transactions and returns one result for each, in order. @param coordinatorId the broker to call; `null` = any.
+   */
   readonly end: (
     endings: readonly Ending[],
     coordinatorId: number | null,
     timeoutMs: number,
   ) => Promise<readonly EndAnswer[]>
-  /** A producer id for batches that are no part of a transaction. */
+  /** Requests a producer id for non-transactional batches. */
   readonly initProducerId: () => Promise<ProducerIdentity>
 }
 
@@ -53,7 +55,8 @@ export function coordinatorCalls(client: Client): CoordinatorCalls {
   return {
     init: async (count, timeoutMs) => {
       const { transactions, coordinatorId } = await client.call(TransactionsService.init, { count, timeoutMs })
-      if (transactions.length === 0) throw new StratalogError('UNKNOWN_SERVER_ERROR', 'the broker gave no producer id')
+      if (transactions.length === 0)
+        throw new StratalogError('UNKNOWN_SERVER_ERROR', 'the broker returned no producer id')
       return transactions.map((transaction) => toIdentity(transaction, timeoutMs, coordinatorId))
     },
     end: async (endings, coordinatorId, timeoutMs) => {
@@ -62,7 +65,7 @@ export function coordinatorCalls(client: Client): CoordinatorCalls {
       const request = { endings: endings.map((ending) => toMessage(client, ending)) }
       const answer = await client.call(TransactionsService.end, request, { timeoutMs, broker })
       if (answer.ended.length !== endings.length) {
-        const text = `the broker answered ${answer.ended.length} of ${endings.length} transactions`
+        const text = `the broker returned results for ${answer.ended.length} of ${endings.length} transactions`
         throw new StratalogError('UNKNOWN_SERVER_ERROR', text)
       }
       return answer.ended.map(({ error, next }, index) => ({

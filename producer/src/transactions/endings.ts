@@ -1,11 +1,12 @@
 /**
- * Ends transactions, and repeats that until a broker answers: a transaction has one outcome, which each answer names.
+ * Commits or aborts transactions, retrying until a broker responds. Retries are safe because a transaction has a single
+ * outcome, which every response reports.
  *
  * ```
- *  endings of one turn ─> lane of their coordinator ─> End, up to CALLS_MAX at a time ─> an answer to each
- *                                 ^──── after a backoff, when there is none ─────┘
+ *  requests of one turn ─> lane of their coordinator ─> End, up to CALLS_MAX in flight ─> one result each
+ *                                 ^──── after a backoff, if there is no result ─────┘
  * ```
- * What comes while so many calls are under way goes with the next one.
+ * Requests that arrive while CALLS_MAX calls are in flight are batched into the next call.
  */
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { asStratalogError, type ErrorName, type StratalogError } from '@stratalog/proto'
@@ -13,7 +14,7 @@ import type { SenderPort } from '../sender-port.ts'
 import type { CoordinatorCalls, EndAnswer, Ending } from './coordinator-calls.ts'
 
 export interface Ended extends EndAnswer {
-  /** Whether the transaction may have ended as asked for, although there is an error. */
+  /** Whether the transaction may have ended as requested despite the error. */
   readonly isUncertain: boolean
 }
 
@@ -23,13 +24,13 @@ interface PendingEnding {
   readonly deadlineMs: number
   failureCount: number
   isUncertain: boolean
-  /** Whether it has a call of its own, as a broker refuses a call that it was in. */
+  /** Whether it is sent in a call of its own, because a broker rejected a call that contained it. */
   isAlone: boolean
   readonly settle: (ended: Ended) => void
 }
 
 interface Lane {
-  /** `null` = any broker is asked. */
+  /** `null` = send to any broker. */
   readonly coordinatorId: number | null
   waiting: PendingEnding[]
   callCount: number
@@ -38,21 +39,21 @@ interface Lane {
 
 const CALLS_MAX = 4
 const ENDINGS_MAX = 1_000
-/** In one call, so that its message is not too large. */
+/** Maximum partitions per call, to bound the message size. */
 const PARTITIONS_MAX = 10_000
-/** A coordinator that has not answered for so long may have been replaced: then any broker is asked. */
+/** A coordinator that does not respond within this time may have been replaced, so the retry goes to any broker. */
 const COORDINATOR_TIMEOUT_MS = 2_000
 const ANY_BROKER_TIMEOUT_MS = 10_000
-/** The first wait is that for the markers of the last transaction. */
+/** The first delay is short because it usually waits only for the previous transaction's markers. */
 const BACKOFF: BackoffOptions = { initialMs: 5, maxMs: 1_000 }
 
-/** The coordinator is the right one, and has done nothing yet. */
+/** Errors from the correct coordinator that mean it has not acted yet. */
 const WAITING_ERRORS: ReadonlySet<ErrorName> = new Set([
   'CONCURRENT_TRANSACTIONS',
   'COORDINATOR_LOAD_IN_PROGRESS',
   'OVERLOADED',
 ] as const)
-/** Each says what has become of the transaction. */
+/** Errors that report the final outcome of the transaction. */
 const OUTCOMES: ReadonlySet<ErrorName> = new Set(['PRODUCER_FENCED', 'TRANSACTION_ABORTED'] as const)
 
 export interface EndingsOptions {
@@ -71,13 +72,15 @@ export class Endings {
     this.#options = options
   }
 
-  /** Time without an answer, ms; 0 when none is outstanding. */
+  /** Time without a response, in ms; 0 if no request is outstanding. */
   unservedMs(): number {
     const [oldest] = this.#pending
     return oldest === undefined ? 0 : this.#options.port.now() - Math.max(oldest.sinceMs, this.#answeredMs)
   }
 
-  /** Never rejects. After `close` only commits are sent, whose outcome somebody wants to know. */
+  /**
+   * Ends a transaction. Never rejects. After `close`, only commits are sent, because a caller waits for their outcome.
+   */
   end(ending: Ending, timeoutMs: number): Promise<Ended> {
     if (this.#closed !== null && !ending.commit) {
       return Promise.resolve({ error: this.#closed, next: null, isUncertain: true })
@@ -101,7 +104,7 @@ export class Endings {
     })
   }
 
-  /** Ends all waiting for answers. */
+  /** Stops waiting for all responses. */
   close(error: StratalogError): void {
     this.#closed = error
     for (const { settle } of [...this.#pending]) settle({ error, next: null, isUncertain: true })
@@ -167,7 +170,7 @@ export class Endings {
   #onCallFailed(due: readonly PendingEnding[], error: StratalogError): void {
     if (isPassing(error)) {
       for (const pending of due) {
-        // Even if the last broker that was asked could not be reached: another one may have got the call before.
+        // Uncertain even if the last broker was unreachable, because another one may have received an earlier attempt.
         pending.isUncertain = true
         this.#repeat(pending, error, null)
       }
@@ -192,12 +195,12 @@ export class Endings {
   }
 }
 
-/** Whether the same request may have another answer later. */
+/** Whether the error is transient, so that a retry may get a different response. */
 function isPassing(error: StratalogError): boolean {
   return error.retriable || error.code === 'UNKNOWN_SERVER_ERROR'
 }
 
-/** The endings of the next call, at least one if any waits. */
+/** Removes the requests for the next call from the lane; at least one if any is waiting. */
 function takeCall(lane: Lane): PendingEnding[] {
   let count = 0
   let partitionCount = 0

@@ -1,4 +1,4 @@
-/** Records of a transaction that wait in the client, encoded into batches by partition. */
+/** The records of a transaction that are buffered in the client, encoded into batches per partition. */
 import { messageOf, StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import type { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { BuilderPool } from '../builder-pool.ts'
@@ -34,7 +34,7 @@ export class HeldRecords {
     batch.recordBytes += record.recordBytes
   }
 
-  /** All batches, those of a partition in order; nothing is left here. Errors: SERIALIZATION_FAILED. */
+  /** Removes and returns all batches, in order within each partition. Errors: SERIALIZATION_FAILED. */
   async takeEncoded(): Promise<EncodedBatch[]> {
     const batches = this.#take()
     if (!this.#pool.compresses) return batches.map((batch) => this.#finish(batch, batch.builder.buildSync()))

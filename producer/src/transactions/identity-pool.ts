@@ -1,23 +1,26 @@
 /**
- * Identities for transactions: one for each that is under way, used again afterwards.
+ * Pool of transaction identities. Each transaction in progress has its own, which is reused afterwards.
  *
- * The one that has been idle for longest is taken first, so that the cluster has ended its last transaction everywhere. Transactions
- * with different timeouts have different identities.
+ * The identity that has been idle longest is taken first, so that the cluster has finished its previous transaction in
+ * all partitions. Transactions with different timeouts use different identities.
  *
- * Invariant: an identity is here only if no partition has got anything under it.
+ * Invariant: an identity is in the pool only if no partition has received data under it.
  */
 import { backoffDelayMs, type Logger, onAbort, RETRY_BACKOFF } from '@stratalog/client'
 import { asStratalogError, type StratalogError } from '@stratalog/proto'
 import type { SenderPort } from '../sender-port.ts'
 import type { CoordinatorCalls, TransactionIdentity } from './coordinator-calls.ts'
 
-/** Most of a request. */
+/** Maximum identities per request. */
 const INIT_COUNT_MAX = 100
 /** Coordinators forget identities that are idle for an hour. */
 const IDLE_MS_MAX = 1_800_000
-/** Of one timeout; what comes beyond is dropped. */
+/** Maximum idle identities per timeout value; further ones are dropped. */
 const IDLE_COUNT_MAX = 1_000
-/** Different timeouts with idle identities; beyond it those of the one that was used first are dropped. */
+/**
+ * Maximum distinct timeout values with idle identities. Beyond it, the identities of the value that was used first are
+ * dropped.
+ */
 const SHELVES_MAX = 16
 
 interface IdleIdentity {
@@ -30,7 +33,7 @@ interface Waiter {
   readonly refuse: (error: StratalogError) => void
 }
 
-/** The identities of one timeout. */
+/** The identities for one timeout value. */
 interface Shelf {
   readonly timeoutMs: number
   /** The longest idle first. */
@@ -54,7 +57,7 @@ export class IdentityPool {
     this.#options = options
   }
 
-  /** Errors: what the brokers refuse for good; the signal's. */
+  /** Acquires an identity. Errors: non-retriable broker errors; the signal's reason. */
   take(timeoutMs: number, signal: AbortSignal): Promise<TransactionIdentity> {
     const shelf = this.#shelf(timeoutMs)
     const oldestMs = this.#options.port.now() - IDLE_MS_MAX
@@ -89,7 +92,10 @@ export class IdentityPool {
     else if (shelf.idle.length < IDLE_COUNT_MAX) shelf.idle.push({ identity, sinceMs: this.#options.port.now() })
   }
 
-  /** A coordinator has forgotten an identity, and so perhaps all that are idle. */
+  /**
+   * Drops all idle identities. Called when a coordinator has forgotten one, because it may have forgotten the others
+   * too.
+   */
   forgetIdle(): void {
     for (const { idle } of this.#shelves.values()) idle.length = 0
   }
@@ -125,7 +131,7 @@ export class IdentityPool {
     const { calls, logger } = this.#options
     if (shelf.waiters.length === 0) return
     try {
-      // Two for each, so that a transaction need not wait for the end of the last one everywhere.
+      // Two per waiter, so that a transaction need not wait until the previous one has finished in all partitions.
       const identities = await calls.init(Math.min(INIT_COUNT_MAX, 2 * shelf.waiters.length), shelf.timeoutMs)
       shelf.failureCount = 0
       for (const identity of identities) this.put(identity)

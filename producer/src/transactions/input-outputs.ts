@@ -1,7 +1,8 @@
 /**
- * The records that the handler of one input has sent, in one attempt. They wait until a transaction takes them along with the input.
+ * The records that a handler has sent in one attempt at one input. They are buffered until a transaction commits them
+ * with the input.
  *
- * Invariant: records are in the order of the calls, and are copies: the application may use its memory again.
+ * Invariant: records are in call order, and are copies, so the application may reuse its memory.
  */
 import type { Bytes, PlainRecord, TopicMetadata } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
@@ -13,16 +14,20 @@ import { chosenPartition, type PreparedRecord } from '../topic-buffer.ts'
 import { CallOrder, errorOf, TAKEN } from './call-order.ts'
 import { lookUpTopic, type TopicLookup } from './topic-lookup.ts'
 
-/** What the handler of an input gets. */
+/** The interface through which a handler sends its output records. */
 export interface Outputs<K = Bytes, V = Bytes> {
-  /** Resolves when the record is taken, which is at once if its topic is known. Errors: as of `producer.send`; INVALID_REQUEST after the handler. */
+  /**
+   * Resolves when the record is accepted, which is immediate if its topic is known. Errors: those of `producer.send`;
+   * INVALID_REQUEST after the handler has returned.
+   */
   send(record: ProducerRecord<K, V>): Promise<void>
   sendBatch(records: readonly ProducerRecord<K, V>[]): Promise<void>
-  /** Sends bytes as they are, whatever serialisers the producer has. */
+  /** Sends raw bytes, bypassing the producer's serializers. */
   sendPlain(topic: string, record: PlainRecord): Promise<void>
   /**
-   * The handler has returned. `null` = all is taken; otherwise resolves when it is.
-   * Errors: that of the first call that has failed, whether or not the handler has caught it.
+   * Called when the handler has returned. Returns `null` if all records are accepted, or else a promise that resolves
+   * when they are.
+   * Errors: that of the first failed call, even if the handler caught it.
    */
   end(): Promise<void> | null
 }
@@ -34,11 +39,11 @@ export interface OutputRecord {
 
 export interface OutputsContext<K, V> extends TopicLookup {
   readonly preparer: RecordPreparer<K, V>
-  /** Ends the waiting for topics. */
+  /** Aborts the wait for topic metadata. */
   readonly signal: AbortSignal
-  /** The most that one input may send. */
+  /** Maximum bytes that the handler of one input may send. */
   readonly bytesMax: number
-  /** Called with the bytes of each record that is taken, and with negative ones when they are dropped. */
+  /** Called with the size of each accepted record, and with a negative size when records are dropped. */
   readonly account: (bytes: number) => void
 }
 
@@ -91,7 +96,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     return this.#calls.failure === null ? null : Promise.reject(this.#calls.failure)
   }
 
-  /** Nothing of it is wanted any more. */
+  /** Discards all records. */
   drop(): void {
     this.#phase = 'dropped'
     this.#context.account(-this.#bytes)
@@ -99,7 +104,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     this.#records.length = 0
   }
 
-  /** A call that nobody awaits fails the handler and not the process. */
+  /** Makes the rejection of an unawaited call fail the handler instead of crashing the process. */
   #heeded(call: Promise<void>): Promise<void> {
     if (call !== TAKEN) call.catch(() => {})
     return call
@@ -122,11 +127,11 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
   #check(): void {
     if (this.#phase === 'open') return
     throw new StratalogError('INVALID_REQUEST', 'a record was sent after the handler had ended', {
-      hint: 'Await each call of tx in the handler.',
+      hint: 'Await every call on tx inside the handler.',
     })
   }
 
-  /** @param prepared may be used again for other records. */
+  /** @param prepared may be overwritten for later records. */
   #takeSafely(topicName: string, prepared: PreparedRecord): Promise<void> {
     try {
       const record = copyOf(prepared)
@@ -155,7 +160,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     const { recordBytes } = record
     const { bytesMax, account } = this.#context
     if (this.#bytes > 0 && this.#bytes + recordBytes > bytesMax) throw tooMuch(name, bytesMax)
-    // The partitioner of the application sees its own record, which may change later.
+    // Run the application's partitioner now, because it reads the application's record, which may change later.
     record.partition = chosenPartition(record, name, partitions.length)
     record.choose = null
     this.#records.push({ topic: name, record })

@@ -1,4 +1,4 @@
-/** What a transaction needs of a consumer's subscription to commit offsets of its group, and of a queue's job to be done with it. */
+/** The interfaces through which a transaction commits a subscription's offsets or acknowledges a queue's job. */
 import type { TransactionId } from '@stratalog/client'
 
 /** A subscription of `consumer.subscribe`. `Items` are the records, batches and offsets that it can commit. */
@@ -16,13 +16,18 @@ export interface JobSource {
   readonly transactionJob: () => TransactionOffsets
 }
 
-/** Offsets of a group, or jobs that it has done. */
+/** Offsets of a group, or jobs that it has completed. */
 export interface TransactionOffsets {
   readonly groupId: string
-  /** Whether they are staged beside others of the group; default false, as later offsets take the place of earlier ones. */
+  /**
+   * Whether they are staged in addition to the group's other staged offsets. Default false: later offsets replace
+   * earlier ones.
+   */
   readonly isIndependent?: boolean
-  /** Gives them to the group, which keeps them until the transaction ends; again for another transaction. */
+  /**
+   * Stages them in the group, which holds them until the transaction ends. May be called again for another transaction.
+   */
   readonly stage: (transaction: TransactionId, timeoutMs: number) => Promise<void>
-  /** To be called when the transaction is committed; again does nothing. */
+  /** Must be called when the transaction has committed. Idempotent. */
   readonly committed: () => void
 }

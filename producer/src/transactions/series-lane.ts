@@ -1,11 +1,12 @@
 /**
- * The inputs of one lane of a series, in their order: which of them can be committed next.
+ * The ordered inputs of one lane of a series. Determines which of them can be committed next.
  *
  * ```
  *   taken | taken | ready | ready | open | finished | open ...  end
- *   (in the transaction under way)
+ *   (in the transaction in progress)
  * ```
- * Invariant: what is here can be committed once all before it is. The number of what cannot be is `endNumber` or higher.
+ * Invariant: every input in the lane can be committed once all earlier ones are. Inputs that cannot be committed have a
+ * number of `endNumber` or higher.
  */
 export interface LaneInput {
   /** Ascending in the order of `add`. */
@@ -15,7 +16,7 @@ export interface LaneInput {
 
 export class SeriesLane<Input extends LaneInput> {
   readonly #inputs: Input[] = []
-  /** Finished without a gap, those taken included. */
+  /** Length of the contiguous prefix of finished inputs, including the taken ones. */
   #finishedCount = 0
   #takenCount = 0
   #endNumber = Number.POSITIVE_INFINITY
@@ -24,7 +25,7 @@ export class SeriesLane<Input extends LaneInput> {
     return this.#inputs.length === 0
   }
 
-  /** Nothing more of it can be committed. */
+  /** Whether no further input of the lane can be committed. */
   get isLost(): boolean {
     return this.#endNumber === 0
   }
@@ -41,7 +42,7 @@ export class SeriesLane<Input extends LaneInput> {
     if (this.accepts(input)) this.#inputs.push(input)
   }
 
-  /** An input has been finished. @returns how many have become ready. */
+  /** Called when an input has finished. @returns the number of inputs that became ready. */
   advance(): number {
     const before = this.#finishedCount
     while (this.#inputs[this.#finishedCount]?.isFinished) this.#finishedCount++
@@ -57,7 +58,10 @@ export class SeriesLane<Input extends LaneInput> {
     this.#takenCount++
   }
 
-  /** Inputs from this number on will not be committed, except for those taken. @returns those of them that are finished. */
+  /**
+   * Excludes the inputs from this number on from being committed, except taken ones. @returns the excluded inputs that
+   * are finished.
+   */
   endAt(number: number): Input[] {
     if (number >= this.#endNumber) return []
     this.#endNumber = number
@@ -68,14 +72,17 @@ export class SeriesLane<Input extends LaneInput> {
     return this.endAt(0)
   }
 
-  /** Those taken are committed. */
+  /** Called when the taken inputs have been committed. */
   committed(): void {
     this.#inputs.splice(0, this.#takenCount)
     this.#finishedCount -= this.#takenCount
     this.#takenCount = 0
   }
 
-  /** Those taken are not committed; some may not be finished any more. @returns finished ones that will not be, since the lane was lost. */
+  /**
+   * Returns the taken inputs to the lane after a failed commit; some may no longer be finished. @returns finished
+   * inputs that will never be committed because the lane was lost.
+   */
   returned(): Input[] {
     this.#takenCount = 0
     const cut = this.#cut()

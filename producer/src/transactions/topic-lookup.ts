@@ -1,4 +1,4 @@
-/** Looks up topics that records of transactions go to. */
+/** Fetches the metadata of the topics that transactions write to. */
 import { backoffDelayMs, type MetadataCache, RETRY_BACKOFF, type TopicMetadata, withAbort } from '@stratalog/client'
 import { asStratalogError } from '@stratalog/proto'
 import type { ProducerConfig } from '../config.ts'
@@ -10,7 +10,7 @@ export interface TopicLookup {
   readonly port: Pick<SenderPort, 'now' | 'after' | 'random'>
 }
 
-/** Repeats what may succeed later, for as long as a record may take to be delivered. Errors: the last one; the signal's. */
+/** Retries retriable errors until the delivery timeout. Errors: the last error; the signal's reason. */
 export async function lookUpTopic(lookup: TopicLookup, name: string, signal: AbortSignal): Promise<TopicMetadata> {
   const { topics, config, port } = lookup
   const deadlineMs = port.now() + config.deliveryTimeoutMs

@@ -3,27 +3,31 @@ import { type ErrorName, StratalogError } from '@stratalog/proto'
 
 export type TransactionOutcome = 'committed' | 'aborted'
 
-/** TRANSACTION_OUTCOME_UNKNOWN: the transaction is there as a whole, or not at all. */
+/**
+ * TRANSACTION_OUTCOME_UNKNOWN: the transaction is either fully committed or not at all, but the client does not know
+ * which.
+ */
 export class TransactionOutcomeError extends StratalogError {
   override readonly name = 'TransactionOutcomeError'
   readonly #ask: () => Promise<TransactionOutcome>
 
   constructor(cause: StratalogError, ask: () => Promise<TransactionOutcome>) {
-    const text = `no broker has said whether the transaction is committed; the last error: ${cause.code}: ${cause.message}`
+    const text = `no broker has reported whether the transaction is committed; the last error: ${cause.code}: ${cause.message}`
     super('TRANSACTION_OUTCOME_UNKNOWN', text, { cause })
     this.#ask = ask
   }
 
   /**
-   * Asks again, for as long as the producer's `deliveryTimeoutMs`. A transaction that nobody has decided about may be committed by this.
-   * Errors: TRANSACTION_OUTCOME_UNKNOWN, when there is still no answer.
+   * Queries the outcome again, for up to the producer's `deliveryTimeoutMs`. This call may commit a transaction that is
+   * still undecided.
+   * Errors: TRANSACTION_OUTCOME_UNKNOWN if there is still no response.
    */
   outcome(): Promise<TransactionOutcome> {
     return this.#ask()
   }
 }
 
-/** A group does not take the member's offsets, since others own its partitions. */
+/** Errors with which a group rejects a member's offsets because other members own its partitions. */
 const NOT_OWNED: ReadonlySet<ErrorName> = new Set([
   'FENCED_MEMBER_EPOCH',
   'PARTITION_NOT_OWNED',
@@ -33,11 +37,11 @@ const NOT_OWNED: ReadonlySet<ErrorName> = new Set([
 /** The error of a transaction that could not be written, and so is not committed. */
 export function notCommitted(cause: StratalogError): StratalogError {
   const { code, message } = cause
-  if (code === 'LOCK_LOST') return fenced('another worker may have a job of it', cause)
-  if (NOT_OWNED.has(code)) return fenced('another member of the group has taken over what was read', cause)
+  if (code === 'LOCK_LOST') return fenced('another worker may hold one of its jobs', cause)
+  if (NOT_OWNED.has(code)) return fenced('another member of the group has taken over its input partitions', cause)
   if (code !== 'DELIVERY_TIMED_OUT') return cause
   const hint =
-    'Nothing of it is committed: run it again. See the cause; raise deliveryTimeoutMs to ride out longer outages.'
+    'Nothing was committed, so run the transaction again. See the cause, or raise deliveryTimeoutMs to tolerate longer outages.'
   return new StratalogError(code, `the transaction was not committed: ${message}`, { ...placeOf(cause), cause, hint })
 }
 

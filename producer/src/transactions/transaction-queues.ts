@@ -13,7 +13,7 @@ export class TransactionQueues implements SenderQueues {
     return count
   }
 
-  /** @param accumulator has `active` as its own. */
+  /** @param accumulator must use this object's `active` set. */
   add(accumulator: RecordAccumulator): void {
     this.#accumulators.add(accumulator)
   }

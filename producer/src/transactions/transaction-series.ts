@@ -1,14 +1,14 @@
 /**
- * Commits what each of many inputs has caused together with the offset that passes it, in one transaction after another: for the loop of a
- * consumer.
+ * Commits the outputs of many inputs together with their offsets, in consecutive transactions. Used by a consumer's
+ * processing loop.
  *
  * ```
  *   a lane, such as a partition:   finished | finished | open | finished | open ...
  *                                  '- next transaction -'      '- waits for the one before it
  * ```
- * Invariant: the inputs of a lane are committed in their order, none without those before it. What comes after a dropped one is dropped, too.
- * Invariant: one transaction at a time. Its inputs are settled, or tried again, when its outcome is certain.
- * Memory: outputs are limited by `isFull`; one entry for each input that is not settled.
+ * Invariant: the inputs of a lane are committed in order, without gaps. Inputs after a dropped one are dropped too.
+ * Invariant: one transaction is in progress at a time. Its inputs are settled or retried once its outcome is certain.
+ * Memory: outputs are limited by `isFull`; one entry per unsettled input.
  */
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { asStratalogError, type ErrorName, StratalogError } from '@stratalog/proto'
@@ -18,41 +18,52 @@ import { SeriesLane } from './series-lane.ts'
 import { TransactionOutcomeError } from './transaction-errors.ts'
 
 export interface TransactionSeries<K, V, Item> {
-  /** Whether too many outputs wait for a transaction: no further handler should be called until there is a change. */
+  /** Whether too many outputs are waiting for a transaction. No further handler should start until that changes. */
   readonly isFull: boolean
   changed(): Promise<void>
   /** @param lane compared by identity. */
   add(lane: object, item: Item): SeriesInput<K, V>
-  /** Nothing more of the lane can be committed, except by the transaction that is under way. */
+  /** Marks the lane as lost. Only the transaction in progress can still commit its inputs. */
   lose(lane: object): void
-  /** Commits what is finished, and resolves when no input is left. What is not committed after `timeoutMs` is dropped. */
+  /**
+   * Commits the finished inputs and resolves when none is left. Inputs still uncommitted after `timeoutMs` are dropped.
+   */
   end(timeoutMs: number): Promise<void>
 }
 
 /** One input, until it is committed or dropped. */
 export interface SeriesInput<K, V> {
-  /** Calls of `attempt`. */
+  /** Number of calls of `attempt`. */
   readonly attemptCount: number
-  /** For the next call of its handler. Drops what the last one has sent. */
+  /** Starts a new attempt of the handler, and discards the outputs of the previous one. */
   attempt(): Outputs<K, V>
-  /** What the last attempt has sent may be committed. */
+  /** Marks the outputs of the last attempt as ready to commit. */
   finish(): void
-  /** It is left to somebody else. */
+  /** Gives up the input, leaving it to another consumer. */
   drop(): void
-  /** Resolves when it is committed or dropped. The next transaction does not wait for more inputs then. */
+  /**
+   * Resolves when the input is committed or dropped. Calling it starts the next transaction without waiting for more
+   * inputs.
+   */
   settled(): Promise<void>
 }
 
 export interface SeriesOptions<Item> {
-  /** The offsets that pass these inputs. Those of a lane are in their order. */
+  /** Returns the offsets that commit these inputs, which are in order within each lane. */
   readonly offsetsOf: (items: readonly Item[]) => TransactionOffsets
-  /** The input will not be committed. */
+  /** Called for an input that will not be committed. */
   readonly onDropped: (item: Item) => void
-  /** The cluster refuses for good what this input has sent: it is open again, to be finished in another way, or dropped. */
+  /**
+   * Called when the cluster permanently rejects an input's outputs. The input is open again, and must be finished
+   * differently or dropped.
+   */
   readonly onRefused: (item: Item, error: StratalogError) => void
-  /** Nothing can be committed any more, and all inputs are dropped next. TRANSACTION_OUTCOME_UNKNOWN: some may be committed. */
+  /**
+   * Called on a fatal error, before all inputs are dropped. With TRANSACTION_OUTCOME_UNKNOWN, some of them may be
+   * committed.
+   */
   readonly onFailed: (error: StratalogError) => void
-  /** Ends the waiting of handlers. */
+  /** Aborts the handlers' waits. */
   readonly signal: AbortSignal
 }
 
@@ -63,19 +74,19 @@ export interface SeriesContext<K, V> extends Omit<OutputsContext<K, V>, 'signal'
     offsets: TransactionOffsets,
     signal: AbortSignal,
   ) => Promise<unknown>
-  /** Called when a transaction has failed that is tried again. @param failureCount in a row. */
+  /** Called when a failed transaction will be retried. @param failureCount the number of consecutive failures. */
   readonly onRetry: (error: StratalogError, failureCount: number) => void
 }
 
-/** Between the beginnings of two transactions. */
+/** Time between the starts of two transactions. */
 const INTERVAL_MS = 50
-/** So many finished inputs do not wait for that. */
+/** With this many finished inputs, a transaction starts without waiting for the interval. */
 const READY_COUNT_MAX = 500
-/** Outputs that wait. A transaction takes half of that. */
+/** Maximum bytes of waiting outputs. One transaction takes up to half of it. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024
 const BACKOFF: BackoffOptions = { initialMs: 25, maxMs: 1_000 }
 
-/** Errors after which the same inputs may be committed. */
+/** Transient errors, after which the same inputs can be retried. */
 const PASSING_ERRORS: ReadonlySet<ErrorName> = new Set([
   'TRANSACTION_ABORTED',
   'TRANSACTION_FENCED',
@@ -137,23 +148,23 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   readonly #options: SeriesOptions<Item>
   readonly #outputsContext: OutputsContext<K, V>
   readonly #laneOf = new WeakMap<object, SeriesLane<Input<K, V, Item>>>()
-  /** Those with inputs. The next transaction begins with the first one. */
+  /** The lanes that have inputs. The next transaction starts with the first. */
   readonly #lanes = new Set<SeriesLane<Input<K, V, Item>>>()
   readonly #bytesMax: number
   #waitingBytes = 0
   #nextNumber = 1
   #unsettledCount = 0
   #readyCount = 0
-  /** Of a transaction. Lower while the cluster refuses some input's outputs: so that one is found. */
+  /** Maximum inputs per transaction. Lowered while the cluster rejects some input's outputs, to isolate that input. */
   #inputCountMax = Number.POSITIVE_INFINITY
   #isCommitting = false
   #isEnding = false
-  /** Whether somebody waits for the next transaction. */
+  /** Whether a caller is waiting for the next transaction. */
   #isAwaited = false
   readonly #givenUp = new AbortController()
   #begunMs = Number.NEGATIVE_INFINITY
   #failureCount = 0
-  /** Not before the wait after a failure is over. */
+  /** The earliest start of the next transaction, which enforces the backoff after a failure. */
   #earliestMs = Number.NEGATIVE_INFINITY
   #timer: { readonly dueMs: number; readonly cancel: () => void } | null = null
   #waiters: (() => void)[] = []
@@ -169,7 +180,8 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   get isFull(): boolean {
-    // While no transaction can make room, only further handlers can: the one that all others wait for may be among them.
+    // If no transaction can free memory, handlers must keep starting, because the input that blocks all others may be
+    // among them.
     return this.#waitingBytes >= this.#bytesMax && (this.#isCommitting || this.#readyCount > 0)
   }
 
@@ -206,18 +218,18 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     cancel()
   }
 
-  /** For inputs. */
+  /** Called by inputs. */
   newOutputs(): InputOutputs<K, V> {
     return new InputOutputs(this.#outputsContext)
   }
 
-  /** For inputs. */
+  /** Called by inputs. */
   hurry(): void {
     this.#isAwaited = true
     this.#plan()
   }
 
-  /** For inputs. */
+  /** Called by inputs. */
   finished(input: Input<K, V, Item>): void {
     const { lane } = input
     if (!lane.accepts(input)) {
@@ -229,7 +241,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     this.#plan()
   }
 
-  /** For inputs. */
+  /** Called by inputs. */
   left(input: Input<K, V, Item>): void {
     this.#drop([input, ...input.lane.endAt(input.number)])
   }
@@ -296,7 +308,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     const taken: Input<K, V, Item>[] = []
     let bytes = 0
     for (const lane of [...this.#lanes]) {
-      // The next transaction begins with another one.
+      // Rotate, so that the next transaction starts with another lane.
       this.#lanes.delete(lane)
       this.#lanes.add(lane)
       for (let input = lane.peek(); input !== undefined; input = lane.peek()) {
@@ -309,7 +321,10 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     return taken
   }
 
-  /** @returns `null` when they are committed; otherwise they are not, except after TRANSACTION_OUTCOME_UNKNOWN. */
+  /**
+   * @returns `null` if the inputs were committed. With an error they were not, except possibly with
+   * TRANSACTION_OUTCOME_UNKNOWN.
+   */
   async #write(inputs: readonly Input<K, V, Item>[]): Promise<StratalogError | null> {
     const { commit, port } = this.#context
     let error: StratalogError
@@ -322,7 +337,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
       error = asStratalogError(thrown)
     }
     for (let failureCount = 1; error instanceof TransactionOutcomeError; failureCount++) {
-      // Whoever has the lanes now learns the outcome before it goes on.
+      // The new owner of the lanes learns the outcome before it resumes.
       if (inputs.every(({ lane }) => lane.isLost)) return new StratalogError('TRANSACTION_FENCED')
       try {
         return (await error.outcome()) === 'committed' ? null : new StratalogError('TRANSACTION_ABORTED')
@@ -363,14 +378,14 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 }
 
-/** `passing` = the same inputs may be committed later; `refused` = some of their records are not taken. */
+/** `passing`: the same inputs can be retried. `refused`: the cluster rejects some of their records. */
 function kindOf(error: StratalogError): 'passing' | 'refused' | 'fatal' {
   if (error instanceof TransactionOutcomeError || error.code === 'CLIENT_CLOSED') return 'fatal'
   if (error.retriable || PASSING_ERRORS.has(error.code)) return 'passing'
   return error.topic === null ? 'fatal' : 'refused'
 }
 
-/** Whether nobody can be asked any more. */
+/** Whether the client is closed, so that no further request is possible. */
 function isClosed(error: StratalogError): boolean {
   const { cause } = error
   return error.code === 'CLIENT_CLOSED' || (cause instanceof StratalogError && cause.code === 'CLIENT_CLOSED')

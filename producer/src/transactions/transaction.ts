@@ -1,12 +1,12 @@
 /**
- * One transaction, from the call of its function to its outcome.
+ * One transaction, from the call of its callback to its outcome.
  *
  * ```
- *   function runs, records are held ──────────────── returns ─> Committer.commit
- *        └─ more than HELD_BYTES_MAX ─> they flow ── returns ─> Committer.commitWritten
+ *   callback runs, records are buffered ─────────────────── returns ─> Committer.commit
+ *        └─ more than HELD_BYTES_MAX ─> they are streamed ── returns ─> Committer.commitWritten
  * ```
- * Invariant: records are taken in the order of the calls; those that have to wait hold back the ones behind them.
- * Invariant: once a call has failed the transaction is not committed, whether or not the function has caught the error.
+ * Invariant: records are accepted in call order; a record that must wait blocks later ones.
+ * Invariant: once a call has failed, the transaction is not committed, even if the callback caught the error.
  */
 import {
   type Bytes,
@@ -38,29 +38,31 @@ import { abortedByCluster, notCommitted } from './transaction-errors.ts'
 import type { SeriesOptions, TransactionSeries } from './transaction-series.ts'
 import { untilVisible, type VisibleEnds, type WrittenEnd } from './visibility.ts'
 
-/** For the function of `producer.transaction`. Each call must be begun before the function returns. */
+/** The argument of the `producer.transaction` callback. Every call must start before the callback returns. */
 export interface Transaction<K = Bytes, V = Bytes> {
   /**
-   * Resolves when the record is taken, which is at once until there are 16 MiB of them. Once a call fails nothing is committed.
-   * Errors: as of `producer.send`; TRANSACTION_ABORTED; INVALID_REQUEST after the function has returned.
+   * Adds a record to the transaction. Resolves when it is accepted, which is immediate for the first 16 MiB. If any
+   * call fails, nothing is committed.
+   * Errors: those of `producer.send`; TRANSACTION_ABORTED; INVALID_REQUEST after the callback has returned.
    */
   send(record: ProducerRecord<K, V>): Promise<void>
   sendBatch(records: readonly ProducerRecord<K, V>[]): Promise<void>
   /**
-   * Commits what the subscription has finished by now together with the records.
+   * Commits the offsets that the subscription has processed so far, atomically with the records.
    *
-   * @param items records, batches or offsets that count as processed once the transaction is committed, such as the record that a loop is
-   *   at. May be left out only if none is being processed.
+   * @param items records, batches or offsets that count as processed once the transaction commits, such as the current
+   * record of a loop. May be omitted only if no record is being processed.
    */
   commitOffsets<Items>(subscription: OffsetSource<Items>, items?: NoInfer<Items>): Promise<void>
   /**
-   * The job is done once the transaction is committed. Otherwise the worker has it as before: until its lock is over, or it is given back.
+   * Acknowledges the job when the transaction commits. Otherwise the worker keeps the job until its lock expires or it
+   * is returned.
    * Errors: JOB_ENDED.
    */
   done(job: JobSource): Promise<void>
   /**
-   * For `run` of a subscription or a queue, which commits what each record has caused in one transaction after another. The series is no part of this
-   * transaction, and goes on after it.
+   * Opens a series of transactions for `run` of a subscription or queue, which commits each record's outputs. The
+   * series is independent of this transaction and outlives it.
    */
   series<Item>(options: SeriesOptions<Item>): TransactionSeries<K, V, Item>
 }
@@ -78,19 +80,19 @@ export interface TransactionContext<K, V> {
   readonly openSeries: <Item>(options: SeriesOptions<Item>) => TransactionSeries<K, V, Item>
 }
 
-/** Where records without a key go. */
+/** The partition for records without a key. */
 interface StickyPartition {
   partition: number
   bytesLeft: number
 }
 
-/** What has left the client. */
+/** The state of a transaction that has started sending its records. */
 interface Flow {
   readonly identity: TransactionIdentity
   readonly writer: BatchWriter
 }
 
-/** Records of one transaction that may wait in the client. */
+/** Maximum bytes that one transaction buffers in the client. */
 const HELD_BYTES_MAX = 16 * 1024 * 1024
 const NO_LIST = 'sendBatch of a transaction takes a list of records'
 
@@ -103,7 +105,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   readonly #offsets: TransactionOffsets[] = []
   readonly #sticky = new Map<string, StickyPartition>()
   #flow: Flow | null = null
-  /** Whether the function has returned or thrown. */
+  /** Whether the callback has returned or thrown. */
   #hasReturned = false
   readonly #calls = new CallOrder()
 
@@ -114,8 +116,8 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   /**
-   * Runs the function and commits. Errors: what it throws; those of the Committer; the signal's.
-   * @param waits whether to wait until readers get the records.
+   * Runs the callback and commits. Errors: any error that it throws; those of the Committer; the signal's reason.
+   * @param waits whether to wait until the records are visible to consumers.
    */
   async run<T>(
     work: (tx: Transaction<K, V>) => T | Promise<T>,
@@ -152,7 +154,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     }
   }
 
-  /** Ends it with this error, unless the cluster has been asked to commit it. */
+  /** Aborts the transaction with this error, unless the commit request has been sent. */
   cancel(error: StratalogError): void {
     this.#ending.abort(error)
   }
@@ -197,7 +199,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     return this.#context.openSeries(options)
   }
 
-  /** For a series: sends records that were prepared before, with offsets. Errors: as of `send`. */
+  /** Sends already prepared records and their offsets, for a series. Errors: those of `send`. */
   async include(records: readonly OutputRecord[], offsets: TransactionOffsets): Promise<void> {
     this.#offsets.push(offsets)
     const takenMs = this.#context.writers.port.now()
@@ -207,7 +209,10 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     }
   }
 
-  /** While the function runs, a call that nobody awaits fails the transaction and not the process. */
+  /**
+   * While the callback runs, makes the rejection of an unawaited call fail the transaction instead of crashing the
+   * process.
+   */
   #heeded(call: Promise<void>): Promise<void> {
     if (!this.#hasReturned) call.catch(() => {})
     return call
@@ -223,7 +228,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     }
   }
 
-  /** @param record may be used again for others. */
+  /** @param record may be overwritten for later records. */
   #append(topicName: string, record: PreparedRecord): Promise<void> {
     const isLate = this.#calls.isWaiting || this.#flow !== null
     const topic = isLate ? undefined : this.#context.topics.peek(topicName)
@@ -242,7 +247,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     if (this.#hasReturned) throw tooLate(method)
   }
 
-  /** Keeps a record in the client; false when there is no room. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  /** Buffers a record in the client. Returns false if there is no space. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
   #hold(topic: TopicMetadata, record: PreparedRecord): boolean {
     const { recordBytes } = record
     if (this.#heldBytes + recordBytes > HELD_BYTES_MAX) return false
@@ -275,7 +280,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     }
   }
 
-  /** Sends what is held, and from now on records as they come. */
+  /** Sends the buffered records, and streams later ones as they arrive. */
   async #beginFlow(): Promise<Flow> {
     const { identities, writers, memory, drainRate } = this.#context
     const identity = await identities.take(this.#timeoutMs, this.#ending.signal)
@@ -298,7 +303,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     if (flow === null) {
       return await this.#context.committer.commit(await this.#held.takeEncoded(), commit)
     }
-    // The committer ends it, whatever happens.
+    // From here on the committer ends the transaction in every case.
     this.#flow = null
     return await this.#context.committer.commitWritten(flow.writer, flow.identity, commit)
   }
@@ -313,7 +318,10 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     return batchBytesMaxOf(topic, this.#context.config.batchBytesMax)
   }
 
-  /** By key. Records without one stay together until they fill a batch: a transaction of one batch needs no coordinator. */
+  /**
+   * Chooses the partition by key. Records without a key share a partition until they fill a batch, because a
+   * single-batch transaction needs no coordinator.
+   */
   #partitionFor(topic: TopicMetadata, record: PreparedRecord): number {
     const { name, partitions } = topic
     const { key, recordBytes } = record
@@ -337,11 +345,11 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
 
 function tooLate(method: string): StratalogError {
   return new StratalogError('INVALID_REQUEST', `${method} was called after the function of the transaction had ended`, {
-    hint: 'Await each call in the function that is given to `transaction`.',
+    hint: 'Await every call inside the callback that is passed to `transaction`.',
   })
 }
 
-/** Why a transaction whose records flow can take no more of them. */
+/** Returns the error for a streaming transaction that can accept no more records. */
 function flowError(failure: StratalogError): StratalogError {
   return OUTDATED_ERRORS.has(failure.code) ? abortedByCluster(failure) : notCommitted(failure)
 }

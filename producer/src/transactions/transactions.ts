@@ -1,4 +1,4 @@
-/** The transactions of a producer: what they share, and those that run. Made for the first one. */
+/** A producer's running transactions and the state that they share. Created with the first transaction. */
 import {
   type Client,
   checkedInteger,
@@ -31,14 +31,17 @@ import { type VisibleEnds, visibleEndsOf } from './visibility.ts'
 
 export interface TransactionOptions {
   /**
-   * How long records of the transaction may be in the cluster before it is committed; then the cluster aborts it. 100 ms up to one day,
-   * and at most the brokers' `transaction.max.timeout.ms`; default
-   * 10,000. Up to 16 MiB of records are written when the function has returned, so this is not the time that the function may take.
+   * How long the transaction's records may stay uncommitted in the cluster before it aborts the transaction. 100 ms to
+   * one day, and at most the brokers' `transaction.max.timeout.ms`; default 10,000. Up to 16 MiB of records are written
+   * only after the callback returns, so this does not limit the callback's duration.
    */
   readonly timeoutMs?: number | undefined
-  /** Ends the transaction with CANCELLED, unless its commit has begun by then. */
+  /** Aborts the transaction with CANCELLED, unless its commit has started. */
   readonly signal?: AbortSignal | undefined
-  /** Whether to wait until readers get all records, also for older transactions of their partitions that are open; default false. */
+  /**
+   * Whether to wait until all records are visible to consumers, which includes waiting for older open transactions in
+   * the same partitions. Default false.
+   */
   readonly visible?: boolean | undefined
 }
 
@@ -56,7 +59,7 @@ export interface TransactionsOptions<K, V> {
   readonly drainRate: DrainRate
   readonly pool: BuilderPool
   readonly logger: Logger
-  /** Default: nobody can be asked, and all counts as visible. */
+  /** By default no broker is queried, and all records count as visible. */
   readonly visibleEnds?: VisibleEnds
 }
 
@@ -71,7 +74,8 @@ export class Transactions<K, V> {
   constructor(options: TransactionsOptions<K, V>) {
     const { calls, port, config, pool, drainRate, logger } = options
     const queues = new TransactionQueues()
-    // A sender of its own: transactions are acknowledged by a majority, whatever `acks` the producer has.
+    // A separate sender, because transactions always require a majority's acknowledgement, regardless of the producer's
+    // `acks`.
     this.#sender = new Sender({
       port,
       accumulator: queues,
@@ -118,7 +122,7 @@ export class Transactions<K, V> {
       bytesMax: config.bufferMemoryBytes / 2,
       commit: (records, offsets, signal) => this.#commitOutputs(records, offsets, signal),
       onRetry: (error, failureCount) => {
-        const text = 'outputs of a consumer could not be committed; they are written again'
+        const text = 'outputs of a consumer could not be committed; retrying'
         logger[failureCount === 1 ? 'warn' : 'debug']({ err: error, failureCount }, text)
       },
     }
@@ -153,12 +157,12 @@ export class Transactions<K, V> {
     await this.#context.committer.idle()
   }
 
-  /** Time without a sign of life from the brokers that owe answers, ms. */
+  /** Time since any broker with outstanding requests last sent data, in ms. */
   unservedMs(): number {
     return Math.max(this.#sender.unservedMs(), this.#endings.unservedMs())
   }
 
-  /** Ends those that run. */
+  /** Cancels the running transactions. */
   close(): void {
     const text = 'the producer was closed before the transaction was committed'
     const hint = 'Close with a longer timeoutMs, or await the transactions first.'
@@ -172,7 +176,7 @@ export class Transactions<K, V> {
   }
 }
 
-/** For a producer on a real client. */
+/** Creates the transactions of a producer that uses a real client. */
 export function openTransactions<K, V>(
   client: Client,
   options: Omit<TransactionsOptions<K, V>, 'topics' | 'calls' | 'visibleEnds'>,

@@ -1,21 +1,24 @@
-/** Waits until readers of committed records get what a transaction has written. */
+/** Waits until a transaction's records are visible to read-committed consumers. */
 import { type BackoffOptions, backoffDelayMs, type Client } from '@stratalog/client'
 import type { TopicPartition } from '@stratalog/proto'
 import type { SenderPort } from '../sender-port.ts'
 
-/** Up to where a partition has records of a transaction. */
+/** The end of a transaction's records in one partition. */
 export interface WrittenEnd extends TopicPartition {
   /** Exclusive. */
   readonly endOffset: number
 }
 
-/** Ends (exclusive) of what readers of committed records get, in order. Infinity = the partition does not exist any more. */
+/**
+ * Returns the last stable offset (exclusive) of each partition, in order; Infinity for a partition that no longer
+ * exists.
+ */
 export type VisibleEnds = (partitions: readonly TopicPartition[]) => Promise<readonly number[]>
 
 export interface VisibilityOptions {
   readonly visibleEnds: VisibleEnds
   readonly port: Pick<SenderPort, 'after' | 'random'>
-  /** Ends the waiting. */
+  /** Aborts the wait. */
   readonly signal: AbortSignal
 }
 
