@@ -1,4 +1,4 @@
-/** The settings of a broker as clients see them: values, where they come from, and whether they can be changed while it runs. */
+/** Describes broker settings to clients: values, sources, and whether they can be changed at runtime. */
 
 import type { DescribedSetting, SettingOrigin, SettingSource, SettingType } from './described-setting.ts'
 import { inertBrokerSetting } from './kafka-dynamic-settings.ts'
@@ -17,7 +17,7 @@ const TYPES: Readonly<Record<Setting<unknown>['kind'], SettingType>> = {
   text: 'string',
 }
 
-/** By name. The values of secrets are left out. @param stored what was set while brokers ran. */
+/** Returns all settings sorted by name, without secret values. @param stored the dynamic settings. */
 export function describeBrokerSettings(
   { effective, settings }: Pick<BrokerConfig, 'effective' | 'settings'>,
   stored: StoredSettings = new Map(),
@@ -57,7 +57,7 @@ export function describeBrokerSettings(
   return withKafkaNames([...own, ...inert, deletable])
 }
 
-/** By name, with a copy of each setting that has another name in Kafka. */
+/** Adds a copy of each setting that has a different name in Kafka, and sorts by name. */
 export function withKafkaNames(settings: readonly DescribedSetting[]): DescribedSetting[] {
   const aliases = settings.flatMap((setting): DescribedSetting[] => {
     const name = kafkaSettingName(setting.name)
@@ -67,7 +67,7 @@ export function withKafkaNames(settings: readonly DescribedSetting[]): Described
   return [...settings, ...aliases].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** Kafka's settings without an effect that are set for this broker or for all. */
+/** Lists Kafka's no-effect settings that are set for this broker or cluster-wide. */
 function storedInertSettings(stored: StoredSettings, brokerId: number): DescribedSetting[] {
   const scopes = [
     ['dynamic-broker', stored.get(brokerId)],
@@ -86,7 +86,7 @@ function storedInertSettings(stored: StoredSettings, brokerId: number): Describe
   })
 }
 
-/** A setting that clients cannot change. */
+/** Describes a read-only setting. */
 export function fixedSetting(
   name: string,
   value: string | null,

@@ -1,46 +1,65 @@
-/** Renders docs/config.md from the table of settings; a test holds the committed page to it. */
-import { allSettings, environmentName } from './load-config.ts'
+/** Renders docs/config.md from the settings table. A test checks that the committed page is current. */
+import { allSettings } from './load-config.ts'
+import type { Setting } from './setting.ts'
 
-const INTRODUCTION = `# Configuration of a broker
+const INTRODUCTION = `# Broker configuration
 
-Generated from the table of settings in \`broker/src/config\`; \`UPDATE=1\` with that folder's tests rewrites it.
+A setting takes its value from the first of these sources that has one:
 
-A value is taken from the first of these that names it:
+1. A runtime change for this broker, then one for all brokers: \`stratalog broker config ID --set NAME=VALUE\`, \`kafka-configs\` or the
+   HTTP API. Only settings marked **Dynamic** accept runtime changes, which are stored in the cluster metadata.
+2. A flag of \`stratalog broker\`: \`--data\`, \`--listen\` and others, or \`--set NAME=VALUE\` for any setting.
+3. An environment variable: \`STRATALOG_\` and the name in upper case, with \`__\` for each dot, as in \`STRATALOG_LOG__LEVEL\`.
+4. The TOML file given with \`--config\`, where \`[log] level = "debug"\` equals \`log.level = "debug"\`. Relative paths in settings
+   that end in \`.file\` are resolved against the file's directory.
+5. The default.
 
-1. what was set while brokers run, for one broker or else for all: \`stratalog broker config ID --set NAME=VALUE\`,
-   \`kafka-configs\` or the HTTP API; it is kept in the cluster's metadata. Only settings with *While running: can be changed* take it,
-2. a flag of \`stratalog broker\` (\`--data\`, \`--listen\`, ..., or \`--set NAME=VALUE\` for any setting),
-3. the environment variable of the setting: \`STRATALOG_\` and its name in capitals, \`__\` for each dot,
-4. the TOML file of \`--config\`, where \`[log] level = "debug"\` and \`log.level = "debug"\` are the same,
-5. the default below.
+Sizes are integers in bytes, and times are integers in milliseconds. An unknown name or invalid value prevents startup; the error shows
+the setting, the value, its source and the allowed values.
 
-A relative path in the TOML file begins at that file, if the setting's name ends in \`.file\`.
-
-A name that is not in this table and a value outside of its range are errors that keep the broker from starting; each
-names the setting, the value, what is allowed and where it was given. Sizes are bytes, times are milliseconds, both as
-whole numbers.
-
-The environment variable \`UV_THREADPOOL_SIZE\` belongs to Node, not to this table: writes, flushes and the metadata
-store share that pool, so it must be 24 or more (and above \`flush.concurrency.max\`) before the process does its first
-file operation. The \`stratalog\` command sets it when it is unset; whoever embeds \`@stratalog/broker\` sets it when
-starting Node.
+Writes, flushes and the metadata store share Node's thread pool. The environment variable \`UV_THREADPOOL_SIZE\` must therefore be at
+least 24, and above \`flush.concurrency.max\`, before the process performs its first file operation. The CLI sets it if it is unset. If
+you embed \`@stratalog/broker\`, set it when you start Node.
 `
 
+const FOOTER = 'Generated from `broker/src/config`. To update this page, run the tests there with `UPDATE=1`.\n'
+
+/** The sections in page order. A setting belongs to the first section whose pattern matches its name. */
+const SECTIONS: readonly (readonly [title: string, names: RegExp])[] = [
+  ['Broker and cluster', /^(broker\.|data\.dir|cluster\.id|controllers|join|log\.level|shutdown\.)/],
+  ['Listeners', /^(listen|advertised|peer\.(listen|advertised)|reflection\.)/],
+  ['TLS', /^(tls|ssl\.|peer\.tls)/],
+  ['Authentication', /^(auth$|sasl\.|super\.password|connection\.failed\.|connections\.max\.reauth)/],
+  ['Authorization', /^(rights|super\.users|allow\.|metadata\.max\.staleness)/],
+  ['Console, HTTP API and metrics', /^(cluster\.name|console\.|http\.|metrics\.)/],
+  ['Connection limits', /^(limits\.(connection|address|message|write)|socket\.|connections\.)/],
+  ['Producers and transactions', /^(produce|transaction|limits\.(produce|partition))/],
+  ['Consumers and replays', /^(fetch\.|limits\.fetch|max\.incremental\.fetch|replica\.selector|replay\.)/],
+  ['Consumer groups', /^(group|offsets)\./],
+  ['Queues', /^(topic\.defaults\.)?queue\./],
+  ['Storage', /^(log|retention|open\.files|flush|index|tail|follower|disk)\./],
+  ['Replication and balancing', /^(replication|balance)\./],
+  ['Topic defaults', /^(auto\.create\.topics|topic\.defaults)\./],
+]
+
+/** Throws if a setting belongs to no section. */
 export function renderConfigPage(): string {
-  const sections = [...allSettings()]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, setting]) =>
-      [
-        `## ${name}`,
-        '',
-        setting.doc,
-        '',
-        `- Allowed: ${setting.allowed}`,
-        `- Default: ${setting.default === '' ? 'empty' : `\`${String(setting.default)}\``}`,
-        `- Environment: \`${environmentName(name)}\``,
-        `- While running: ${setting.isChangeable ? 'can be changed' : 'cannot be changed'}`,
-        '',
-      ].join('\n'),
-    )
-  return [INTRODUCTION, ...sections].join('\n')
+  const entries = new Map(SECTIONS.map(([title]) => [title, [] as string[]]))
+  for (const [name, setting] of allSettings()) {
+    const section = SECTIONS.find(([, names]) => names.test(name))
+    if (section === undefined) throw new Error(`add ${name} to one of the SECTIONS in config-page.ts`)
+    entries.get(section[0])!.push(renderSetting(name, setting))
+  }
+  const contents = SECTIONS.map(([title]) => `- [${title}](#${anchorOf(title)})\n`).join('')
+  const sections = [...entries].flatMap(([title, settings]) => [`## ${title}\n`, ...settings])
+  return [INTRODUCTION, contents, ...sections, '---\n', FOOTER].join('\n')
+}
+
+function renderSetting(name: string, { doc, allowed, default: fallback, isChangeable }: Setting<unknown>): string {
+  const shown = fallback === '' ? 'empty' : `\`${String(fallback)}\``
+  return `### ${name}\n\n${doc}\n\nDefault: ${shown}. Allowed: ${allowed}.${isChangeable ? ' **Dynamic**' : ''}\n`
+}
+
+function anchorOf(title: string): string {
+  return title.toLowerCase().replaceAll(',', '').replaceAll(' ', '-')
 }

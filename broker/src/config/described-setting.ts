@@ -1,14 +1,15 @@
-/** A setting of a topic or a broker as clients are shown it. */
+/** A topic or broker setting as reported to clients. */
 
 export type SettingType = 'boolean' | 'string' | 'int' | 'long' | 'double' | 'list'
 
 /**
- * `dynamic-broker` and `dynamic-default` were set while brokers ran, for this one or for all; `broker` when it was started.
+ * `dynamic-broker` and `dynamic-default` were set at runtime, for this broker or cluster-wide; `broker` was set at
+ * startup.
  */
 export type SettingSource = 'topic' | 'group' | 'dynamic-broker' | 'dynamic-default' | 'broker' | 'default'
 
 export interface SettingOrigin {
-  /** Of the setting that has the value: defaults of topics are settings of the brokers. */
+  /** Name of the setting that provides the value. It can differ, because topic defaults are broker settings. */
   readonly name: string
   readonly value: string
   readonly source: SettingSource
@@ -22,6 +23,6 @@ export interface DescribedSetting {
   readonly isReadOnly: boolean
   readonly type: SettingType
   readonly documentation: string
-  /** All values that are set, the one in force first. */
+  /** All configured values, the effective one first. */
   readonly origins: readonly SettingOrigin[]
 }

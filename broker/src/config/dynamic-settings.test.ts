@@ -19,7 +19,7 @@ test('what was set for a broker precedes what was set for all, and both precede 
   assert.equal(settings['group.max.size'], 10)
 
   now = stored([['all', { 'group.max.size': '20', 'log.level': 'debug', 'topic.defaults.retention.ms': '5000' }]])
-  // Readers do not depend on being told.
+  // Readers see the change without a notification.
   assert.equal(settings['group.max.size'], 20)
   assert.equal(topicDefaults.get('retention.ms'), '5000')
   assert.equal(resolveTopicConfig(new Map(), topicDefaults).retentionMs, 5000)
@@ -42,7 +42,7 @@ test('what was set for a broker precedes what was set for all, and both precede 
   assert.deepEqual([settings['group.max.size'], levels.at(-1)], [10, 'info'])
 })
 
-test('listeners hear of each change once, whoever read it first', () => {
+test('listeners are notified once per change, even if a reader saw it first', () => {
   const dynamic = new DynamicSettings(loadConfig({}))
   let now = stored([])
   dynamic.follow(() => now)

@@ -1,10 +1,11 @@
 /**
- * The settings in force: those that the broker was started with, and over them what was set in the cluster's metadata since.
+ * The effective settings: the startup configuration, overridden by dynamic settings from the cluster metadata.
  *
  * ```
  *  set for this broker > set for all brokers > flag > environment variable > file > default
  * ```
- * Readers keep {@link DynamicSettings.settings} and read a property each time they need it: a value that they copy stays as it was.
+ * Keep a reference to {@link DynamicSettings.settings} and read the property on each use; a copied value is not
+ * updated.
  */
 import { describeBrokerSettings } from './broker-settings.ts'
 import type { DescribedSetting } from './described-setting.ts'
@@ -15,11 +16,11 @@ import { TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from './topic-config.ts'
 
 const NOTHING_STORED: StoredSettings = new Map()
 
-/** What the broker's core does for {@link DynamicSettings}. */
+/** The part of {@link DynamicSettings} that the broker core drives. */
 export interface SettingsFollower {
   /** @param stored returns the same map until something has changed. */
   follow(stored: () => StoredSettings): void
-  /** Something may have changed. */
+  /** Checks for changed settings and notifies listeners. */
   refresh(): void
 }
 
@@ -31,7 +32,7 @@ export class DynamicSettings implements SettingsFollower {
   #stored: () => StoredSettings = () => NOTHING_STORED
   #seen = NOTHING_STORED
   #changed: ReadonlyMap<string, unknown> = new Map()
-  /** What the listeners know of. */
+  /** The values that listeners were last notified of. */
   #told = this.#changed
   #described: readonly DescribedSetting[] | null = null
 
@@ -53,7 +54,7 @@ export class DynamicSettings implements SettingsFollower {
     }
   }
 
-  /** All settings as clients are shown them, by name. */
+  /** All settings as reported to clients, sorted by name. */
   get described(): readonly DescribedSetting[] {
     this.#current()
     this.#described ??= describeBrokerSettings(this.#config, this.#seen)
@@ -77,7 +78,7 @@ export class DynamicSettings implements SettingsFollower {
     this.#listeners.push(listener)
   }
 
-  /** Parsed values of what was set while brokers ran. */
+  /** Returns the parsed dynamic values. */
   #current(): ReadonlyMap<string, unknown> {
     const stored = this.#stored()
     if (stored === this.#seen) return this.#changed
@@ -88,7 +89,7 @@ export class DynamicSettings implements SettingsFollower {
   }
 }
 
-/** Settings that this release does not know, or takes no such value for, have no effect: another release has stored them. */
+/** Ignores names and values that this release does not accept, which another release may have stored. */
 function valuesInForce(stored: StoredSettings, brokerId: number): Map<string, unknown> {
   const table = allSettings()
   const values = new Map<string, unknown>()

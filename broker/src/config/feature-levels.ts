@@ -1,14 +1,14 @@
 /**
- * Feature levels: what the brokers of a cluster may write and send.
+ * Feature levels, which control the formats and messages that brokers may write and send.
  *
- * During an upgrade brokers of two releases work side by side, and each may be put back to the older one. So whatever
- * an older release cannot read (a metadata record or field, a record of groups, a topic setting, a file format, a
- * message between brokers) is written only once the cluster is at the level that allows it. An operator raises the
- * level when every broker knows it; it is never lowered.
+ * During a rolling upgrade, brokers of two releases run together and each can be rolled back. Anything that the older
+ * release cannot read (a metadata record or field, a group record, a topic setting, a file format, a peer message) is
+ * therefore written only once the cluster's level allows it. An operator raises the level when every broker supports
+ * it; it is never lowered.
  *
- * To add a feature, name it in {@link Feature}, give it a row in {@link FEATURES} at the last level, or at a new one if
- * that is released, and ask {@link FeatureGate.allows} wherever it is written. Reading needs no level. What a released
- * level allows never changes.
+ * To add a feature, name it in {@link Feature}, add a row to {@link FEATURES} at the latest level (or a new level if
+ * that one is released), and check {@link FeatureGate.allows} wherever it is written. Reading requires no level. The
+ * features of a released level never change.
  */
 
 import { type ErrorName, StratalogError, type TopicPartition } from '@stratalog/proto'
@@ -40,24 +40,24 @@ export type Feature =
   | 'kafka-settings'
   | 'lowercase-underscored-topics'
 
-/** Level, and a description for people. */
+/** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly what: string }>> = {
   'level-records': { level: 2, what: 'a record of the feature level in the metadata log' },
   'late-first-votes': {
     level: 2,
     what: 'a leader for new partitions that are moved, or lose a replica, before they have one',
   },
-  interruptions: { level: 2, what: 'a count of the group members that a record has ended' },
+  interruptions: { level: 2, what: 'a count of the group members that crashed on a record' },
   balancing: { level: 2, what: 'balancing the cluster' },
   security: { level: 2, what: 'a user, an ACL or a quota' },
-  'broker-settings': { level: 2, what: 'a setting of brokers that is changed while they run' },
+  'broker-settings': { level: 2, what: 'a dynamic broker setting' },
   queues: { level: 2, what: 'work queues' },
-  'late-folders': { level: 2, what: 'partitions that get their folder with the first record' },
+  'late-folders': { level: 2, what: 'partitions whose directory is created with the first record' },
   transactions: { level: 2, what: 'transactions' },
   'take-cancellation': { level: 3, what: 'cancelling a forwarded wait for jobs' },
   'follower-fetch': { level: 3, what: 'redirecting a consumer to a follower in its rack' },
   'merged-batches': { level: 2, what: 'merging the empty batches of compacted topics' },
-  'underscored-topics': { level: 2, what: 'topics of clients whose names begin with __' },
+  'underscored-topics': { level: 2, what: 'client topics whose names begin with __' },
   'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },
   'unfinished-jobs': { level: 3, what: 'protecting unfinished jobs from retention and compaction' },
   'job-sequences': { level: 3, what: 'the order of delayed jobs with ids that are due at the same time' },
@@ -75,22 +75,25 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   },
 }
 
-/** This release joins no cluster above it. */
+/** The highest supported level. This release does not join a cluster at a higher one. */
 export const FEATURE_LEVEL_MAX: number = RELEASES.length
 
-/** The level of brokers that send none: only release 0.1.0. */
+/** The level assumed for brokers that report none (only release 0.1.0). */
 export const FEATURE_LEVEL_UNSAID = 1
 
 export interface FeatureGate {
   allows(feature: Feature): boolean
 }
 
-/** @param featureLevel returns the level in force. */
+/** @param featureLevel returns the cluster's current level. */
 export function featureGate(featureLevel: () => number): FeatureGate {
   return { allows: (feature) => featureLevel() >= FEATURES[feature].level }
 }
 
-/** What a client is told that asks for a feature which the gate does not allow. @param place what it asks for, if that is a partition. */
+/**
+ * The error for a request that needs a feature which is not enabled yet. @param place the partition of the request, if
+ * any.
+ */
 export function featureRefusal(
   feature: 'queues' | 'transactions' | 'queue-controls',
   place?: TopicPartition,

@@ -1,6 +1,6 @@
 /** Parses `share.auto.offset.reset`. */
 
-/** Where a group starts in a topic: at one of its ends, or with the records of the last `lastMs` milliseconds. */
+/** A group's start position in a topic: either end, or the records of the last `lastMs` milliseconds. */
 export type GroupStart = 'earliest' | 'latest' | { readonly lastMs: number }
 
 const PREFIX = 'by_duration:'

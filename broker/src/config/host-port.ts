@@ -1,4 +1,4 @@
-/** `HOST:PORT`, the host of an IPv6 address in square brackets. */
+/** Parses and formats `HOST:PORT` addresses. IPv6 hosts are enclosed in square brackets. */
 export const HOST_PORT_PATTERN: RegExp = /^(\[[0-9a-fA-F:.%a-z]+\]|[^\s:[\]]+):(\d{1,5})$/
 
 export interface HostPort {
@@ -13,31 +13,31 @@ export function parseHostPort(text: string): HostPort {
   return { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) }
 }
 
-/** The host of `HOST:PORT` as sockets have it: IPv6 has no brackets. */
+/** Returns the host of `HOST:PORT` in socket form, without IPv6 brackets. */
 export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':'))
 }
 
-/** Whether only the host itself reaches it. */
+/** Whether the address is reachable only from the local host. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || host.startsWith('127.')
 }
 
-/** Parses a checked list, separated by commas; empty for an empty text. */
+/** Parses a validated comma-separated list, which may be empty. */
 export function parseHostPorts(text: string): HostPort[] {
   return text === '' ? [] : text.split(',').map(parseHostPort)
 }
 
-/** One of the broker's further addresses for clients. */
+/** An additional client listener. */
 export interface ListenerAddress {
   readonly name: string
-  /** What it listens on. */
+  /** The bind address. */
   readonly listen: HostPort
-  /** What its clients are told; port 0: the one that it listens on. */
+  /** The address advertised to clients. Port 0 means the bound port. */
   readonly advertised: HostPort
 }
 
-/** Parses a checked list of `NAME=HOST:PORT@HOST:PORT`. */
+/** Parses a validated list of `NAME=HOST:PORT@HOST:PORT`. */
 export function parseListeners(text: string): ListenerAddress[] {
   const entries = text === '' ? [] : text.split(',')
   return entries.map((entry) => {
@@ -46,7 +46,7 @@ export function parseListeners(text: string): ListenerAddress[] {
   })
 }
 
-/** Parses a checked list of `ID@HOST:PORT`. */
+/** Parses a validated list of `ID@HOST:PORT`. */
 export function parseBrokerAddresses(text: string): Map<number, HostPort> {
   const pairs = text === '' ? [] : text.split(',').map((entry) => entry.split('@'))
   return new Map(pairs.map(([id = '', address = '']) => [Number(id), parseHostPort(address)]))

@@ -1,7 +1,8 @@
 /**
- * Topic configs of Kafka that are validated, stored and read back, and have no effect.
+ * Kafka topic configs that are validated, stored and returned, but have no effect.
  *
- * Tools that create or mirror topics often log a refusal and continue with defaults, which can lose data. Ignoring these configs cannot.
+ * Tools that create or mirror topics often log a rejected config and continue with defaults, which can lose data.
+ * Ignoring these configs cannot lose data.
  */
 import type { TopicConfigKey } from './topic-config-keys.ts'
 import { BOOLEAN, int32, int64, listOf, type ValueType } from './value-type.ts'
@@ -10,7 +11,7 @@ export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 /** Kafka lists it only where it is set. */
 export const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'
 
-const ALL_LOCAL = 'there is no tiered storage, so the brokers keep all that retention.ms and retention.bytes retain'
+const ALL_LOCAL = 'there is no tiered storage, so brokers keep all retained data'
 const THROTTLE = 'the broker setting replication.catch.up.bytes.per.second limits every move'
 
 const THROTTLED_REPLICAS = listOf('a list of PARTITION:BROKER of up to 32767 characters, or *', (items) =>
@@ -27,7 +28,7 @@ export const INERT_TOPIC_KEYS: readonly TopicConfigKey[] = [
   inert('unclean.leader.election.enable', BOOLEAN, 'false', 'only a replica with all acknowledged records can lead'),
   inert('compression.lz4.level', int32(1, 17), '9', 'the LZ4 compressor has one level'),
   inert('errors.deadletterqueue.group.enable', BOOLEAN, 'false', 'dead letters of a topic go to TOPIC.dead'),
-  inert('file.delete.delay.ms', int64(0), '60000', 'files are deleted once nobody reads them'),
+  inert('file.delete.delay.ms', int64(0), '60000', 'files are deleted once they have no readers'),
   inert('follower.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE),
   inert(INTERNAL_SEGMENT_BYTES, int32(), '', 'segment.bytes sets the size of segments'),
   inert('leader.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE),

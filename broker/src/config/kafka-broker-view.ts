@@ -1,4 +1,4 @@
-/** The settings of a broker as Kafka's admin tools expect them: our own, and those of Kafka that follow from them. */
+/** Broker settings as Kafka admin tools expect them: Stratalog's own, plus the Kafka settings derived from them. */
 import { fixedSetting } from './broker-settings.ts'
 import type { DescribedSetting, SettingType } from './described-setting.ts'
 import { MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
@@ -6,11 +6,11 @@ import { DERIVED_SETTINGS, type Derivation } from './kafka-derived-settings.ts'
 import { INERT_BROKER_SETTINGS } from './kafka-dynamic-settings.ts'
 
 export interface BrokerFacts {
-  /** HOST:PORT at which the client that asks reaches the broker. */
+  /** HOST:PORT at which the requesting client reaches the broker. */
   readonly address: string
-  /** Of new topics. */
+  /** Default replication factor of new topics. */
   readonly replicationFactor: number
-  /** Of that many replicas. */
+  /** Majority of `replicationFactor`. */
   readonly majority: number
 }
 
@@ -35,7 +35,7 @@ const CONSTANTS: readonly (readonly [name: string, value: string, type: SettingT
   ],
 ]
 
-/** By name. @param described the broker's own settings, with Kafka's names beside ours. */
+/** Returns the settings sorted by name. @param described the broker's own settings, including their Kafka aliases. */
 export function kafkaBrokerView(described: readonly DescribedSetting[], facts: BrokerFacts): DescribedSetting[] {
   const own: Settings = new Map(described.map((setting) => [setting.name, setting]))
   const all = [
@@ -46,7 +46,7 @@ export function kafkaBrokerView(described: readonly DescribedSetting[], facts: B
     ...replicationSettings(own, facts),
     ...listenerSettings(own, facts),
   ]
-  // Of two settings with one name the later one counts.
+  // If two settings have the same name, the later one wins.
   return [...new Map(all.map((setting) => [setting.name, setting])).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 

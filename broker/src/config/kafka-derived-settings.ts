@@ -1,7 +1,7 @@
 /** Broker settings of Kafka that are reported read-only, because they follow from a setting with another unit or scope. */
 import type { SettingType } from './described-setting.ts'
 
-/** Kafka's name, ours, Kafka's type, and how many of our units make one of Kafka's. */
+/** Kafka's name, Stratalog's name, Kafka's type, and the number of Stratalog units per Kafka unit. */
 export type Derivation = readonly [name: string, ownName: string, type: SettingType, unit?: number]
 
 const MINUTE_MS = 60_000

@@ -105,7 +105,10 @@ export function isKafkaSecuritySetting(name: string): boolean {
   return /^(ssl|sasl|listener|principal)\./.test(name)
 }
 
-/** Kafka's ranges, by our names. A dynamic value outside our range is stored, and the nearest one within it applies. */
+/**
+ * Kafka's ranges, by Stratalog name. A dynamic value outside Stratalog's range is stored, and the nearest valid value
+ * applies.
+ */
 export const WIDER_RANGES: ReadonlyMap<string, ValueType> = new Map([
   ['limits.address.connections.max', int32(1)],
   ['limits.connections.max', int32(1)],

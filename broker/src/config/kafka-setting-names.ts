@@ -1,6 +1,6 @@
-/** Names that Kafka's users and tools know, of settings that have another name here. */
+/** Kafka aliases for settings that have a different name in Stratalog. */
 
-/** Kafka's name, and ours with the same meaning. */
+/** Maps Kafka's name to the equivalent Stratalog name. */
 export const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
   ['compression.gzip.level', 'topic.defaults.compression.gzip.level'],
   ['compression.lz4.level', 'topic.defaults.compression.lz4.level'],
@@ -43,19 +43,19 @@ export const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
 
 const BY_OWN_NAME: ReadonlyMap<string, string> = new Map([...KAFKA_NAMES].map(([name, ownName]) => [ownName, name]))
 
-/** Always true here, and known to Kafka's tools only. */
+/** Always true. It is reported only to Kafka tools. */
 export const DELETE_TOPIC_ENABLE = 'delete.topic.enable'
 
 export function isKafkaSettingName(name: string): boolean {
   return KAFKA_NAMES.has(name) || name === DELETE_TOPIC_ENABLE
 }
 
-/** The name that a setting has here. */
+/** Resolves a Kafka alias to the Stratalog name; other names are returned unchanged. */
 export function ownSettingName(name: string): string {
   return KAFKA_NAMES.get(name) ?? name
 }
 
-/** The name that one of our settings has in Kafka, if that differs; otherwise the name itself. */
+/** Returns the Kafka alias of a setting, or its own name if it has none. */
 export function kafkaSettingName(ownName: string): string {
   return BY_OWN_NAME.get(ownName) ?? ownName
 }

@@ -69,12 +69,12 @@ test('a file says the same however an editor saved it', () => {
   })
 })
 
-test('a file may have tls beside the settings that begin with it', () => {
+test('a file can set both tls and settings that begin with tls.', () => {
   const files = ['tls.cert.file = "c"\ntls.key.file = "k"\n', '[tls]\ncert.file = "c"\nkey = { file = "k" }\n']
   for (const rest of files) {
     withFile(`tls = "optional"\n${rest}`, (file) => {
       const { settings } = loadConfig({ file, env: {} })
-      // Relative paths begin at the file.
+      // Relative paths are resolved against the file's directory.
       const [cert, key] = ['c', 'k'].map((name) => join(dirname(file), name))
       assert.deepEqual([settings.tls, settings['tls.cert.file'], settings['tls.key.file']], ['optional', cert, key])
     })
@@ -87,7 +87,7 @@ test('settings of TLS must fit together', () => {
     'tls.key.file is not set, and tls = required needs it',
     'tls.ca.file is not set, and tls.client.certificates = requested needs it',
   ])
-  assert.match(problemsOf({ flags: { 'ssl.principal.mapping.rules': 'RULE:x' } }).join(), /"RULE:x" is no rule/)
+  assert.match(problemsOf({ flags: { 'ssl.principal.mapping.rules': 'RULE:x' } }).join(), /"RULE:x" is not a valid rule/)
 })
 
 test('defaults of topics are those that were set, as text', () => {
@@ -157,7 +157,7 @@ test('docs/config.md is current', () => {
   assert.equal(readFileSync(path, 'utf8'), page, 'run this test with UPDATE=1')
 })
 
-test('what Kubernetes tells of its services is no setting', () => {
+test('Kubernetes service variables are not treated as settings', () => {
   const env = {
     STRATALOG_SERVICE_HOST: '10.0.0.1',
     STRATALOG_SERVICE_PORT_CLIENT: '9400',

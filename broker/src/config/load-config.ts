@@ -1,8 +1,7 @@
 /**
- * Loads a broker's configuration: flags override the environment, which overrides a TOML file, which overrides the
- * defaults.
+ * Loads a broker's configuration. Precedence, highest first: flags, environment, TOML file, defaults.
  *
- * Unknown names and invalid values are errors, all reported at once with their sources.
+ * Unknown names and invalid values are errors, which are reported together with their sources.
  */
 
 import { readFileSync } from 'node:fs'
@@ -44,14 +43,14 @@ export interface EffectiveSetting {
 }
 
 export interface ConfigProblem {
-  /** As given: the setting or the environment variable. */
+  /** The setting or environment variable, as the user wrote it. */
   readonly name: string
   /** `flag`, `environment variable STRATALOG_...`, `file broker.toml`. */
   readonly source: string
   readonly message: string
 }
 
-/** All problems of a configuration at once: setting, value, what is allowed and the source. */
+/** Reports all problems of a configuration, each with the setting, value, allowed values and source. */
 export class ConfigError extends StartupError {
   readonly problems: readonly ConfigProblem[]
 
@@ -89,12 +88,12 @@ const OTHER_VARIABLES: readonly string[] = [
   'STRATALOG_USER',
 ]
 
-/** What Kubernetes tells pods of a service that is called stratalog, or stratalog-something. */
+/** Variables that Kubernetes injects into pods for a service named `stratalog` or `stratalog-*`. */
 const SERVICE_VARIABLE = /^STRATALOG(_[A-Z0-9]+)*_(SERVICE_HOST|SERVICE_PORT(_\w+)?|PORT(_\d+_(TCP|UDP|SCTP)(_\w+)?)?)$/
 
 let settingsTable: ReadonlyMap<string, Setting<unknown>> | null = null
 
-/** By name: the broker's own settings and the defaults of topics. */
+/** Returns the broker settings and topic defaults, by name. */
 export function allSettings(): ReadonlyMap<string, Setting<unknown>> {
   settingsTable ??= new Map<string, Setting<unknown>>(Object.entries({ ...SETTINGS, ...topicConfigSettings() }))
   return settingsTable
@@ -116,7 +115,7 @@ function topicConfigSetting({ key, type, default: fallback, documentation }: Top
     allowed: type.allowed,
     default: fallback,
     isChangeable: true,
-    doc: `Default of the topic config \`${key}\`. ${documentation}`,
+    doc: `Default for \`${key}\`. ${documentation}`,
     schema: v.union(v.string(), v.number(), v.boolean()).chain((given) => {
       const value = type.normalize(String(given))
       return value === null ? v.err() : v.ok(value)
@@ -160,7 +159,7 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
   return config
 }
 
-/** Lines of `name = value   # source`, for people. */
+/** Renders human-readable lines of `name = value   # source`. */
 export function renderEffectiveConfig(config: BrokerConfig): string {
   const textOf = ({ value }: EffectiveSetting) => (typeof value === 'string' ? JSON.stringify(value) : value)
   return config.effective.map((row) => `${row.name} = ${textOf(row)}  # ${row.source}`).join('\n')
@@ -209,7 +208,7 @@ function fromEnvironment(
   return given
 }
 
-/** In TOML `tls` cannot have a value beside `tls.cert.file`, so it becomes `"tls."`. */
+/** TOML does not allow both `tls` and `tls.cert.file` as keys, so `tls` is rewritten to `"tls."`. */
 const NAME_THAT_BEGINS_OTHERS = /^([ \t]*(?:peer\.)?)tls([ \t]*=)/gm
 
 function fromFile(path: string): GivenValue[] {
@@ -224,7 +223,7 @@ function fromFile(path: string): GivenValue[] {
   }
   const given: GivenValue[] = []
   flatten(document, '', (name, value) => {
-    // Certificates and the like lie beside the file that names them, wherever both are copied to.
+    // Resolve paths against the configuration file, so that it can be moved together with its certificates.
     const isPath = typeof value === 'string' && value !== '' && isFilePath(name, value)
     given.push({ name, givenAs: name, value: isPath ? resolve(dirname(path), value) : value, source })
   })

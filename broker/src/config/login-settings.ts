@@ -1,4 +1,4 @@
-/** Settings of how clients prove who they are. */
+/** Settings for client authentication. */
 import { choice, integer, type Setting, text } from './setting.ts'
 
 export interface LoginSettings {
@@ -21,42 +21,42 @@ const MECHANISM = '(SCRAM-SHA-512|SCRAM-SHA-256|OAUTHBEARER|PLAIN)'
 
 export const LOGIN_SETTINGS: { readonly [Name in keyof LoginSettings]: Setting<LoginSettings[Name]> } = {
   auth: choice('off', ['off', 'optional', 'required']).describe(
-    'Whether clients must log in. optional: who does not is User:ANONYMOUS; what is given must be right. It is for the change from off to required, by a rolling restart each.',
+    'Whether clients must authenticate. With `optional`, a client without credentials is `User:ANONYMOUS` and invalid credentials are rejected. Use it to migrate from `off` to `required` with rolling restarts.',
   ),
   'sasl.enabled.mechanisms': text({
     default: 'SCRAM-SHA-512,SCRAM-SHA-256,OAUTHBEARER,PLAIN',
     pattern: new RegExp(`^${MECHANISM}(,${MECHANISM})*$`),
-    allowed: 'a list of SCRAM-SHA-512, SCRAM-SHA-256, OAUTHBEARER, PLAIN, with commas',
+    allowed: 'a comma-separated list of SCRAM-SHA-512, SCRAM-SHA-256, OAUTHBEARER, PLAIN',
   }).describe(
-    'How clients may log in. PLAIN, and passwords of gRPC clients, are taken over TLS and from the same host only; OAUTHBEARER needs the keys of sasl.oauthbearer.jwks.endpoint.url.',
+    'Enabled authentication mechanisms. PLAIN and gRPC passwords are accepted only over TLS or from the same host. OAUTHBEARER requires sasl.oauthbearer.jwks.endpoint.url.',
   ),
   'connections.max.reauth.ms': integer({ default: 0, min: MINUTE_MS, max: 30 * DAY_MS, orZero: true }).describe(
-    'How long a login is valid at most; then the client logs in again, over the same connection. 0: as long as the connection lasts, or the token or certificate is valid.',
+    'Maximum session lifetime, after which the client re-authenticates on the same connection. With 0, a session lasts until the connection closes or its token or certificate expires.',
   ),
   'connection.failed.authentication.delay.ms': integer({ default: 100, min: 0, max: 10_000 }).describe(
-    'How long the answer to a failed login is held back. An address that fails more than ten times a second waits longer.',
+    'Delay of the response to a failed authentication. An address with more than ten failures per second waits longer.',
   ),
   'super.password.file': text({ default: '' }).describe(
-    'File with the password of the first of super.users. A broker that starts stores it in the cluster unless that user has one.',
+    'File with the password of the first user in super.users. The broker stores it in the cluster at startup unless that user already has one.',
   ),
   'sasl.oauthbearer.jwks.endpoint.url': text({
     default: '',
     pattern: /^($|https:\/\/[^/]|file:\/\/\/|\/)/,
     allowed: 'an https URL, or a file path, which may be relative only in a settings file',
-  }).describe('The keys (JWKS) that tokens are signed with. Redirects are not followed.'),
+  }).describe('Location of the keys (JWKS) that verify tokens. Redirects are not followed.'),
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': integer({ default: 60 * MINUTE_MS, min: 10_000, max: DAY_MS }).describe(
-    'How often the keys are read again; also when a token names one that is not known.',
+    'Interval between reloads of the JWKS. A token with an unknown key also triggers a reload.',
   ),
   'sasl.oauthbearer.expected.issuer': text({ default: '' }).describe(
-    'What the claim iss of a token must be. Needed for tokens.',
+    "Expected value of a token's `iss` claim. Required for token authentication.",
   ),
   'sasl.oauthbearer.expected.audience': text({ default: '' }).describe(
-    'What the claim aud of a token must have, or one of several, with commas between. Needed for tokens.',
+    "Comma-separated audiences, one of which must be in a token's `aud` claim. Required for token authentication.",
   ),
   'sasl.oauthbearer.sub.claim.name': text({ default: 'sub', pattern: /^.+$/, allowed: 'the name of a claim' }).describe(
-    'The claim of a token that names the user.',
+    'Token claim that contains the user name.',
   ),
   'sasl.oauthbearer.clock.skew.seconds': integer({ default: 30, min: 0, max: 300 }).describe(
-    'How far the clock of who makes the tokens may be ahead.',
+    "How far the token issuer's clock may be ahead of the broker's.",
   ),
 }

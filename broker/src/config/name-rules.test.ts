@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseNameRules } from './name-rules.ts'
 
-/** What the first rule that fits makes of the name. */
+/** Applies the first matching rule to the name. */
 function map(rules: string, name: string): string | null {
   for (const rule of parseNameRules(rules)) {
     const result = rule(name)
@@ -45,7 +45,7 @@ test('replacements', () => {
 
 test('bad rules are errors that show them', () => {
   for (const rules of ['', 'default', 'RULE:a/b', 'DEFAULT,RULE', 'DEFAULT RULE:a/b/', 'RULE:a/b/X']) {
-    assert.throws(() => parseNameRules(rules), /is no rule|there is no rule/, rules)
+    assert.throws(() => parseNameRules(rules), /is not a valid rule|no rule given/, rules)
   }
-  assert.throws(() => parseNameRules('RULE:(a/b/'), /"\(a" is no regular expression/)
+  assert.throws(() => parseNameRules('RULE:(a/b/'), /"\(a" is not a valid regular expression/)
 })

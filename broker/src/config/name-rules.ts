@@ -1,14 +1,14 @@
 /**
- * Rules that make the name of a user from the name in a certificate: Kafka's `ssl.principal.mapping.rules`.
+ * Rules that map a certificate subject to a user name (Kafka's `ssl.principal.mapping.rules`).
  *
  * ```
- *  RULE:pattern/replacement/    the pattern must fit the whole name; $1 is what its first group has found
- *  RULE:pattern/replacement/L   in small letters; U: in capital letters
- *  DEFAULT                      the name as it is
+ *  RULE:pattern/replacement/    the pattern must match the whole name; $1 is its first group
+ *  RULE:pattern/replacement/L   converts to lower case; U converts to upper case
+ *  DEFAULT                      keeps the name unchanged
  * ```
  */
 
-/** @returns null if the rule does not fit. */
+/** @returns null if the rule does not match. */
 export type NameRule = (name: string) => string | null
 
 const RULE = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:,\s*|$)/y
@@ -21,13 +21,13 @@ export function parseNameRules(text: string): readonly NameRule[] {
     const match = RULE.exec(text)
     if (match === null) {
       const rest = JSON.stringify(text.slice(position))
-      throw new RangeError(`${rest} is no rule: write DEFAULT or RULE:pattern/replacement/, with commas between rules`)
+      throw new RangeError(`${rest} is not a valid rule: use DEFAULT or RULE:pattern/replacement/, separated by commas`)
     }
     const [whole, isDefault, pattern = '', replacement = '', letters] = match
     rules.push(isDefault === undefined ? newRule(pattern, replacement, letters) : (name) => name)
     position += whole.length
   }
-  if (rules.length === 0) throw new RangeError('there is no rule: write DEFAULT to take names as they are')
+  if (rules.length === 0) throw new RangeError('no rule given: use DEFAULT to keep names unchanged')
   return rules
 }
 
@@ -48,11 +48,14 @@ function regularExpression(pattern: string): RegExp {
   try {
     return new RegExp(`^(?:${pattern})$`)
   } catch (cause) {
-    throw new RangeError(`${JSON.stringify(pattern)} is no regular expression`, { cause })
+    throw new RangeError(`${JSON.stringify(pattern)} is not a valid regular expression`, { cause })
   }
 }
 
-/** As in Java, `$12` is the first group and a 2 where there are fewer than twelve; without such a group it is text. */
+/**
+ * As in Java, `$12` means group 1 followed by "2" if there are fewer than 12 groups. A reference to a missing group is
+ * literal text.
+ */
 function groupText(match: RegExpExecArray, digits: string): string {
   for (let length = digits.length; length > 0; length--) {
     const group = Number(digits.slice(0, length))

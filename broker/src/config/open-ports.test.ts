@@ -11,14 +11,15 @@ const EVERYWHERE = { listen: '0.0.0.0:9400', 'peer.listen': '0.0.0.0:9500' }
 test('a port that other hosts reach is named with the command that helps, until it is secured', () => {
   const noticeOf = (flags: Flags) => openPortNotice(loadConfig({ flags: { ...FILES, ...flags } }).settings)
   const open = { listen: '0.0.0.0:9400' }
-  const [all, login] = [/\(auth = off\), .*\(tls = off\); `stratalog security init`/, /no login \(auth = off\); `strat/]
+  const all = /\(auth = off\), .*\(tls = off\); `stratalog security init`/
+  const login = /no authentication \(auth = off\); `strat/
   const cases: readonly [Flags, RegExp | null][] = [
     [{}, null],
     [{ listen: '[::1]:9400' }, null],
     [open, all],
     [{ listeners: 'outside=10.0.0.1:9401@a.example:9401' }, all],
     [{ ...open, tls: 'required' }, login],
-    [{ ...open, tls: 'optional', auth: 'optional' }, /no login \(auth = optional\);/],
+    [{ ...open, tls: 'optional', auth: 'optional' }, /no authentication \(auth = optional\);/],
     [{ ...open, auth: 'required', 'peer.tls': 'off' }, /other hosts: nothing is encrypted/],
     [{ ...open, tls: 'required', auth: 'required' }, null],
     [{ ...open, tls: 'required', 'tls.client.certificates': 'required' }, null],
@@ -33,8 +34,11 @@ test('a port that other hosts reach is named with the command that helps, until 
 
 test('a broker with one port secured and another forgotten does not start until the open one is wanted', () => {
   const load = (flags: Flags) => loadConfig({ flags: { ...FILES, ...EVERYWHERE, ...flags } })
-  assert.throws(() => load({ auth: 'required' }), /peer\.listen = 0\.0\.0\.0:9500 can pass for a broker.*set peer\.tls/)
-  assert.throws(() => load({ 'peer.tls': 'required' }), /port 9400 on 0\.0\.0\.0 .* without a login: set auth/)
+  assert.throws(
+    () => load({ auth: 'required' }),
+    /peer\.listen = 0\.0\.0\.0:9500 can impersonate a broker.*set peer\.tls/,
+  )
+  assert.throws(() => load({ 'peer.tls': 'required' }), /port 9400 on 0\.0\.0\.0 .* without authentication: set auth/)
   for (const wanted of [
     {},
     { auth: 'required', 'peer.tls': 'off' },

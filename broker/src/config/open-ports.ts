@@ -1,6 +1,6 @@
 /**
- * Ports that anybody may use who reaches them: what a broker says of them at each start and in the cluster's health, and when it
- * refuses to start because of them.
+ * Detects unsecured ports. The broker reports them at startup and in the cluster health, and in some cases refuses to
+ * start.
  */
 import { type HostPort, isLoopback, parseHostPort, parseListeners } from './host-port.ts'
 import type { Settings } from './settings.ts'
@@ -8,21 +8,24 @@ import type { Settings } from './settings.ts'
 type ClientPorts = Pick<Settings, 'listen' | 'listeners' | 'tls' | 'tls.client.certificates' | 'auth'>
 type PeerPort = Pick<Settings, 'peer.listen' | 'peer.tls'>
 
-/** A sentence without a full stop, with the command that helps; null if the port is secured, or only the broker's own host reaches it. */
+/**
+ * Returns a warning (without a final period) that names the fix, or null if the port is secured or bound to loopback.
+ */
 export function openPortNotice(settings: ClientPorts): string | null {
   const { auth, tls } = settings
   const risks = [
-    ...(needsLogin(settings) ? [] : [`whoever reaches it needs no login (auth = ${auth})`]),
+    ...(needsLogin(settings) ? [] : [`clients need no authentication (auth = ${auth})`]),
     ...(tls === 'off' ? ['nothing is encrypted (tls = off)'] : []),
   ]
   if (risks.length === 0 || clientAddresses(settings).every(isOwnHost)) return null
-  return `the port for clients is open to other hosts: ${risks.join(', ')}; \`stratalog security init\` makes what it takes`
+  return `the port for clients is open to other hosts: ${risks.join(', ')}; \`stratalog security init\` creates the files to secure it`
 }
 
 /**
- * A broker with one port secured and another forgotten only looks safe, so the open one has to be wanted.
+ * If one port is secured and the other is open, the broker only appears secure, so the open port must be configured
+ * explicitly.
  *
- * @param isGiven whether a setting has been set, be it to its default.
+ * @param isGiven whether a setting was set explicitly, even to its default.
  */
 export function forgottenPortProblems(
   settings: ClientPorts & PeerPort,
@@ -31,12 +34,12 @@ export function forgottenPortProblems(
   const { auth, 'peer.listen': peerListen, 'peer.tls': peerTls } = settings
   const open = clientAddresses(settings).find((address) => !isOwnHost(address))
   if (auth === 'required' && peerTls === 'off' && !isOwnHost(parseHostPort(peerListen)) && !isGiven('peer.tls')) {
-    const risk = `whoever reaches peer.listen = ${peerListen} can pass for a broker, without a login`
-    return [{ name: 'peer.tls', message: `auth = required, but ${risk}: set peer.tls, to off if that is wanted` }]
+    const risk = `any host that can reach peer.listen = ${peerListen} can impersonate a broker`
+    return [{ name: 'peer.tls', message: `auth = required, but ${risk}: set peer.tls (to off if this is intended)` }]
   }
   if (peerTls === 'required' && open !== undefined && !needsLogin(settings) && !isGiven('auth')) {
-    const risk = `whoever reaches port ${open.port} on ${open.host} may use this broker without a login`
-    return [{ name: 'auth', message: `peer.tls = required, but ${risk}: set auth, to off if that is wanted` }]
+    const risk = `any client that can reach port ${open.port} on ${open.host} can use this broker without authentication`
+    return [{ name: 'auth', message: `peer.tls = required, but ${risk}: set auth (to off if this is intended)` }]
   }
   return []
 }
@@ -49,7 +52,9 @@ function clientAddresses({ listen, listeners }: ClientPorts): readonly HostPort[
   return [parseHostPort(listen), ...parseListeners(listeners).map((listener) => listener.listen)]
 }
 
-/** By name and password, by token, or by certificate, which a client without TLS does not show. */
+/**
+ * Whether every client must authenticate by password, token or certificate. Plaintext clients present no certificate.
+ */
 function needsLogin({ auth, tls, 'tls.client.certificates': certificates }: ClientPorts): boolean {
   return auth === 'required' || (tls === 'required' && certificates === 'required')
 }

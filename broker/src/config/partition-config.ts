@@ -11,11 +11,11 @@ export type CompressionType = 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 
 
 /** May change while the partition is open. */
 export interface PartitionConfig {
-  /** ms; -1 = keep for ever. */
+  /** ms; -1 = no limit. */
   readonly retentionMs: number
   /** Bytes per partition; -1 = no limit. */
   readonly retentionBytes: number
-  /** Bytes of a segment, unless a single batch is larger. */
+  /** Maximum segment size in bytes, unless a single batch is larger. */
   readonly segmentBytesMax: number
   /** Age of the first append at which a segment rolls, ms. */
   readonly segmentMaxAgeMs: number
@@ -25,9 +25,9 @@ export interface PartitionConfig {
   readonly maxMessageBytes: number
   /** Whether records keep the producer's time or get the broker's. */
   readonly timestampType: 'CreateTime' | 'LogAppendTime'
-  /** ms that a producer's timestamp may lie before the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
+  /** ms that a producer's timestamp may be behind the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
   readonly timestampBeforeMaxMs: number
-  /** ms that a producer's timestamp may lie after the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
+  /** ms that a producer's timestamp may be ahead of the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
   readonly timestampAfterMaxMs: number
   /** The codec of stored batches. */
   readonly compressionType: CompressionType
@@ -41,13 +41,13 @@ export interface PartitionConfig {
   readonly cleanupPolicy: CleanupPolicy
   /** ms before a record may be compacted. */
   readonly minCompactionLagMs: number
-  /** ms after which a record makes its log due for compaction, whatever the dirty ratio; `Number.MAX_SAFE_INTEGER` = never. */
+  /** Record age in ms that triggers compaction regardless of the dirty ratio; `Number.MAX_SAFE_INTEGER` = never. */
   readonly maxCompactionLagMs: number
   /** ms that a tombstone stays after the first compaction. */
   readonly deleteRetentionMs: number
-  /** Smallest share of the log, 0 to 1, that is not compacted yet when a compaction begins. */
+  /** Minimum uncompacted fraction of the log, 0 to 1, at which compaction starts. */
   readonly minCleanableDirtyRatio: number
-  /** Records beyond which the partition takes no more until others are deleted; -1 = no limit. */
+  /** Record count at which the partition rejects appends until records are deleted; -1 = no limit. */
   readonly recordCountMax: number
   /** `keep`: retention and compaction stop at the first job that a queue group has not finished. */
   readonly unfinishedJobs: 'expire' | 'keep'
@@ -55,15 +55,15 @@ export interface PartitionConfig {
 
 /** The configuration of a topic that is a work queue, as the coordinators of its groups use it. */
 export interface QueueConfig {
-  /** Deliveries of a job before it goes to the dead letters. */
+  /** Delivery attempts before a job is dead-lettered. */
   readonly queueAttemptsMax: number
-  /** ms after which a job is no longer worth doing; -1 = never. */
+  /** ms after which an unfinished job expires; -1 = never. */
   readonly queueTtlMs: number
-  /** Whether jobs are deleted that all groups have done. */
+  /** Whether to delete jobs that all groups have finished. */
   readonly queueDoneJobs: 'keep' | 'delete'
-  /** `key`: a job waits until those of its key that were put before it are done. */
+  /** `key`: a job waits until earlier jobs with the same key are finished. */
   readonly queueOrder: 'put' | 'key'
-  /** Whether the partitions are priorities. */
+  /** Whether partitions represent priorities. */
   readonly queuePriorities: 'no' | 'yes'
 }
 

@@ -1,7 +1,7 @@
 /**
- * The DNS name in a broker's certificate by which other brokers know it, whatever its address.
+ * The DNS name in a broker's certificate that identifies it to other brokers, independently of its address.
  *
- * It is never looked up. Case does not count, and `stratalog` is no domain of the internet.
+ * The name is never resolved and is case-insensitive. `stratalog` is not a real top-level domain.
  */
 export function peerName(brokerId: number, clusterId: string): string {
   return `broker-${brokerId}.${clusterId}.stratalog`

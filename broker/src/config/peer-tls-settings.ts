@@ -1,4 +1,4 @@
-/** Settings of TLS between brokers. */
+/** Settings for TLS between brokers. */
 import { isLoopback, parseHostPort } from './host-port.ts'
 import { boolean, choice, type Setting, text } from './setting.ts'
 import type { TlsSettings } from './tls-settings.ts'
@@ -13,23 +13,23 @@ export interface PeerTlsSettings {
 
 export const PEER_TLS_SETTINGS: { readonly [Name in keyof PeerTlsSettings]: Setting<PeerTlsSettings[Name]> } = {
   'peer.tls': choice('off', ['off', 'accept', 'dial', 'required']).describe(
-    'Whether brokers connect with each other by TLS, where each proves by its certificate which broker it is. accept: takes connections with and without TLS, opens them without. dial: takes both, opens them with TLS. required: TLS only. A running cluster goes from each value to the next by a rolling restart.',
+    'Mutual TLS between brokers. `accept` accepts TLS and plaintext, and connects in plaintext. `dial` accepts both and connects with TLS. `required` uses only TLS. Move a running cluster through these values in order, with a rolling restart for each.',
   ),
   'peer.tls.cert.file': text({ default: '' }).describe(
-    'Certificate that this broker shows to the others, in PEM form, followed by those of intermediate authorities; that of tls.cert.file when empty. It must be valid for servers and for clients, and have the DNS name broker-ID.CLUSTER.stratalog with this broker.id and cluster.id. Like the other files of TLS it may be replaced while the broker runs.',
+    'PEM certificate chain presented to other brokers; defaults to tls.cert.file. It must allow server and client authentication and have the DNS name broker-ID.CLUSTER.stratalog, from broker.id and cluster.id. Like all TLS files, it can be replaced at runtime.',
   ),
   'peer.tls.key.file': text({ default: '' }).describe(
-    'Private key of that certificate, in PEM form, without a passphrase; that of tls.key.file when empty.',
+    'Unencrypted PEM private key for peer.tls.cert.file; defaults to tls.key.file.',
   ),
   'peer.tls.ca.file': text({ default: '' }).describe(
-    'Certificates of the authorities that have issued those of the brokers, in PEM form; those of tls.ca.file when empty.',
+    'PEM certificates of the CAs that issue broker certificates; defaults to tls.ca.file.',
   ),
   'peer.tls.shared': boolean(false).describe(
-    'Whether all brokers may show one certificate, with the DNS name *.CLUSTER.stratalog. Whoever has it can then pass for any of the brokers.',
+    'Whether all brokers may share one certificate with the DNS name *.CLUSTER.stratalog. Its holder can impersonate any broker.',
   ),
 }
 
-/** What the table cannot check. */
+/** Validates constraints that span several settings. */
 export function peerTlsProblems(settings: PeerTlsSettings & TlsSettings): { name: string; message: string }[] {
   const mode = settings['peer.tls']
   if (mode === 'off') return []
@@ -41,15 +41,18 @@ export function peerTlsProblems(settings: PeerTlsSettings & TlsSettings): { name
     })
 }
 
-/** What `cluster health` says of a cluster whose brokers may speak without TLS; it is the same for all with the same setting. */
+/**
+ * Notices in `cluster health` for modes that allow plaintext between brokers. Brokers with the same mode report the
+ * same text.
+ */
 const NOTICES: Readonly<Record<PeerTlsSettings['peer.tls'], string | null>> = {
-  off: 'peer.tls = off: connections between brokers are not encrypted, and whoever reaches their port can pass for a broker',
+  off: 'peer.tls = off: connections between brokers are not encrypted, and any host that can reach the peer port can impersonate a broker',
   accept: 'peer.tls = accept: connections to other brokers are still opened without TLS',
   dial: 'peer.tls = dial: other brokers may still connect without TLS',
   required: null,
 }
 
-/** A broker that only its own host reaches says nothing of `off`. */
+/** Omits the notice for `off` if the peer port is bound to a loopback address. */
 export function peerTlsNotices(settings: PeerTlsSettings & { readonly 'peer.listen': string }): readonly string[] {
   const { 'peer.tls': mode, 'peer.listen': listen } = settings
   const notice = NOTICES[mode]

@@ -109,14 +109,14 @@ export class RevocationList {
   }
 }
 
-/** The revocations in force on a broker: those of its own configuration together with those that were set for the cluster. */
+/** A broker's effective revocations: those in its own configuration plus the cluster-wide ones. */
 export class RevokedCertificates {
   readonly #configured: RevocationList
   readonly #currentText: () => string
   #text = ''
   #current = new RevocationList('')
 
-  /** @param configured the value that the broker was started with. @param currentText returns the value in force. */
+  /** @param configured the value at startup. @param currentText returns the current value. */
   constructor(configured: string, currentText: () => string) {
     this.#configured = new RevocationList(configured)
     this.#currentText = currentText

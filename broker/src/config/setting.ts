@@ -1,19 +1,19 @@
 /**
- * One setting: parser, allowed values and documentation.
+ * Defines a setting: its parser, allowed values and description.
  *
- * A setting comes as text (environment, flags) or typed (TOML); both pass the same schema, and errors show the same
- * sentence of allowed values as the documentation.
+ * Values arrive as text (environment, flags) or typed (TOML) and pass the same schema. Errors and the documentation
+ * show the same description of the allowed values.
  */
 import * as v from '@badrap/valita'
 
 export interface Setting<Value> {
   readonly kind: 'integer' | 'text' | 'choice' | 'boolean'
-  /** For people: `1 to 65535`, `one of debug, info`. */
+  /** Human-readable, such as `1 to 65535` or `one of debug, info`. */
   readonly allowed: string
-  /** Of an integer, inclusive. */
+  /** Inclusive range of an integer setting. */
   readonly range?: { readonly min: number; readonly max: number }
   readonly default: Value
-  /** Whether it can be changed while brokers run; who reads it then does so each time. */
+  /** Whether the setting is dynamic. Code must read a dynamic setting on each use. */
   readonly isChangeable: boolean
   readonly doc: string
   /** Accepts typed values and text. */
@@ -23,7 +23,7 @@ export interface Setting<Value> {
 /** A setting without its documentation. */
 export interface SettingDraft<Value> {
   describe(doc: string): Setting<Value>
-  /** The same for one that can be changed while brokers run. */
+  /** Like `describe`, for a dynamic setting. */
   changeable(doc: string): Setting<Value>
 }
 

@@ -1,9 +1,9 @@
 /**
- * Every setting of a broker, in one table: name, type, range, default and documentation.
+ * The table of broker settings: name, type, range, default and description.
  *
- * docs/config.md is rendered from it and a test holds the two together. Names are dotted; the environment variable
- * of a setting is `STRATALOG_` and the name in capitals with `__` for each dot. The defaults of topic
- * configs (`topic.defaults.*`) come from topic-config.ts.
+ * docs/config.md is generated from it, and a test checks that the page is current. The environment variable of a
+ * setting is `STRATALOG_` followed by its name in upper case, with `__` for each dot. Defaults for topic configs
+ * (`topic.defaults.*`) come from topic-config.ts.
  */
 import { HOST_PORT_PATTERN } from './host-port.ts'
 import { HTTP_SETTINGS, type HttpSettings } from './http-settings.ts'
@@ -87,7 +87,7 @@ export interface Settings extends SecuritySettings, HttpSettings {
   readonly 'transactional.id.expiration.ms': number
   readonly 'queue.deliveries.durable': boolean
   readonly 'auto.create.topics.enable': boolean
-  /** Used if the creator of a topic does not say. */
+  /** Applies to topics that are created without a partition count. */
   readonly 'topic.defaults.partition.count': number
   readonly 'topic.defaults.replication.factor': number
 }
@@ -98,7 +98,7 @@ const ADVERTISED_ADDRESS = {
   allowed: 'HOST:PORT, or empty',
 }
 
-/** Without anchors. */
+/** The pattern without anchors. */
 const HOST_PORT = HOST_PORT_PATTERN.source.slice(1, -1)
 const HOST_PORT_LIST = new RegExp(`^$|^${HOST_PORT}(,${HOST_PORT})*$`)
 /** `NAME=HOST:PORT@HOST:PORT,...`, each name once. */
@@ -111,236 +111,234 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   ...SECURITY_SETTINGS,
   ...HTTP_SETTINGS,
   'broker.id': integer({ default: 1, min: 0, max: 65_535 }).describe(
-    'Number of this broker, unique in its cluster. It is written into the data folder at the first start and cannot change afterwards.',
+    'Unique id of this broker in its cluster. It is stored in the data directory at the first start and cannot change afterwards.',
   ),
   'broker.rack': text({ default: '' }).describe(
     'Failure domain of this broker, such as a host or a zone; empty for none.',
   ),
   'data.dir': text({ default: './data', pattern: /\S/, allowed: 'a path' }).describe(
-    'Folder of all that the broker keeps. It is created when missing; a folder with other things in it is refused.',
+    "Directory for all of the broker's data. It is created if missing; a directory with unrelated content is rejected.",
   ),
   listen: text({ default: '127.0.0.1:9400', ...LISTEN_ADDRESS }).describe(
-    'Address that the broker accepts connections on.',
+    'Address on which the broker accepts client connections.',
   ),
   advertised: text({ default: '', ...ADVERTISED_ADDRESS }).describe(
-    'Address that clients are told to connect to. When empty, each client is told the address at which it reached the broker, which is right unless something translates addresses in between.',
+    'Address advertised to clients. If empty, each client receives the address at which it reached the broker, which works unless addresses are translated (NAT).',
   ),
   listeners: text({
     default: '',
     pattern: LISTENER_LIST,
     allowed: 'NAME=HOST:PORT@HOST:PORT of each listener, separated by commas, each name once, or empty',
   }).describe(
-    'Further addresses for clients that reach the brokers by other addresses than the rest do: a name, the address to listen on, and after the @ the one that clients are told. A client is told the addresses of the listener by which it came, also those of the other brokers; a broker without a listener of that name is named by its `advertised`. An advertised port 0 is the one listened on.',
+    "Additional listeners for clients on other networks: a name, the bind address and, after the @, the advertised address. A client receives every broker's address for the listener it connected to, or `advertised` for a broker without that listener. Advertised port 0 means the bound port.",
   ),
   'peer.listen': text({ default: '127.0.0.1:9500', ...LISTEN_ADDRESS }).describe(
-    'Address that other brokers of the cluster connect to. A broker that is its only controller and is asked to join nobody listens here too, so that others can join it.',
+    'Address on which the broker accepts connections from other brokers. A standalone broker also listens here, so that others can join it.',
   ),
   'peer.advertised': text({ default: '', ...ADVERTISED_ADDRESS }).describe(
-    'Address that other brokers are told to connect to; the one of peer.listen when empty, which other hosts can only reach if it is neither a loopback address nor 0.0.0.0.',
+    'Address advertised to other brokers. If empty, peer.listen is used, which other hosts can reach only if it is neither a loopback address nor 0.0.0.0.',
   ),
   'cluster.id': text({
     default: '',
     pattern: /^[\w-]{0,64}$/,
     allowed: 'up to 64 letters, digits, _ and -, or empty',
   }).describe(
-    'Name of the cluster that this broker belongs to. When empty, the first controllers make one up, and a broker takes that of the cluster it joins. A data folder of another cluster is refused.',
+    'Id of the cluster. If empty, the initial controllers generate one and joining brokers adopt it. A data directory from another cluster is rejected.',
   ),
   controllers: text({
     default: '',
     pattern: CONTROLLER_LIST,
     allowed: 'ID@HOST:PORT of each controller, separated by commas, or empty',
   }).describe(
-    'The brokers that found the cluster and hold its metadata, 1, 3 or 5 of them, by their peer addresses; the same on each of them. Empty: this broker alone founds a cluster, unless it is to join one.',
+    'Peer addresses of the 1, 3 or 5 brokers that bootstrap the cluster and store its metadata; the same on each of them. If empty, this broker bootstraps a cluster alone unless join is set.',
   ),
   join: text({
     default: '',
     pattern: HOST_PORT_LIST,
     allowed: 'HOST:PORT of one or more brokers, separated by commas, or empty',
-  }).describe(
-    'Peer addresses of brokers of a running cluster that this broker is to join. Needed at its first start only.',
-  ),
+  }).describe('Peer addresses of brokers in an existing cluster to join. Needed only at the first start.'),
   'log.level': choice('info', ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).changeable(
-    "Least severity that is logged. Logs are JSON lines on standard error (pino's format).",
+    "Minimum log level. Logs are JSON lines on standard error (pino's format).",
   ),
   'reflection.enabled': boolean(true).describe(
-    'Serve gRPC reflection, so that grpcurl and others need no .proto files. Loaded when somebody asks for the first time.',
+    'Enables gRPC reflection, so that tools such as grpcurl need no .proto files. Loaded on first use.',
   ),
   'shutdown.grace.ms': integer({ default: 10_000, min: 0, max: HOUR_MS }).changeable(
-    'How long a stop waits for what is under way before it closes connections by force.',
+    'How long a shutdown waits for in-flight requests before it forcibly closes connections.',
   ),
   'produce.timeout.default.ms': integer({ default: 30_000, min: 1, max: HOUR_MS }).describe(
-    'How long an acknowledgement may take when the producer names no time.',
+    'Acknowledgement timeout for producers that do not specify one.',
   ),
   'produce.timeout.max.ms': integer({ default: 300_000, min: 1, max: HOUR_MS }).describe(
-    'Longest time that a producer may name; more is cut to it.',
+    'Maximum acknowledgement timeout that a producer can request; larger values are capped.',
   ),
   'producer.id.expiration.ms': integer({ default: 24 * HOUR_MS, min: 1000 }).changeable(
-    'How long the last sequence of an idle producer is remembered, and with it the recognition of its duplicates.',
+    "How long an idle producer's last sequence number is retained to detect duplicates.",
   ),
   'retention.check.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).describe(
-    'How often partitions are looked at for segments that may be deleted.',
+    'Interval between checks for segments that retention can delete.',
   ),
   'log.scrub.bytes.per.second': integer({ default: 10 * MIB, min: 0 }).changeable(
-    'Bytes a second that the broker reads to check its segments for damage that nobody has met, over all partitions; 0 turns the check off. What is damaged is rebuilt from the other copies.',
+    'Read rate of the background scan for corrupt segments, across all partitions; 0 disables it. Corrupt data is rebuilt from other replicas.',
   ),
   'log.scrub.interval.ms': integer({ default: 24 * HOUR_MS, min: 100 }).changeable(
-    'How long after the end of a check of a partition the next one is due. Those checked longest ago come first; after a start all are due that have records, and a new partition is due this long after it was made. Where log.scrub.bytes.per.second does not suffice for that, it takes longer.',
+    'Time from the end of one scan of a partition, or from its creation, to its next scan. After a start all non-empty partitions are due. The least recently scanned go first, and log.scrub.bytes.per.second can delay them.',
   ),
   'log.cleaner.backoff.ms': integer({ default: 15_000, min: 100, max: HOUR_MS }).changeable(
-    'How often it is looked for partitions of compacted topics that are due to be compacted (cleanup.policy). A partition whose compaction failed waits that long, and longer each time.',
+    'Interval between checks for partitions that are due for compaction. Also the initial backoff after a failed compaction, which grows with each failure.',
   ),
   'log.cleaner.io.max.bytes.per.second': integer({ default: 50 * MIB, min: 0 }).changeable(
-    'Bytes a second that compaction reads and writes, over all partitions; 0 for no limit.',
+    'Maximum read and write rate of compaction, across all partitions; 0 for no limit.',
   ),
   'log.cleaner.dedupe.buffer.size': integer({ default: 128 * MIB, min: MIB, max: 4096 * MIB }).changeable(
-    'Most memory, in bytes, for the keys of a round of compaction, 32 bytes each; taken as needed, while one is under way. A partition with more new keys takes several rounds.',
+    'Maximum memory for the keys of a compaction round, at 32 bytes per key, allocated on demand during the round. A partition with more new keys takes several rounds.',
   ),
   'open.files.max': integer({ default: 100_000, min: 16, max: 1_000_000 }).describe(
-    'Files of partitions kept open, at most half of what the process may open (ulimit -n). Two for each partition that is written to are worth having: with fewer, each batch opens and closes them.',
+    'Maximum number of open partition files, capped at half of the process limit (ulimit -n). Allow two per actively written partition; with fewer, each batch opens and closes them.',
   ),
   'flush.concurrency.max': integer({ default: 16, min: 1, max: 128 }).describe(
-    'Flushes to disk under way at one time over all partitions. Each takes a thread of the pool (UV_THREADPOOL_SIZE). When 24 more are waiting, they may share one sync: see flush.syncfs.enabled.',
+    'Maximum concurrent disk flushes across all partitions. Each occupies a pool thread (UV_THREADPOOL_SIZE). Waiting flushes can share one sync: see flush.syncfs.enabled.',
   ),
   'flush.syncfs.enabled': boolean(true).describe(
-    'Whether waiting flushes share one syncfs call, which saves CPU time with hundreds of busy partitions. It applies on ext4 and XFS from Linux 5.17, once 24 flushes are waiting and for the next half second. syncfs also writes the dirty pages of other programs, so the broker pauses its use while it is slower than separate syncs. Set it to false if other programs write heavily to the same file system. A broker that is embedded in another program never uses syncfs.',
+    "Whether waiting flushes share one syncfs call, which saves CPU time with hundreds of busy partitions. Applies on ext4 and XFS from Linux 5.17, once 24 flushes are waiting and for the next 0.5 s. syncfs also writes other programs' dirty pages, so the broker suspends it while it is slower than separate syncs. Disable it if other programs write heavily to the same file system. Embedded brokers never use syncfs.",
   ),
   'index.cache.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
-    'Index files of old segments kept in memory, over all partitions.',
+    'Memory for caching index files of old segments, across all partitions.',
   ),
   'tail.cache.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
-    'Newest batches kept in memory for readers at the end of their partitions, over all partitions. A partition that nobody reads keeps none when it is idle, nor batches of 64 KiB or more that all its replicas have.',
+    'Memory for caching the newest batches for caught-up consumers, across all partitions. A partition without readers caches nothing while idle, and no fully replicated batches of 64 KiB or more.',
   ),
   'follower.cache.drop': boolean(true).describe(
-    'On Linux a follower that writes 4 MiB a second or more to a partition takes all but the last 4 MiB of that out of the page cache, unless the topic is compacted. The cache then holds more of what consumers read, and writes cost less. Replays and backups, which also read from followers, find those records on the disk: switch it off if they read recent records again and again. A broker that is embedded in another program drops nothing.',
+    'On Linux, a follower that writes 4 MiB/s or more to a non-compacted partition evicts all but the last 4 MiB from the page cache. This leaves more cache for consumers and makes writes cheaper. Disable it if replays or backups, which also read from followers, repeatedly read recent records. Embedded brokers evict nothing.',
   ),
   'replication.catch.up.bytes.per.second': integer({ default: 100 * MIB, min: 0 }).changeable(
-    'Bytes a second that a broker reads back from its disk for replicas that lag behind, over all partitions; 0 for no limit. What is still in memory is not counted.',
+    'Maximum disk read rate for lagging replicas, across all partitions; 0 for no limit. Records still in memory do not count.',
   ),
   'balance.moves.max': integer({ default: 4, min: 1, max: 1000 }).changeable(
-    'Partitions that the cluster moves at the same time to balance itself.',
+    'Maximum number of concurrent partition moves when the cluster balances itself.',
   ),
   'balance.lost.broker.ms': integer({ default: HOUR_MS, min: MINUTE_MS, orZero: true }).changeable(
-    'How long a broker is down before its replicas are made anew on others; 0 for never. Shorter than a restart or a usual repair takes means copying everything for nothing.',
+    'How long a broker can be down before its replicas are re-created on other brokers; 0 for never. A value shorter than a restart or typical repair causes needless copying.',
   ),
   'replay.bytes.per.second': integer({ default: 0, min: 0 }).changeable(
-    'Bytes a second that a broker sends to readers of history that say that they are (a replay), over all partitions; 0 for no limit. They come after live readers in any case.',
+    'Maximum rate at which a broker serves reads marked as replays, across all partitions; 0 for no limit. Live consumers always have priority.',
   ),
   'replay.beside.live.bytes.per.second': integer({ default: 32 * MIB, min: 0 }).changeable(
-    'The same limit while the broker has live work: it has written something, or sent something to a live reader, within the last second. 0 for no such limit.',
+    'Maximum replay rate while the broker has live traffic: a write or a live read within the last second. 0 for no additional limit.',
   ),
   'disk.reserve.bytes': integer({ default: -1, min: -1 }).describe(
-    'Free space of the disk that is kept for what makes room: with less the broker takes no records (DISK_FULL) but goes on otherwise. -1 keeps 5 % of the disk, at least 8 MiB and at most 1 GiB.',
+    'Disk space reserved for operations that free space. With less available, the broker rejects writes (DISK_FULL) but keeps running. -1 reserves 5% of the disk, between 8 MiB and 1 GiB.',
   ),
   'limits.partition.uncommitted.bytes': integer({ default: 32 * MIB, min: MIB }).describe(
-    'Batches of one partition accepted and not yet committed; beyond it produce is refused with OVERLOADED.',
+    'Maximum size of accepted but uncommitted batches per partition. Further writes are rejected with OVERLOADED.',
   ),
   'limits.partition.producers.max': integer({ default: 10_000, min: 10, max: 10_000_000 }).describe(
-    'Idempotent producers that a partition remembers; beyond it the one silent for longest is forgotten.',
+    'Maximum number of idempotent producers tracked per partition. The longest idle one is evicted first.',
   ),
   'limits.connections.max': integer({ default: 4096, min: 1, max: 1_000_000 }).changeable(
-    'Client connections; one more is closed at once.',
+    'Maximum number of client connections. Further connections are closed immediately.',
   ),
   'limits.address.connections.max': integer({ default: 2048, min: 1, max: 1_000_000 }).changeable(
-    'The same for one client address, so that no host can take the connections of all. Raise it where many clients come by one address, as behind a load balancer.',
+    'Maximum number of connections per client address. Raise it if many clients share an address, such as behind a load balancer.',
   ),
   'limits.connection.streams.max': integer({ default: 256, min: 1, max: 100_000 }).describe(
-    'Calls under way on one connection; more wait at the client (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS).',
+    'Maximum concurrent calls per connection (HTTP/2 SETTINGS_MAX_CONCURRENT_STREAMS). Further calls wait in the client.',
   ),
   'limits.message.bytes.max': integer({ default: 64 * MIB, min: 64 * KIB, max: 1024 * MIB }).describe(
-    'Largest gRPC message accepted; a larger one ends its call with RESOURCE_EXHAUSTED. Every call may hold one that is still arriving, so this times the calls of all connections bounds what hostile clients can make the broker hold.',
+    'Maximum gRPC message size; a larger message fails its call with RESOURCE_EXHAUSTED. Each call can buffer one partial message, so this size times the number of calls bounds the memory that hostile clients can occupy.',
   ),
   'limits.produce.unanswered.bytes': integer({ default: 64 * MIB, min: 64 * KIB }).changeable(
-    'Batches received and not yet answered, over all connections. Beyond it the broker stops reading produce streams; each may bring one message more.',
+    'Maximum size of received but unacknowledged batches, across all connections. Above it the broker stops reading produce streams; each can still deliver one more message.',
   ),
   'limits.produce.connection.unanswered.bytes': integer({ default: 16 * MIB, min: 64 * KIB }).changeable(
-    'The same for one connection.',
+    'Like limits.produce.unanswered.bytes, but per connection.',
   ),
   'limits.fetch.credit.bytes.max': integer({ default: 16 * MIB, min: 64 * KIB }).describe(
-    'Credit that a consumer may have open for one partition; more is refused with INVALID_REQUEST.',
+    'Maximum outstanding fetch credit per consumer and partition. More is rejected with INVALID_REQUEST.',
   ),
   'limits.fetch.outstanding.bytes': integer({ default: 64 * MIB, min: 64 * KIB }).changeable(
-    'Memory for records that are being read for clients or are waiting to be sent, over all connections and protocols, including copies. Each read reserves its memory first. Above half of the limit responses get smaller; at the limit readers wait in turn. A batch larger than the limit is still delivered.',
+    'Memory for records being read or waiting to be sent, including copies, across all connections and protocols. Each read reserves its memory first. Above half of the limit responses shrink; at the limit readers queue. A batch larger than the limit is still delivered.',
   ),
   'limits.fetch.connection.outstanding.bytes': integer({ default: 4 * MIB, min: 64 * KIB }).changeable(
-    'Unsent record bytes of one connection at which its fetch streams and plain-record reads pause. Each stream may still have one message in flight, which on a fast link may be 1.5 times this size.',
+    'Unsent record bytes per connection at which its fetch streams and plain-record reads pause. Each stream can still have one message in flight, up to 1.5 times this size on a fast link.',
   ),
   'limits.fetch.handles.max': integer({ default: 10_000, min: 1, max: 1_000_000 }).describe(
-    'Partitions that one fetch stream may read at a time.',
+    'Maximum number of partitions per fetch stream.',
   ),
   'limits.fetch.session.partitions.max': integer({ default: 100_000, min: 0, max: 100_000_000 }).describe(
-    'Partitions that the fetch sessions of all Kafka clients may cache together. A client whose session does not fit sends full Fetch requests.',
+    'Maximum number of partitions cached across all Kafka fetch sessions. A client whose session does not fit sends full Fetch requests.',
   ),
   'max.incremental.fetch.session.cache.slots': integer({ default: 1000, min: 0, max: 2 ** 31 - 1 }).describe(
-    'Fetch sessions of Kafka clients (KIP-227); 0 disables them. A client without a session sends full Fetch requests. When the cache is full, a new session evicts one that was unused for 2 minutes, or a smaller one that is older than that.',
+    'Maximum number of Kafka fetch sessions (KIP-227); 0 disables them. Clients without a session send full Fetch requests. When the cache is full, a new session evicts one that was unused for 2 minutes, or a smaller one older than that.',
   ),
   'replica.selector.class': text({
     default: RACK_AWARE_SELECTOR,
     pattern: /^(org\.apache\.kafka\.common\.replica\.RackAwareReplicaSelector)?$/,
     allowed: `${RACK_AWARE_SELECTOR}, or empty`,
   }).describe(
-    'With the default, a consumer that names its rack reads from a replica whose broker has the same broker.rack (KIP-392). When empty, leaders serve all consumers. Use the same value on all brokers.',
+    'With the default, a consumer that specifies its rack reads from a replica with the same broker.rack (KIP-392). If empty, leaders serve all consumers. Use the same value on all brokers.',
   ),
   'limits.write.stall.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).describe(
-    'A connection whose client reads nothing of its responses for this long is closed, as is that of a Kafka client that stops within a request. While other readers wait for limits.fetch.outstanding.bytes, a stalled connection is closed after 5 s.',
+    'A connection is closed if its client reads no response data for this long, or if a Kafka client stalls within a request. The limit is 5 s while other readers wait for limits.fetch.outstanding.bytes.',
   ),
   'socket.request.max.bytes': integer({ default: 100 * MIB, min: 64 * KIB, max: 111 * MIB }).describe(
-    'Largest request of Kafka clients; a larger one closes its connection. Requests other than Produce have 8 MiB at most, and no request more than 100,000 entries in its lists.',
+    'Maximum size of a Kafka request; a larger one closes the connection. Requests other than Produce are limited to 8 MiB, and all requests to 100,000 list entries.',
   ),
   'connections.max.idle.ms': integer({ default: 600_000, min: 1000, max: 24 * HOUR_MS }).describe(
-    'A connection on which a Kafka client has asked for nothing for so long is closed. Clients open another when they need one.',
+    'Idle time after which a Kafka connection is closed. Clients reconnect on demand.',
   ),
   'fetch.heartbeat.ms': integer({ default: 3000, min: 10, max: HOUR_MS }).describe(
-    'Longest silence on a fetch stream: after it the broker says where each partition stands.',
+    'Idle time on a fetch stream after which the broker reports the state of each partition.',
   ),
   'offsets.topic.partitions': integer({ default: 6, min: 1, max: 1000 }).describe(
-    'Partitions of the topic that consumer groups are kept in, when it is made, which is when the first group is looked for; it cannot be changed later. Each is coordinated by its leader.',
+    "Partition count of the internal topic for consumer groups, fixed when the first group lookup creates it. Each partition's leader coordinates its groups.",
   ),
   'offsets.topic.checkpoint.bytes': integer({ default: 16 * MIB, min: 64 * KIB }).describe(
-    'Once a partition of that topic has grown by this much, and by four times the size of the state of its groups, its leader appends that state again and deletes the older records.',
+    'Once a partition of the offsets topic has grown by this much, and by four times the size of its group state, the leader appends a checkpoint and deletes older records.',
   ),
   'offsets.retention.ms': integer({ default: 7 * 24 * HOUR_MS, min: 1000 }).changeable(
-    'How long the committed offsets of a group that has no members are kept.',
+    'How long the committed offsets of an empty group are retained.',
   ),
   'group.assignor': choice('uniform', ['uniform', 'range']).changeable(
-    'How the partitions of a group are divided among members that do not say. uniform: evenly over all topics, with few moves; range: neighbouring partitions, the same ones of each topic.',
+    'Assignor for groups whose members specify none. `uniform` spreads partitions evenly across all topics with few moves; `range` assigns the same contiguous partitions of each topic.',
   ),
   'group.heartbeat.interval.ms': integer({ default: 3000, min: 100, max: HOUR_MS }).changeable(
-    'How often a member of a group says that it is there, while nothing moves.',
+    'Heartbeat interval of group members while assignments are stable.',
   ),
   'group.session.timeout.ms': integer({ default: 45_000, min: 100, max: HOUR_MS }).changeable(
-    'How long a member that names no time may be silent before it is removed from its group. Kept within the two limits below.',
+    'Time without a heartbeat after which a member is removed, unless it specifies its own timeout. Clamped to group.min.session.timeout.ms and group.max.session.timeout.ms.',
   ),
   'group.min.session.timeout.ms': integer({ default: 1000, min: 100, max: HOUR_MS }).changeable(
-    'Shortest such time that a member may name.',
+    'Minimum session timeout that a member can request.',
   ),
   'group.max.session.timeout.ms': integer({ default: 1_800_000, min: 100, max: 24 * HOUR_MS }).changeable(
-    'Longest such time that a member may name.',
+    'Maximum session timeout that a member can request.',
   ),
   'group.rebalance.timeout.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).changeable(
-    'How long a member that names no time may take to give up partitions before it is removed from its group.',
+    'Time that a member has to release revoked partitions before it is removed, unless it specifies its own timeout.',
   ),
   'group.max.size': integer({ default: 1000, min: 1, max: 100_000 }).changeable(
-    'Members of one group; one more is refused with GROUP_MAX_SIZE_REACHED.',
+    'Maximum number of members per group. Further joins fail with GROUP_MAX_SIZE_REACHED.',
   ),
   'group.initial.rebalance.delay.ms': integer({ default: 3000, min: 0, max: HOUR_MS }).changeable(
-    'How long an empty group of Kafka clients that assign partitions themselves waits for more members before its first assignment. Longer means fewer rebalances when many start at once.',
+    'How long an empty classic Kafka group waits for more members before its first assignment. Higher values reduce rebalances when many members start together.',
   ),
   'transaction.max.timeout.ms': integer({ default: HOUR_MS, min: 10_000, max: 2 ** 31 - 1 }).changeable(
-    "Longest timeout that a producer may request for its transactions. An abandoned transaction blocks read_committed consumers until its timeout. The default admits Flink's default of one hour; Kafka's is 15 minutes.",
+    "Maximum transaction timeout that a producer can request. An abandoned transaction blocks read_committed consumers until it times out. The default allows Flink's default of one hour; Kafka's is 15 minutes.",
   ),
   'transactional.id.expiration.ms': integer({ default: 7 * 24 * HOUR_MS, min: 1000, max: 2 ** 31 - 1 }).changeable(
-    'How long an unused transactional id is remembered. A change applies to each id from its next use.',
+    'How long an unused transactional id is retained. A change applies to each id from its next use.',
   ),
   'queue.deliveries.durable': boolean(false).describe(
-    'Whether each delivery of a job is saved before its worker receives it, so that the attempt counts even if the broker crashes. Use it where a job can crash the broker, as in an embedded one. It adds one commit to the latency of each delivery.',
+    'Whether each job delivery is persisted before the worker receives it, so that the attempt counts even if the broker crashes. Use it if a job can crash the broker, such as an embedded one. Adds one commit to delivery latency.',
   ),
   'auto.create.topics.enable': boolean(true).changeable(
-    'Whether a topic is created when a Kafka client first asks for it and wishes so, as most producers do. Other clients create topics themselves.',
+    'Whether a Kafka client that requests auto-creation, as most producers do, creates a missing topic. Other clients create topics explicitly.',
   ),
   'topic.defaults.partition.count': integer({ default: 1, min: 1, max: 10_000 }).changeable(
-    'Partitions of a topic whose creator names no number.',
+    'Default partition count of new topics.',
   ),
   'topic.defaults.replication.factor': integer({ default: 0, min: 0, max: 32 }).changeable(
-    'Copies of each partition of a topic whose creator names no number. 0: 3 copies, or one on each broker where fewer than 3 are up and take replicas.',
+    'Default replication factor of new topics. 0 means 3, or the number of brokers that are up and accept replicas if that is lower.',
   ),
 }

@@ -1,4 +1,4 @@
-/** Settings that were set while brokers run, as the cluster's metadata keeps them, and what may be set. */
+/** Dynamic settings as stored in the cluster metadata, and validation of changes to them. */
 import { nearestName, StratalogError } from '@stratalog/proto'
 import type { Feature } from './feature-levels.ts'
 import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
@@ -10,10 +10,10 @@ import { TOPIC_DEFAULTS_PREFIX, topicConfigKey } from './topic-config.ts'
 import { topicConfigFeatures } from './topic-config-levels.ts'
 import { BOOLEAN, int64, type ValueType } from './value-type.ts'
 
-/** For each broker by its id, and for all of them. Values are text, checked when they were set. */
+/** Settings by broker id, with `all` for cluster-wide ones. Values are text that was validated when it was set. */
 export type StoredSettings = ReadonlyMap<number | 'all', ReadonlyMap<string, string>>
 
-/** A change to the settings of one broker, or of all. Names are ours. */
+/** A change to the settings of one broker or of all brokers. Uses Stratalog names, not Kafka aliases. */
 export interface SettingsChange {
   readonly set: Readonly<Record<string, string>>
   readonly unset: readonly string[]
@@ -29,8 +29,8 @@ const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
 const SYNTAX: Partial<Record<Setting<unknown>['kind'], ValueType>> = { integer: int64(), boolean: BOOLEAN }
 
 /**
- * The change with our names for Kafka's and with values in normal form; or INVALID_CONFIG, which names the setting, the value and what
- * is allowed, or why it cannot be changed while brokers run.
+ * Resolves Kafka aliases and normalizes values. Returns INVALID_CONFIG with the setting, the value and the allowed
+ * values, or with the reason why the setting is not dynamic.
  */
 export function checkedChange({ set, unset }: SettingsChange): SettingsChange | StratalogError {
   const table = allSettings()
@@ -71,7 +71,10 @@ export function topicDefaultType(name: string): ValueType | undefined {
   return topicConfigKey(name.slice(TOPIC_DEFAULTS_PREFIX.length))?.type
 }
 
-/** The value in effect for stored text. Undefined if this release does not accept it: another one has stored it. */
+/**
+ * Returns the effective value of stored text, or undefined if another release stored a value that this one does not
+ * accept.
+ */
 export function storedValue(name: string, setting: Setting<unknown>, text: string): unknown {
   if (!setting.isChangeable) return undefined
   const parsed = setting.schema.try(text)
@@ -81,7 +84,7 @@ export function storedValue(name: string, setting: Setting<unknown>, text: strin
   return Math.min(Math.max(Math.ceil(Number(wider)), setting.range.min), setting.range.max)
 }
 
-/** The features that storing this valid value needs, besides dynamic settings as such. */
+/** The features required to store this valid value, in addition to dynamic settings themselves. */
 export function brokerSettingFeatures(name: string, value: string): readonly Feature[] {
   if (name.startsWith(TOPIC_DEFAULTS_PREFIX))
     return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)

@@ -1,4 +1,4 @@
-/** Settings of TLS on the client port. */
+/** Settings for TLS on the client port. */
 import { messageOf } from '@stratalog/proto'
 import { parseNameRules } from './name-rules.ts'
 import { isRevocationText, REVOKED_CHARS_MAX } from './revoked-certificates.ts'
@@ -16,27 +16,25 @@ export interface TlsSettings {
 
 export const TLS_SETTINGS: { readonly [Name in keyof TlsSettings]: Setting<TlsSettings[Name]> } = {
   tls: choice('off', ['off', 'optional', 'required']).describe(
-    'Whether clients speak TLS. optional: with and without, on the same port, until all clients have changed over. required: clients without TLS are refused.',
+    'TLS on the client port. `optional` accepts TLS and plaintext on the same port while clients migrate. `required` rejects plaintext.',
   ),
   'tls.cert.file': text({ default: '' }).describe(
-    'Certificate that the broker shows to clients, in PEM form, followed by those of intermediate authorities. It must have the hosts that clients connect to as alternative names. The files of TLS may be replaced while the broker runs: it looks at them every ten seconds, and on SIGHUP at once.',
+    'PEM certificate chain presented to clients. Its subject alternative names must include the hosts that clients connect to. TLS files can be replaced at runtime: the broker checks them every 10 s and on SIGHUP.',
   ),
-  'tls.key.file': text({ default: '' }).describe('Private key of that certificate, in PEM form, without a passphrase.'),
-  'tls.ca.file': text({ default: '' }).describe(
-    'Certificates of the authorities whose client certificates are accepted, in PEM form.',
-  ),
+  'tls.key.file': text({ default: '' }).describe('Unencrypted PEM private key for tls.cert.file.'),
+  'tls.ca.file': text({ default: '' }).describe('PEM certificates of the CAs trusted for client certificates.'),
   'tls.client.certificates': choice('none', ['none', 'requested', 'required']).describe(
-    'Whether clients show certificates of their own, which then say who they are. requested: those who have one. A certificate of another authority than those of tls.ca.file is always refused.',
+    'Whether clients authenticate with certificates (mTLS). `requested` makes the certificate optional. A certificate from a CA outside tls.ca.file is always rejected.',
   ),
   'tls.revoked.certificates': text({
     default: '',
     pattern: { test: isRevocationText },
     allowed: `entries key:SHA256, serial:HEX[@ISSUER] or name:CN[@ISSUER]:SECONDS, separated by commas; at most ${REVOKED_CHARS_MAX} characters`,
   }).changeable(
-    'Client and broker certificates that are refused on the client and peer ports, also on open connections. Manage it with stratalog security revoke. It can only be changed for all brokers together; entries in the configuration of a broker apply in addition.',
+    "Client and broker certificates to reject on the client and peer ports, including on open connections. Manage it with `stratalog security revoke`. Dynamic changes are cluster-wide only; entries in a broker's own configuration also apply.",
   ),
   'ssl.principal.mapping.rules': text({ default: 'DEFAULT' }).describe(
-    'How the name in a certificate becomes the name of a user, as in Kafka: rules such as RULE:^CN=([^,]+),.*$/$1/L, separated by commas. The first that fits the whole name counts; if none does, the client is refused. DEFAULT takes the name as it is, such as CN=alice,O=example.',
+    'Comma-separated rules that map a certificate subject to a user name, as in Kafka: `RULE:^CN=([^,]+),.*$/$1/L`. The first rule that matches the whole subject applies; without a match the client is rejected. DEFAULT keeps the subject, such as CN=alice,O=example.',
   ),
 }
 
@@ -45,7 +43,7 @@ interface TlsProblem {
   readonly message: string
 }
 
-/** What the table cannot check. */
+/** Validates constraints that the settings table cannot express. */
 export function tlsProblems(settings: TlsSettings): TlsProblem[] {
   return [...ruleProblems(settings['ssl.principal.mapping.rules']), ...missingFiles(settings)]
 }
@@ -67,7 +65,7 @@ function missingFiles(settings: TlsSettings): TlsProblem[] {
     ['tls.cert.file', `tls = ${tls}`],
     ['tls.key.file', `tls = ${tls}`],
   ]
-  // Without authorities of its own, TLS would accept the certificates of all public ones.
+  // Without explicit CAs, TLS would trust every public CA.
   if (asked !== 'none') needed.push(['tls.ca.file', `tls.client.certificates = ${asked}`])
   return needed
     .filter(([name]) => settings[name] === '')

@@ -47,44 +47,44 @@ function config(
 /** In display order. */
 export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
   config('cleanup.policy', 'cleanupPolicy', CLEANUP_POLICY, 'delete').describe(
-    'What becomes of old records. delete: segments go by age and size (retention.ms, retention.bytes); compact: of each key the last record stays, and records must have a key; compact,delete: both; empty: neither.',
+    'How old records are removed. `delete` removes segments by retention.ms and retention.bytes. `compact` keeps the latest record per key and requires keys. `compact,delete` does both, and empty does neither.',
   ),
   config('retention.ms', 'retentionMs', int64(-1), String(7 * DAY_MS)).describe(
-    'How long records are kept, in milliseconds from their timestamp or their arrival, whichever is later; they go in whole segments. -1 keeps them for ever. No meaning where cleanup.policy is compact.',
+    'How long records are retained, in milliseconds from the later of their timestamp and arrival; -1 for no limit. Only whole segments are deleted. Ignored if cleanup.policy is compact.',
   ),
   config('retention.bytes', 'retentionBytes', int64(), '-1').describe(
-    'Oldest segments of a partition are deleted while it holds more than this many bytes; a negative value is no limit. No meaning where cleanup.policy is compact.',
+    'Partition size in bytes above which the oldest segments are deleted; negative for no limit. Ignored if cleanup.policy is compact.',
   ),
   config('segment.bytes', 'segmentBytesMax', int32(MEBIBYTE), String(1024 * MEBIBYTE)).describe(
-    'Size at which a new segment file is begun. Retention deletes whole segments.',
+    'Size at which a segment is rolled. Retention deletes whole segments.',
   ),
   config('segment.ms', 'segmentMaxAgeMs', int64(1), String(7 * DAY_MS)).describe(
-    'Age in milliseconds at which a new segment file is begun, even if it is not full.',
+    'Age in milliseconds at which a segment is rolled, even if it is not full.',
   ),
   config('min.compaction.lag.ms', 'minCompactionLagMs', int64(0), '0').describe(
-    'Compaction leaves segments alone that hold a record younger than this many milliseconds.',
+    'Compaction skips segments with a record younger than this many milliseconds.',
   ),
   config('delete.retention.ms', 'deleteRetentionMs', int64(0), String(DAY_MS)).describe(
-    'How long compaction keeps a record without a value (a tombstone) after it has removed what it ends, in milliseconds: a reader that is not slower than that sees every end.',
+    'How long a tombstone is retained after compaction removed the records it deletes, in milliseconds. A consumer that lags less sees every deletion.',
   ),
   config('min.cleanable.dirty.ratio', 'minCleanableDirtyRatio', decimal(0, 1), '0.5').describe(
-    'Part of the log, from 0 to 1, that has not been compacted yet when a compaction begins, by size. Less is more work for fewer replaced records.',
+    'Uncompacted fraction of the log, by size, at which compaction starts. Lower values cost more work per removed record.',
   ),
   config('index.interval.bytes', 'indexIntervalBytes', int32(0), '4096').describe(
-    'Bytes of log between two entries of the sparse indexes. The value in effect is at least 512 and at most 16 MiB.',
+    'Log bytes between sparse index entries. The effective value is between 512 bytes and 16 MiB.',
   ),
   config('max.message.bytes', 'maxMessageBytes', int32(0), String(8 * MEBIBYTE)).describe(
-    'Largest record batch (after compression) that the topic takes, in bytes. The value in effect is at most 60 MiB.',
+    'Maximum batch size after compression, in bytes. The effective value is at most 60 MiB.',
   ),
   config('message.timestamp.type', 'timestampType', oneOf('CreateTime', 'LogAppendTime'), 'CreateTime').describe(
-    'Whether records keep the time that the producer gave them or get the time of the append.',
+    "Whether records keep the producer's timestamp or get the append time.",
   ),
   config('flush.policy', 'flushPolicy', oneOf('fsync', 'replicated'), 'fsync').describe(
-    'What acks=all waits for: fsync = a majority of the replicas has the batch on disk; replicated = in memory, and on disk about 100 ms later (docs/operations.md says what can be lost).',
+    'What acks=all waits for. `fsync`: a majority of replicas has the batch on disk. `replicated`: a majority has it in memory and syncs about 100 ms later (see docs/operations.md for what can be lost).',
   ),
   ...[
     config('max.compaction.lag.ms', 'maxCompactionLagMs', int64(1), UNLIMITED).describe(
-      'A record older than this many milliseconds makes its partition due for compaction, whatever min.cleanable.dirty.ratio says.',
+      'Record age in milliseconds that triggers compaction regardless of min.cleanable.dirty.ratio.',
     ),
     config('message.timestamp.before.max.ms', 'timestampBeforeMaxMs', int64(0), UNLIMITED).describe(
       "Records whose timestamp is more than this many milliseconds before the broker's time are rejected. Applies with CreateTime.",
@@ -98,58 +98,58 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
       oneOf('producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'),
       'producer',
     ).describe(
-      'Codec of stored batches. The broker recompresses batches that use another one; producer keeps them as sent.',
+      'Codec of stored batches. The broker recompresses batches with another codec; `producer` stores them as sent.',
     ),
     config('compression.gzip.level', 'gzipLevel', GZIP_LEVEL, '-1').describe(
-      'Level at which the broker compresses if compression.type is gzip; -1 is the default of the codec.',
+      'Compression level if compression.type is gzip; -1 is the codec default.',
     ),
     config('compression.zstd.level', 'zstdLevel', int32(-131_072, 22), '3').describe(
-      'Level at which the broker compresses if compression.type is zstd.',
+      'Compression level if compression.type is zstd.',
     ),
     config('max.decompressed.message.bytes', 'maxDecompressedBytes', int32(1, 2_147_483_639), '2147483639').describe(
-      'Largest size of a record after decompression, in bytes.',
+      'Maximum record size after decompression, in bytes.',
     ),
     config('flush.messages', 'flushMessages', int64(1), UNLIMITED).describe(
-      'Most records that may be unsynced. Any limit makes flush.policy=replicated act as fsync, which syncs each batch before it is acknowledged.',
+      'Maximum number of unsynced records. Any limit makes flush.policy=replicated act as fsync, which syncs each batch before it is acknowledged.',
     ),
     config('flush.ms', 'flushMs', int64(0), UNLIMITED).describe(
-      'Longest time that a record may be unsynced, in milliseconds. A value below 1000 makes flush.policy=replicated act as fsync.',
+      'Maximum time that a record stays unsynced, in milliseconds. A value below 1000 makes flush.policy=replicated act as fsync.',
     ),
   ].map((entry): TopicConfigKey => ({ ...entry, feature: 'kafka-settings' })),
   ofQueues(
     config('queue.max.records', 'recordCountMax', int64(-1), '-1').describe(
-      'Records that a partition holds before producers have to wait for room, as in a queue of limited length; -1 is no limit. With queue.done.jobs=delete room is made as jobs are done.',
+      'Maximum number of records per partition before producers must wait, as in a bounded queue; -1 for no limit. With queue.done.jobs=delete, finished jobs free capacity.',
     ),
   ),
   ofQueues(
     config('queue.done.jobs', 'queueDoneJobs', oneOf('keep', 'delete'), 'keep').describe(
-      'What becomes of jobs that every group which works on the queue has done. delete: they go, in whole segments.',
+      'Whether jobs that every queue group has finished are kept or deleted, in whole segments.',
     ),
   ),
   {
     ...config('queue.unfinished.jobs', 'unfinishedJobs', oneOf('expire', 'keep'), 'expire').describe(
-      'keep: retention and compaction stop at the first job that a queue group has not finished. Queue clients set it on the topics that they use, unless it is explicitly expire.',
+      'With `keep`, retention and compaction stop at the first job that a queue group has not finished. Queue clients set it on their topics unless it is explicitly `expire`.',
     ),
     feature: 'unfinished-jobs',
   },
   ofQueues(
     config('queue.attempts', 'queueAttemptsMax', int32(1, 1000), '5').describe(
-      'How often a job is handed out before it goes to the dead letters.',
+      'Maximum delivery attempts before a job is dead-lettered.',
     ),
   ),
   ofQueues(
     config('queue.ttl.ms', 'queueTtlMs', int64(-1), '-1').describe(
-      'Jobs that nobody has done within so many milliseconds go to the dead letters when their turn comes; -1 is never.',
+      'Jobs still unfinished after this many milliseconds are dead-lettered when their turn comes; -1 for never.',
     ),
   ),
   ofQueues(
     config('queue.priorities', 'queuePriorities', oneOf('no', 'yes'), 'no').describe(
-      'yes: partition 0 has jobs of normal priority, 1 of high, 2 of low; workers get those of the highest first, and of ten jobs one of the lowest.',
+      'With `yes`, partitions 0, 1 and 2 hold normal, high and low priority jobs. Workers receive the highest priority first, but one job in ten is from the lowest.',
     ),
   ),
   ofQueues(
     config('queue.order', 'queueOrder', oneOf('put', 'key'), 'put').describe(
-      'put: workers get jobs as they come. key: a job waits until those of its key that were put before it are done.',
+      'With `put`, jobs are delivered as they arrive. With `key`, a job waits until earlier jobs with the same key are finished.',
     ),
   ),
 ]

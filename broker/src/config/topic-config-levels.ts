@@ -1,4 +1,4 @@
-/** Which topic configs and values need a feature level, and how a cluster below level 3 handles Kafka's configs. */
+/** The feature levels that topic configs and values require, and the handling of Kafka configs below level 3. */
 import type { Feature, FeatureGate } from './feature-levels.ts'
 import { INTERNAL_SEGMENT_BYTES, MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
 import { normalizeTopicConfigs, topicConfigKey } from './topic-config.ts'
@@ -35,8 +35,8 @@ export interface StorableChange {
 }
 
 /**
- * The change with values in normal form. Below level 3, Kafka's configs with the value that holds anyway are accepted and not stored,
- * as by release 0.2.0.
+ * Normalizes the values of a change. Below level 3, a Kafka config set to the value that already applies is accepted
+ * but not stored, as in release 0.2.0.
  * @param majority of the topic's replicas.
  */
 export function storableChange(

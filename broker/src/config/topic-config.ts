@@ -7,13 +7,13 @@ import { EFFECTIVE_TOPIC_KEYS, type TopicConfig, type TopicConfigKey } from './t
 
 export type { TopicConfig, TopicConfigKey }
 
-/** Topic configuration that the broker's settings replace, by key. */
+/** Topic config defaults from the broker's settings, by key. */
 export type TopicDefaults = Pick<ReadonlyMap<string, string>, 'get'>
 
 /** In display order. */
 export const TOPIC_CONFIG_KEYS: readonly TopicConfigKey[] = [...EFFECTIVE_TOPIC_KEYS, ...INERT_TOPIC_KEYS]
 
-/** The broker's setting for the default of a topic config is the config's key behind this. */
+/** Prefix that turns a topic config key into the broker setting for its default. */
 export const TOPIC_DEFAULTS_PREFIX = 'topic.defaults.'
 
 const BY_KEY: ReadonlyMap<string, TopicConfigKey> = new Map(TOPIC_CONFIG_KEYS.map((entry) => [entry.key, entry]))
@@ -21,9 +21,9 @@ const BY_KEY: ReadonlyMap<string, TopicConfigKey> = new Map(TOPIC_CONFIG_KEYS.ma
 const MEBIBYTE = 1024 * 1024
 const INDEX_INTERVAL_BYTES = { min: 512, max: 16 * MEBIBYTE }
 const MESSAGE_BYTES_MAX = Math.min(BATCH_BYTES_MAX, 60 * MEBIBYTE)
-/** `flush.policy=replicated` syncs after about 100 ms, which meets a `flush.ms` from this value on. */
+/** `flush.policy=replicated` syncs after about 100 ms, which satisfies any `flush.ms` of at least this value. */
 const REPLICATED_FLUSH_MS_MIN = 1000
-/** Of a value in an error. */
+/** Maximum length of a value quoted in an error. */
 const QUOTED_CHARS_MAX = 100
 
 export type TopicConfigSource = 'default' | 'broker' | 'topic'
@@ -105,7 +105,10 @@ export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerD
   return withinEngineLimits(parsed as unknown as TopicConfig)
 }
 
-/** Kafka's ranges are wider than the log's. No replacement deletes earlier or syncs later than the given value would. */
+/**
+ * Clamps Kafka's wider ranges to the log's limits. A clamped value never deletes earlier or syncs later than the
+ * original.
+ */
 function withinEngineLimits(config: TopicConfig): TopicConfig {
   const { indexIntervalBytes, minCleanableDirtyRatio, flushMessages, flushMs } = config
   const needsSync = flushMessages < Number.MAX_SAFE_INTEGER || flushMs < REPLICATED_FLUSH_MS_MIN

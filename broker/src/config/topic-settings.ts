@@ -4,15 +4,18 @@ import { INTERNAL_SEGMENT_BYTES, MIN_INSYNC_REPLICAS } from './inert-topic-keys.
 import { describeTopicConfig, TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX } from './topic-config.ts'
 
 export interface TopicSettingsInput {
-  /** What was set on the topic itself. */
+  /** Configs set on the topic itself. */
   readonly configs: ReadonlyMap<string, string>
-  /** The settings of the broker, whose defaults of topics hold where the topic has no value of its own. */
+  /** The broker's settings, whose topic defaults apply where the topic has no value. */
   readonly brokerSettings: readonly DescribedSetting[]
-  /** Replicas that have each acknowledged record. */
+  /** Number of replicas that hold every acknowledged record. */
   readonly majority: number
 }
 
-/** By name. Where nothing sets `min.insync.replicas`, it is the majority, and a cluster-wide default as in Kafka. */
+/**
+ * Returns the settings sorted by name. If `min.insync.replicas` is unset, it is the majority, reported as a
+ * cluster-wide default as in Kafka.
+ */
 export function describeTopicSettings({ configs, brokerSettings, majority }: TopicSettingsInput): DescribedSetting[] {
   const defaults = new Map(brokerSettings.map(({ name, origins }) => [name, origins]))
   const inherited = (key: string): readonly SettingOrigin[] | undefined => defaults.get(TOPIC_DEFAULTS_PREFIX + key)
