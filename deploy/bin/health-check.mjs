@@ -15,7 +15,7 @@ const address = listen.replace(/^0\.0\.0\.0:/, '127.0.0.1:').replace(/^\[::\]:/,
 
 try {
   const status = await ask(get, `http://${address}/${what}`).catch(askByTls)
-  if (status !== 200) fail(`it answers ${status}`)
+  if (status !== 200) fail(`it returned HTTP ${status}`)
 } catch (error) {
   fail(error.message || error.code)
 }
@@ -35,7 +35,7 @@ function ask(send, url, options = {}) {
       resolve(response.statusCode)
     })
     request.once('error', (error) => {
-      reject(error.name === 'AbortError' ? new Error(`no answer within ${TIMEOUT_MS} ms`) : error)
+      reject(error.name === 'AbortError' ? new Error(`no response within ${TIMEOUT_MS} ms`) : error)
     })
   })
 }

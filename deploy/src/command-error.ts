@@ -70,5 +70,5 @@ export function fileError(path: string, cause: unknown): CommandError {
 /** Standard output cannot be written. @param cause Node's error. */
 export function outputError(cause: NodeJS.ErrnoException): CommandError {
   const message = `standard output cannot be written (${cause.code ?? cause.message})`
-  return new CommandError('OUTPUT_FAILED', message, 'what was written before may end in the middle of a line')
+  return new CommandError('OUTPUT_FAILED', message, 'the output may end in the middle of a line')
 }

@@ -17,9 +17,9 @@ export interface Danger {
 export async function confirm(danger: Danger, yes: boolean): Promise<void> {
   if (yes) return
   const { warning, name, refusal } = danger
-  if (!process.stdin.isTTY) throw usageError(refusal, 'add --yes to do it without being asked')
+  if (!process.stdin.isTTY) throw usageError(refusal, 'add --yes to skip the confirmation')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  const answer = await terminal.question(escapeControls(`${warning} Type ${name} to go on: `))
+  const answer = await terminal.question(escapeControls(`${warning} Type ${name} to confirm: `))
   terminal.close()
-  if (answer.trim() !== name) throw usageError(refusal, `what was typed is not ${name}`)
+  if (answer.trim() !== name) throw usageError(refusal, `the input does not match ${name}`)
 }

@@ -25,21 +25,24 @@ export type ExitStatus = (typeof EXIT_STATUS)[keyof typeof EXIT_STATUS]
 /** For `--help`; docs/cli.md has the same table. */
 export const EXIT_STATUS_TEXT: readonly (readonly [ExitStatus, string])[] = [
   [EXIT_STATUS.ok, 'done'],
-  [EXIT_STATUS.failure, 'failed; the error says why'],
-  [EXIT_STATUS.usage, 'wrong option, argument or configuration value; nothing was done'],
+  [EXIT_STATUS.failure, 'failed; see the error message'],
+  [EXIT_STATUS.usage, 'invalid option, argument or configuration value; nothing was done'],
   [EXIT_STATUS.notFound, 'the topic, partition, group, broker, user, ACL, quota or file does not exist'],
-  [EXIT_STATUS.alreadyExists, 'the topic or user exists already, or the output folder is not empty'],
-  [EXIT_STATUS.unreachable, 'no broker answered in time; the same command may succeed later'],
+  [EXIT_STATUS.alreadyExists, 'the topic or user already exists, or the output directory is not empty'],
+  [EXIT_STATUS.unreachable, 'no broker responded in time; the same command may succeed later'],
   [
     EXIT_STATUS.unhealthy,
-    'the cluster is not healthy or not secured, a group lags too far behind, a segment or backup is damaged, or an export or backup is not whole',
+    'the cluster is not healthy or not secured, a group lags too far behind, a segment or backup is corrupt, or an export or backup is incomplete',
   ],
   [EXIT_STATUS.cannotListen, 'the broker cannot listen on that address'],
-  [EXIT_STATUS.defect, 'the broker stopped itself because an invariant was broken'],
-  [EXIT_STATUS.dataFolder, "the data folder is foreign, another broker's, or cannot be read or written"],
-  [EXIT_STATUS.inUse, 'the data or output folder or the port is in use by another process'],
+  [EXIT_STATUS.defect, 'the broker stopped itself because an invariant was violated'],
+  [
+    EXIT_STATUS.dataFolder,
+    'the data directory contains foreign files, belongs to another broker, or cannot be read or written',
+  ],
+  [EXIT_STATUS.inUse, 'the data or output directory or the port is in use by another process'],
   [EXIT_STATUS.config, "the broker's configuration is not valid, or the broker was decommissioned"],
-  [EXIT_STATUS.interrupted, 'stopped by Ctrl-C before the end'],
+  [EXIT_STATUS.interrupted, 'interrupted by Ctrl-C'],
 ]
 
 const STATUS_OF_ERROR: Partial<Record<ErrorName, ExitStatus>> = {

@@ -127,7 +127,7 @@ function missedWarning({
   if (cause === 'corrupt') {
     return {
       code: 'RECORDS_DAMAGED',
-      message: `${range} are damaged and were left out`,
+      message: `${range} are corrupt and were skipped`,
       hint: 'another replica may have them',
     }
   }

@@ -54,11 +54,11 @@ export class BackupFolder implements StateStore, Disposable {
     const hasManifest = names.includes(MANIFEST_FILE)
     const foreign = names.filter((name) => !TOP_FILE.test(name) && !HARMLESS.has(name))
     if (!hasManifest && foreign.length > 0) {
-      const message = `${path} is no backup, and not empty: it holds ${foreign.slice(0, 3).join(', ')}`
+      const message = `${path} is not a backup and is not empty: it contains ${foreign.slice(0, 3).join(', ')}`
       throw new CommandError(
         'OUTPUT_EXISTS',
         message,
-        'give a new folder, or that of a backup',
+        'use a new directory or an existing backup',
         EXIT_STATUS.alreadyExists,
       )
     }

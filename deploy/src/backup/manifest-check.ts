@@ -199,7 +199,7 @@ function checkOffset(check: FieldCheck, value: unknown, field: string): void {
 
 export function fieldsOf(value: unknown, field: string, refuse: Refuse): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
-  return refuse(`${field} is no JSON object`)
+  return refuse(`${field} is not a JSON object`)
 }
 
 class FieldCheck {

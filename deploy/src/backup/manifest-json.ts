@@ -20,10 +20,10 @@ export function encodeManifest(manifest: BackupManifest): string {
 /** Errors: BACKUP_DAMAGED; UNSUPPORTED_BACKUP for a later version. @param path for errors. */
 export function decodeManifest(text: string, path: string): BackupManifest {
   const refuse = (reason: string): never => {
-    throw damagedBackup(`${path} is damaged: ${reason}`)
+    throw damagedBackup(`${path} is corrupt: ${reason}`)
   }
   const at = text.lastIndexOf(`\n${CHECKSUM_LINE}`) + 1
-  if (at === 0 || !text.endsWith(LAST_LINES)) refuse('it has no checksum, so its end is missing or it is another file')
+  if (at === 0 || !text.endsWith(LAST_LINES)) refuse('it has no checksum, so it is truncated or not a manifest')
   const wanted = text.slice(at + CHECKSUM_LINE.length, -LAST_LINES.length)
   const found = sha256Of(text.slice(0, at))
   const json = parseJson(text, refuse)

@@ -253,7 +253,7 @@ export class PartitionCopy {
     const topic = this.#topic.name
     const text = `the log of ${topic}-${partition} is not the one that was saved: it differs at offset ${offset}`
     const hint =
-      'The cluster has lost records that the backup has. Keep this backup, and begin another one in a new folder.'
+      'The cluster has lost records that the backup has. Keep this backup, and start another one in a new directory.'
     return new StratalogError('OFFSET_OUT_OF_RANGE', text, {
       topic,
       partition,

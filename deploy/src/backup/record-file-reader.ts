@@ -54,7 +54,7 @@ function readPiece(fd: number, path: string, position: number, wantedBytes: numb
   const buffer = Buffer.allocUnsafe(wantedBytes)
   for (let filled = 0; filled < wantedBytes; ) {
     const bytes = readSync(fd, buffer, filled, wantedBytes - filled, position + filled)
-    if (bytes === 0) throw damagedBackup(`${path} was cut short while it was read`)
+    if (bytes === 0) throw damagedBackup(`${path} was truncated while it was read`)
     filled += bytes
   }
   try {
@@ -65,9 +65,9 @@ function readPiece(fd: number, path: string, position: number, wantedBytes: numb
     if (sizeBytes !== null && sizeBytes <= restBytes) return readPiece(fd, path, position, sizeBytes, restBytes)
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    throw damagedBackup(`${path} is damaged at byte ${position}: ${error.message}`)
+    throw damagedBackup(`${path} is corrupt at byte ${position}: ${error.message}`)
   }
-  throw damagedBackup(`${path} is damaged at byte ${position}: its last batch is incomplete`)
+  throw damagedBackup(`${path} is corrupt at byte ${position}: its last batch is incomplete`)
 }
 
 const CHECKED_BYTES = 4 * 1024 * 1024

@@ -36,12 +36,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   const manifest = folder.read()
   if (manifest.asOf === null) {
     const hint = 'complete it with `stratalog backup`, which continues where it was stopped'
-    throw new CommandError(
-      'INCOMPLETE',
-      `no run of the backup in ${path} has reached its end`,
-      hint,
-      EXIT_STATUS.unhealthy,
-    )
+    throw new CommandError('INCOMPLETE', `no run of the backup in ${path} has completed`, hint, EXIT_STATUS.unhealthy)
   }
   const { topic: topics = [], rename: renamed = {}, withDeleted = false } = options
   const { groups: withGroups, access: withAccess, settings: withSettings } = options
@@ -84,7 +79,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   } catch (error) {
     bar.stop()
     throw shutdown.signal.aborted
-      ? interruptedError('stopped before all was restored', 'the same command continues from there')
+      ? interruptedError('stopped before the restore was complete', 'the same command continues from there')
       : error
   } finally {
     shutdown.release()

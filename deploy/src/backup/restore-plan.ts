@@ -64,7 +64,8 @@ export interface RestorePlan {
 export function planRestore(manifest: BackupManifest, choice: RestoreChoice): RestorePlan {
   const saved = chosenTopics(manifest, choice.topics)
   const unused = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
-  if (unused !== undefined) throw usageError(`--rename names ${unused}, which is not restored`, 'name a topic that is')
+  if (unused !== undefined)
+    throw usageError(`--rename names ${unused}, which is not restored`, 'name a topic that is being restored')
   const warnings = [...warningsOf(manifest, saved), ...leftOutWarnings(manifest, saved, choice)]
   const topics = saved.map((topic) => keepingDeleted(plannedTopic(topic, choice), warnings))
   const twice = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)

@@ -36,7 +36,9 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
     throw new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
   } catch (error) {
     bar.stop()
-    throw shutdown.signal.aborted ? interruptedError('stopped before all files were checked', 'begin again') : error
+    throw shutdown.signal.aborted
+      ? interruptedError('stopped before all files were checked', 'run the command again')
+      : error
   } finally {
     shutdown.release()
   }
@@ -81,7 +83,7 @@ const PARTITION_COLUMNS: readonly Column<VerifiedPartition>[] = [
 ]
 
 function copyText({ partitions }: DataFolderVerdict): string {
-  return `${renderTable(PARTITION_COLUMNS, partitions)}a copy of a broker's data folder with ${counted(partitions.length, 'partition')}\n`
+  return `${renderTable(PARTITION_COLUMNS, partitions)}a copy of a broker's data directory with ${counted(partitions.length, 'partition')}\n`
 }
 
 const COLUMNS: readonly Column<VerifiedTopic>[] = [
@@ -98,6 +100,6 @@ const COLUMNS: readonly Column<VerifiedTopic>[] = [
 function verdictText(verdict: BackupVerdict): string {
   const { topics, clusterId, asOf, groupCount } = verdict
   const contents = [counted(groupCount, 'group'), ...countsText(verdict)].join(', ')
-  const when = asOf === null ? 'no run has reached its end yet' : `as of ${asOf}`
+  const when = asOf === null ? 'no run has completed yet' : `as of ${asOf}`
   return `${renderTable(COLUMNS, topics)}cluster ${clusterId}, ${contents}, ${when}\n`
 }

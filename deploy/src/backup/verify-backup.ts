@@ -32,7 +32,7 @@ export interface BackupVerdict extends StateCounts {
 
 const NO_COMPLETE_RUN: Warning = {
   code: 'INCOMPLETE',
-  message: 'no run has reached its end, so this backup cannot be restored yet',
+  message: 'no run has completed, so this backup cannot be restored yet',
   hint: 'complete it with `stratalog backup`',
 }
 

@@ -36,7 +36,7 @@ const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as cons
 
 /** A broker learns them from its cluster. */
 const DYNAMIC_SETTINGS_NOTE =
-  '# Values that were set while brokers ran precede these: `stratalog broker config ID` shows those in force.'
+  '# Dynamic settings override these values: `stratalog broker config ID` shows the effective ones.'
 
 /** Runs until a signal. Errors: StartupError with its own exit status; BROKER_DECOMMISSIONED when the cluster removes it. */
 export async function runBroker(options: BrokerOptions): Promise<void> {

@@ -51,11 +51,11 @@ function sentenceOf({ state, obstacle, movingCount }: BalanceDescription): strin
   const moving = movingCount === 0 ? '' : `; ${counted(movingCount, 'partition')} being moved`
   switch (state) {
     case 'idle':
-      return `nothing is moved by itself until a broker joins or leaves${moving}`
+      return `automatic balancing starts when a broker joins or leaves${moving}`
     case 'balancing':
       return `the cluster is being balanced${moving}`
     case 'waiting':
-      return `balancing waits: ${obstacle}${moving}`
+      return `balancing is waiting: ${obstacle}${moving}`
     case 'paused':
       return `balancing is paused${moving}`
   }

@@ -31,10 +31,10 @@ export async function drainBroker(
     let stays: readonly string[] = []
     if (wait) ({ broker, stays } = await waitUntilDone(handoverOf(admin, brokerId)))
     const left = broker?.leaderCount ?? 0
-    const handing = `it still leads ${counted(left, 'partition')} and hands them over`
+    const handing = `it still leads ${counted(left, 'partition')} and is transferring them`
     const rest =
       stays.length > 0
-        ? `it leads nothing but ${listed(stays)}, of which there is no other replica`
+        ? `it leads only ${listed(stays)}, for which there is no other replica`
         : left === 0
           ? 'it leads nothing'
           : handing
@@ -53,7 +53,7 @@ export async function decommissionBroker(
 ): Promise<void> {
   const { cancel, dryRun: validateOnly, wait, yes, output } = options
   if (!cancel && !validateOnly) {
-    const warning = `This moves all replicas off broker ${brokerId} and removes it from the cluster for good.`
+    const warning = `This moves all replicas off broker ${brokerId} and removes it from the cluster permanently.`
     await confirm(
       { warning, name: String(brokerId), refusal: `broker ${brokerId} was not decommissioned` },
       yes === true,

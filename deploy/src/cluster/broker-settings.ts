@@ -37,19 +37,18 @@ export async function configureBroker(brokerId: number | undefined, options: Con
   const id = brokerId ?? null
   const whose = id === null ? 'all brokers' : `broker ${id}`
   if (set === undefined && unset === undefined) {
-    if (validateOnly)
-      throw usageError('nothing to check', 'give --set name=value or --unset name, each as often as needed')
+    if (validateOnly) throw usageError('nothing to check', 'specify --set name=value or --unset name')
     const entries = await withClient(options, ({ admin }) => admin.describeBrokerConfig(id))
     const shown = entries.filter(({ source }) => !changed || source !== 'default')
     if (id === null && shown.length === 0 && output === 'table') {
-      writeOutput('nothing was set for all brokers while they ran\n')
+      writeOutput('no cluster-wide dynamic settings are set\n')
     } else printListing(shown, COLUMNS, output)
     return
   }
   await withClient(options, ({ admin }) => admin.alterBrokerConfig(id, { set, unset, validateOnly }))
   const done = [
     ...Object.entries(set ?? {}).map(([name, value]) => `${name}=${value}`),
-    ...(unset ?? []).map((name) => `${name} as at the start`),
+    ...(unset ?? []).map((name) => `${name} at its startup value`),
   ].join(', ')
   const sentence = `${whose} ${validateOnly ? 'can have' : id === null ? 'have' : 'has'} ${done}`
   printDone(sentence, { changed: !validateOnly, brokerId: id, set: set ?? {}, unset: unset ?? [] }, output)

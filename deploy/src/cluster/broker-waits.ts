@@ -56,7 +56,7 @@ export function handoverOf(admin: AdminClient, brokerId: number): PendingChange<
       if (others.some(({ live }) => live)) {
         return { reason: `broker ${brokerId} still leads ${names}: the other replicas are behind`, hint: null }
       }
-      const hint = `start brokers ${idsOf(others)}, or go on without them: it is in maintenance all the same`
+      const hint = `start brokers ${idsOf(others)}, or continue without them: the broker is already in maintenance`
       return { reason: `broker ${brokerId} still leads ${names}: no other replica is up`, hint }
     },
   }
@@ -72,7 +72,7 @@ function whyNotEmpty(brokerId: number, left: readonly PartitionDescription[]): O
   if (only.length > 0) {
     return {
       reason: `broker ${brokerId} cannot be reached and has the only replica of ${listed(only.map(nameOf))}`,
-      hint: `start broker ${brokerId} again, or delete what you can miss: the rest then happens by itself; --cancel keeps the broker`,
+      hint: `start broker ${brokerId} again, or delete the affected topics; the decommission then continues; --cancel keeps the broker`,
     }
   }
   const stopped = left.filter(({ leaderId }) => leaderId === null)
@@ -80,17 +80,17 @@ function whyNotEmpty(brokerId: number, left: readonly PartitionDescription[]): O
     const absent = stopped.flatMap(({ replicas }) => replicas.filter(({ live }) => !live))
     return {
       reason: `no majority of the replicas of ${listed(stopped.map(nameOf))} is up`,
-      hint: `start brokers ${idsOf(absent)}: the rest then happens by itself`,
+      hint: `start brokers ${idsOf(absent)}; the decommission then continues`,
     }
   }
   const unplaced = left.filter(({ targetReplicas }) => targetReplicas.length === 0)
   if (left.length > 0 && unplaced.length === left.length) {
     return {
       reason: `no other broker is free to take ${listed(left.map(nameOf))} from broker ${brokerId}`,
-      hint: 'start another broker, or end a drain: the rest then happens by itself',
+      hint: 'start another broker, or undrain one; the decommission then continues',
     }
   }
-  if (left.length === 0) return { reason: `the controllers let broker ${brokerId} go`, hint: null }
+  if (left.length === 0) return { reason: `the controllers are removing broker ${brokerId}`, hint: null }
   return {
     reason: `${counted(left.length, 'partition')} to be moved off broker ${brokerId}: ${listed(left.map(nameOf))}`,
     hint: null,
@@ -99,8 +99,8 @@ function whyNotEmpty(brokerId: number, left: readonly PartitionDescription[]): O
 
 function keptAfterAll(brokerId: number): Obstacle {
   return {
-    reason: `broker ${brokerId} stays: somebody has cancelled its decommission`,
-    hint: 'repeat the command if it is to leave',
+    reason: `broker ${brokerId} stays: its decommission was cancelled`,
+    hint: 'run the command again to decommission it',
   }
 }
 

@@ -72,7 +72,7 @@ function joined(sources: readonly Variables[]): Variables {
 function fromOptions(options: AccessOptions): Variables {
   const { bootstrap, tlsCa, tlsCert, tlsKey, login, passwordFile, tokenFile } = options
   if ((login === undefined) !== (passwordFile === undefined)) {
-    throw usageError('--login and --password-file go together', 'give --login USER --password-file FILE')
+    throw usageError('--login and --password-file must be used together', 'give --login USER --password-file FILE')
   }
   return {
     STRATALOG_BOOTSTRAP: bootstrap,

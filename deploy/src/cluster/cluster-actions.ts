@@ -92,11 +92,11 @@ export async function upgradeCluster(
 function upgradeSentence({ featureLevel, previousFeatureLevel }: FeatureLevelChange, validateOnly: boolean): string {
   if (featureLevel === previousFeatureLevel) return `the cluster is at feature level ${featureLevel} already`
   if (validateOnly) return `the cluster can go from feature level ${previousFeatureLevel} to ${featureLevel}`
-  return `the cluster went from feature level ${previousFeatureLevel} to ${featureLevel}, for good`
+  return `the cluster went from feature level ${previousFeatureLevel} to ${featureLevel}; this cannot be undone`
 }
 
 function withoutLevels({ brokerId, version }: ClusterDescription): StratalogError {
-  const text = `broker ${brokerId}, which answered, runs release ${version}, which knows no feature levels`
+  const text = `broker ${brokerId}, which handled the request, runs release ${version}, which does not support feature levels`
   return new StratalogError('FEATURE_UPDATE_FAILED', text)
 }
 
@@ -129,10 +129,10 @@ function healthText({ causes, problems, untoldProblemCount }: ClusterDescription
 }
 
 function levelText({ featureLevel, brokers, version }: ClusterDescription): string {
-  if (featureLevel === 0) return `not known to release ${version}, which answered`
+  if (featureLevel === 0) return `not supported by the responding broker (release ${version})`
   const known = Math.min(...brokers.map(({ featureLevelMax }) => featureLevelMax))
   return known > featureLevel
-    ? `${featureLevel}; every broker knows ${known}: see \`stratalog cluster upgrade\``
+    ? `${featureLevel}; every broker supports ${known}: see \`stratalog cluster upgrade\``
     : String(featureLevel)
 }
 

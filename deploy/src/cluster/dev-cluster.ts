@@ -97,11 +97,7 @@ export class DevCluster implements AsyncDisposable {
       onEvent({ kind: 'ended', brokerId, how })
       shortLives = performance.now() - startedMs < SHORT_LIFE_MS ? shortLives + 1 : 0
       if (shortLives >= SHORT_LIVES_MAX) {
-        throw new CommandError(
-          'BROKER_EXITED',
-          `broker ${brokerId} ${how}, again and again`,
-          `read its log: ${logPath}`,
-        )
+        throw new CommandError('BROKER_EXITED', `broker ${brokerId} ${how}, repeatedly`, `read its log: ${logPath}`)
       }
       await new Promise((resolve) => setTimeout(resolve, RESTART_DELAY_MS))
       if (this.#stopping) return

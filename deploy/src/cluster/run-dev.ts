@@ -35,7 +35,7 @@ export async function waitForEnd(cluster: DevCluster, shutdown: ShutdownSignal, 
 }
 
 function sentenceOf(event: BrokerEvent): string {
-  if (event.kind === 'ended') return `broker ${event.brokerId} ${event.how}; it is started again`
+  if (event.kind === 'ended') return `broker ${event.brokerId} ${event.how}; restarting it`
   if (event.kind === 'decommissioned') return `broker ${event.brokerId} was decommissioned and has exited`
   return `broker ${event.brokerId} serves again at ${event.address}`
 }

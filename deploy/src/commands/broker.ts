@@ -22,50 +22,46 @@ const brokerId = integerArgument(0, BROKER_ID_MAX)
 
 export function brokerCommand(): Command {
   const broker = withOutputOption(
-    new Command('broker').description('run a broker in the foreground, or look after the brokers of a cluster'),
+    new Command('broker').description('run a broker in the foreground, or manage the brokers of a cluster'),
   )
-    .option('--data <dir>', 'data folder (setting data.dir)')
-    .option('--listen <host:port>', 'address to accept connections on; port 0 takes a free one (setting listen)')
+    .option('--data <dir>', 'data directory (setting data.dir)')
+    .option('--listen <host:port>', 'address to listen on; port 0 picks a free port (setting listen)')
     .addOption(new Option('--port <port>').hideHelp().argParser(refusePort))
-    .option('--config <file>', 'TOML file of settings (or STRATALOG_CONFIG)')
-    .option('--set <name=value>', 'any other setting of docs/config.md; repeat for more', pairArgument)
-    .option('--print-config', 'print every setting with its source and stop')
+    .option('--config <file>', 'TOML configuration file (or STRATALOG_CONFIG)')
+    .option('--set <name=value>', 'any other setting in docs/config.md (repeatable)', pairArgument)
+    .option('--print-config', 'print every setting with its source and exit')
     .action(runBroker)
   withClusterOptions(broker.command('list').description('list the brokers of the cluster')).action(run('listBrokers'))
-  withClusterOptions(broker.command('drain').description('begin a maintenance: it hands over what it leads'))
-    .argument('<id>', 'broker', brokerId)
+  withClusterOptions(
+    broker.command('drain').description("enter maintenance: transfer the broker's leaderships to others"),
+  )
+    .argument('<id>', 'broker id', brokerId)
     .option('--dry-run', 'check only')
-    .option('--force', 'even if a partition loses its quorum')
-    .option('--wait', 'until it leads nothing')
+    .option('--force', 'drain even if a partition would lose its quorum')
+    .option('--wait', 'wait until the broker leads no partitions')
     .action(run('drainBroker'))
-  withClusterOptions(broker.command('undrain').description('end a maintenance'))
-    .argument('<id>', 'broker', brokerId)
+  withClusterOptions(broker.command('undrain').description('leave maintenance'))
+    .argument('<id>', 'broker id', brokerId)
     .action(run('undrainBroker'))
   withClusterOptions(
-    broker.command('decommission').description('move everything off a broker, which then leaves for good'),
+    broker.command('decommission').description('move all replicas off a broker and remove it permanently'),
   )
-    .argument('<id>', 'broker', brokerId)
-    .option('--cancel', 'keep it after all')
+    .argument('<id>', 'broker id', brokerId)
+    .option('--cancel', 'cancel the decommission')
     .option('--dry-run', 'check only')
-    .option('--wait', 'until it has left')
-    .option('--yes', 'do not ask')
+    .option('--wait', 'wait until the broker has left the cluster')
+    .option('--yes', 'do not ask for confirmation')
     .action(run('decommissionBroker'))
-  withClusterOptions(
-    broker.command('config').description('show the settings of a broker, or change them while it runs'),
-  )
-    .argument('[id]', 'broker; without one, what is set for all brokers', brokerId)
-    .option('--set <name=value>', 'a setting; repeat for more', pairArgument)
-    .option(
-      '--unset <name>',
-      'a setting that goes back to what the broker was started with; repeat for more',
-      listArgument,
-    )
-    .option('--changed', 'show only what is not at its default')
+  withClusterOptions(broker.command('config').description("show a broker's settings, or change them at runtime"))
+    .argument('[id]', 'broker id; omit it for the cluster-wide settings', brokerId)
+    .option('--set <name=value>', 'set a dynamic setting (repeatable)', pairArgument)
+    .option('--unset <name>', 'revert a setting to its startup value (repeatable)', listArgument)
+    .option('--changed', 'show only settings that differ from their defaults')
     .option('--dry-run', 'check only')
     .action(configure('configureBroker'))
   return broker
 }
 
 function refusePort(port: string): never {
-  throw new InvalidArgumentError(`A broker takes an address with its port: --listen 127.0.0.1:${port}`)
+  throw new InvalidArgumentError(`The address must include a port: --listen 127.0.0.1:${port}`)
 }

@@ -6,28 +6,30 @@ const run = actionsOf(() => import('../cluster/cluster-actions.ts'))
 const runBalance = actionsOf(() => import('../cluster/balance-actions.ts'))
 
 export function clusterCommand(): Command {
-  const cluster = new Command('cluster').description('show the cluster and its health, balance it, and end its upgrade')
+  const cluster = new Command('cluster').description('inspect, balance and upgrade the cluster')
   withClusterOptions(cluster.command('info').description('show brokers, versions and sizes')).action(run('showCluster'))
   withClusterOptions(
-    cluster.command('health').description('exit status 0 only when the cluster is healthy; says what is wrong'),
+    cluster.command('health').description('report problems; exit status 0 only if the cluster is healthy'),
   ).action(run('checkHealth'))
   withClusterOptions(
-    cluster.command('quorum').description("show the replicas of the cluster's own metadata, and how far each is"),
+    cluster.command('quorum').description('show the replicas of the metadata log and their progress'),
   ).action(run('showQuorum'))
   withClusterOptions(
-    cluster.command('upgrade').description('raise the feature level, once every broker runs the new release; for good'),
+    cluster
+      .command('upgrade')
+      .description('raise the feature level once every broker runs the new release; irreversible'),
   )
     .option('--dry-run', 'check only')
-    .option('--level <n>', 'to this level instead of the highest that a broker knows', integerArgument(1, 0xffff))
+    .option('--level <n>', 'target level (default: the highest that a broker supports)', integerArgument(1, 0xffff))
     .action(run('upgradeCluster'))
   withClusterOptions(
-    cluster.command('balance').description('show how evenly the brokers are loaded, and spread partitions and leaders'),
+    cluster.command('balance').description('show the load per broker, and rebalance replicas and leaders'),
   )
     .addOption(new Option('--dry-run', 'show what would be moved').conflicts(['pause', 'resume', 'now', 'wait']))
-    .addOption(new Option('--now', 'begin, although no broker has joined or left').conflicts(['pause']))
-    .addOption(new Option('--pause', 'begin no further move, until it is resumed').conflicts(['resume', 'wait']))
-    .option('--resume', 'end the pause')
-    .option('--wait', 'return once the cluster is balanced')
+    .addOption(new Option('--now', 'start balancing even though no broker has joined or left').conflicts(['pause']))
+    .addOption(new Option('--pause', 'start no new moves until --resume').conflicts(['resume', 'wait']))
+    .option('--resume', 'resume balancing')
+    .option('--wait', 'wait until the cluster is balanced')
     .action(runBalance('balanceCluster'))
   return cluster
 }

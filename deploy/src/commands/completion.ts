@@ -7,9 +7,7 @@ const run = actionsOf(() => import('../completion/completion-actions.ts'))
 
 export function completionCommand(): Command {
   const completion = new Command('completion')
-    .description(
-      'print a script that lets a shell complete commands, options, and names of topics, groups and profiles',
-    )
+    .description('print a shell completion script for commands, options, and topic, group and profile names')
     .addArgument(new Argument('<shell>', 'whose script').choices(SHELLS))
     .action(run('printScript'))
   completion.command('words [words...]', { hidden: true }).action(run('printCandidates'))

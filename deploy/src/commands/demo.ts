@@ -5,9 +5,9 @@ import { actionsOf, integerArgument } from './shared-options.ts'
 export function demoCommand(): Command {
   return new Command('demo')
     .description('run a local cluster, load 20,000 real flights into it and read them back')
-    .addOption(new Option('--data <dir>', 'folder of the data').env('STRATALOG_DEMO_DATA').default('./data'))
+    .addOption(new Option('--data <dir>', 'data directory').env('STRATALOG_DEMO_DATA').default('./data'))
     .addOption(
-      new Option('--port <port>', 'port of the broker; 0 takes a free one')
+      new Option('--port <port>', 'port of the broker; 0 picks a free port')
         .env('STRATALOG_DEMO_PORT')
         .argParser(integerArgument(0, 65_535))
         .default(9400),

@@ -5,7 +5,7 @@ import { actionsOf, integerArgument, withOutputOption } from './shared-options.t
 export function devCommand(): Command {
   return withOutputOption(new Command('dev').description('run a local cluster in the foreground'))
     .option('--brokers <count>', 'number of broker processes', integerArgument(1, 100), 3)
-    .option('--data <dir>', 'folder of the data of all brokers', './data')
-    .option('--port <base>', 'port of the first broker; 0 takes free ones', integerArgument(0, 65_535), 9400)
+    .option('--data <dir>', "parent directory of the brokers' data", './data')
+    .option('--port <base>', 'port of the first broker; 0 picks free ports', integerArgument(0, 65_535), 9400)
     .action(actionsOf(() => import('../cluster/run-dev.ts'))('runDev'))
 }

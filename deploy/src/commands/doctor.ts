@@ -5,9 +5,7 @@ import { actionsOf, withClusterOptions } from './shared-options.ts'
 const run = actionsOf(() => import('../doctor/doctor-actions.ts'))
 
 export function doctorCommand(): Command {
-  return withClusterOptions(
-    new Command('doctor').description('check the cluster and its hosts, and say what mends what is wrong'),
-  )
-    .option('--bundle <file>', 'also write an archive for support (tar.gz), without records and secrets')
+  return withClusterOptions(new Command('doctor').description('check the cluster and its hosts, and suggest fixes'))
+    .option('--bundle <file>', 'also write a support bundle (tar.gz), without records or secrets')
     .action(run('runDoctor'))
 }

@@ -9,35 +9,39 @@ const brokerId = integerArgument(0, BROKER_ID_MAX)
 
 export function partitionCommand(): Command {
   const partition = new Command('partition').description('show partitions and their replicas, and move them')
-  withClusterOptions(partition.command('list [topic...]').description('list partitions, of all topics or of these'))
-    .option('--internal', 'also those of topics that begin with two underscores')
-    .option('--problems', 'only those without a leader, under-replicated, damaged or out of disk')
+  withClusterOptions(
+    partition.command('list [topic...]').description('list the partitions of the given topics, or of all topics'),
+  )
+    .option('--internal', 'include internal topics (names starting with __)')
+    .option('--problems', 'only leaderless, under-replicated, damaged or disk-full partitions')
     .action(run('listPartitions'))
-  withClusterOptions(partition.command('status').description('show every replica: role, end, lag, move'))
+  withClusterOptions(
+    partition.command('status').description('show the role, end offset, lag and move progress of each replica'),
+  )
     .argument('<topic>')
-    .argument('[partition]', 'this one only', partitionNumber)
+    .argument('[partition]', 'partition number (default: all)', partitionNumber)
     .action(run('showPartitions'))
-  withClusterOptions(partition.command('move').description('move a partition to other brokers, while it serves'))
+  withClusterOptions(partition.command('move').description('move a partition to other brokers while it stays online'))
     .argument('<topic>')
-    .argument('<partition>', 'its number', partitionNumber)
-    .requiredOption('--to <ids>', 'brokers that shall hold it, the preferred leader first: 2,3,4', brokerListArgument)
+    .argument('<partition>', 'partition number', partitionNumber)
+    .requiredOption('--to <ids>', 'target broker ids, preferred leader first, such as 2,3,4', brokerListArgument)
     .option('--dry-run', 'check only')
-    .option('--wait', 'until it is done')
+    .option('--wait', 'wait until the move is complete')
     .action(run('movePartition'))
-  withClusterOptions(partition.command('move-cancel').description('end a move; the partition stays where it was'))
+  withClusterOptions(partition.command('move-cancel').description('cancel a move and keep the original replicas'))
     .argument('<topic>')
-    .argument('<partition>', 'its number', partitionNumber)
+    .argument('<partition>', 'partition number', partitionNumber)
     .action(run('cancelMove'))
-  withClusterOptions(partition.command('transfer-leader').description('hand leadership to another replica'))
+  withClusterOptions(partition.command('transfer-leader').description('transfer leadership to another replica'))
     .argument('<topic>')
-    .argument('<partition>', 'its number', partitionNumber)
-    .option('--to <id>', 'broker that shall lead (default: the preferred one, or any that can)', brokerId)
+    .argument('<partition>', 'partition number', partitionNumber)
+    .option('--to <id>', 'new leader (default: the preferred replica, or any eligible one)', brokerId)
     .action(run('transferLeader'))
   return partition
 }
 
 function brokerListArgument(text: string): number[] {
   const ids = text.split(',').map((id) => brokerId(id.trim()))
-  if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('Each broker may be named once.')
+  if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('Broker ids must be unique.')
   return ids
 }

@@ -4,27 +4,27 @@ import { withInputOptions } from './input-options.ts'
 import { actionsOf, choice, integerArgument, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
-A byte order mark names the encoding of the input (UTF-8, UTF-16). Without one JSON is UTF-8, and other lines are stored byte for byte.
-With a byte order mark or --encoding, lines may also end as on Windows and old Macs; --encoding binary changes nothing.
+A byte order mark selects the input encoding (UTF-8, UTF-16). Without one, JSON is read as UTF-8 and other lines are stored unchanged.
+With a byte order mark or --encoding, CRLF and CR also end a line. --encoding binary disables all conversion.
 
-If it ends early, it prints up to which line all records are acknowledged; --skip-lines continues after that line.
+If the command exits early, it prints the line up to which all records are acknowledged; use --skip-lines to resume after it.
 `
 
 export function produceCommand(): Command {
   const command = new Command('produce')
-    .description('write records from standard input or a file: one line, one record')
+    .description('produce one record per line of standard input or a file')
     .argument('<topic>')
   withInputOptions(command, 'record', '{key, value, headers, timestamp, partition}')
     .option('--partition <number>', 'write to this partition only', integerArgument(0, 2 ** 31 - 1))
     .addOption(choice('--compression <codec>', '', ['none', 'gzip', 'snappy', 'lz4', 'zstd']))
     .addOption(
-      choice('--acks <which>', 'all: on disk at a majority; leader: in its memory; none: do not wait', [
-        'all',
-        'leader',
-        'none',
-      ]),
+      choice(
+        '--acks <which>',
+        "all: on disk on a majority of replicas; leader: in the leader's memory; none: do not wait",
+        ['all', 'leader', 'none'],
+      ),
     )
-    .option('--quiet', 'no progress and no summary')
+    .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', HELP)
   return withClusterOptions(command).action(actionsOf(() => import('../produce/run-produce.ts'))('runProduce'))
 }

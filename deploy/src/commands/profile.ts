@@ -5,12 +5,12 @@ import { actionsOf, withClusterOptions, withOutputOption } from './shared-option
 const run = actionsOf(() => import('../profile/profile-actions.ts'))
 
 export function profileCommand(): Command {
-  const profile = new Command('profile').description('remember clusters by name, and choose one')
-  withClusterOptions(profile.command('add <name>').description('keep an address and a login under a name'))
-    .option('--replace', 'a profile of that name')
+  const profile = new Command('profile').description('manage named connection profiles')
+  withClusterOptions(profile.command('add <name>').description('save an address and credentials as a profile'))
+    .option('--replace', 'overwrite an existing profile')
     .action(run('addProfile'))
   withOutputOption(profile.command('list').description('list profiles')).action(run('listProfiles'))
-  withOutputOption(profile.command('use [name]').description('use it for commands that name no cluster'))
+  withOutputOption(profile.command('use [name]').description('set the default profile'))
     .option('--none', 'use none')
     .action(run('useProfile'))
   withOutputOption(profile.command('remove <name>').description('forget it')).action(run('removeProfile'))

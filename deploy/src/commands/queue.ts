@@ -118,7 +118,7 @@ function addJobChanges(queue: Command): void {
     .addOption(deadOption())
     .action(jobs('removeJobs'))
   onGroup(queue, 'purge', 'remove all jobs that are in the queue now')
-    .option('--yes', 'do not ask')
+    .option('--yes', 'do not ask for confirmation')
     .action(jobs('purgeQueue'))
   onQueue(queue, 'retry-dead', 'redrive dead letters to the group in which they failed')
     .alias('redrive')
@@ -145,15 +145,15 @@ function withBindingOptions(command: Command): Command {
   return command
     .option(
       '--key <pattern>',
-      "a key pattern, such as 'orders.eu.*' or 'orders.#'; repeat for more bindings",
+      "a key pattern, such as 'orders.eu.*' or 'orders.#' (repeatable: one binding each)",
       listArgument,
     )
     .option(
       '--header <key=value>',
-      'a header that jobs must have, without =value any value; repeat for more',
+      'a header that jobs must have, without =value any value (repeatable)',
       listArgument,
     )
-    .option('--yes', 'do not ask')
+    .option('--yes', 'do not ask for confirmation')
 }
 
 function deadOption(): Option {

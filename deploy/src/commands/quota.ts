@@ -11,8 +11,8 @@ import {
 
 const KEYS = ['producer_byte_rate', 'consumer_byte_rate', 'controller_mutation_rate', 'connection_creation_rate']
 const SET_HELP = `
-A limit counts on each broker for itself, and all connections that it is for share it. The one that fits best counts: that for a user
-with a client id, then for a user, then for a client id, each before its default.
+Each broker enforces a quota separately, across all connections that it matches. The most specific quota applies: user and client id,
+then user, then client id, each before its default.
 
   stratalog quota set --user shop --producer-byte-rate 10MiB
   stratalog quota set --user-defaults --consumer-byte-rate 50MiB
@@ -20,37 +20,37 @@ with a client id, then for a user, then for a client id, each before its default
 const run = actionsOf(() => import('../security/quota-actions.ts'))
 
 export function quotaCommand(): Command {
-  const quota = new Command('quota').description('limit how much clients may write, read and change')
+  const quota = new Command('quota').description('manage client quotas')
   withEntityOptions(
-    withClusterOptions(quota.command('set').description('set limits of a user, a client id or both, or of an address')),
+    withClusterOptions(quota.command('set').description('set quotas for a user, a client id, both, or an IP address')),
   )
-    .option('--producer-byte-rate <bytes>', 'written a second, as 10MiB', byteCountArgument())
-    .option('--consumer-byte-rate <bytes>', 'read a second, as 10MiB', byteCountArgument())
-    .option('--controller-mutation-rate <count>', 'partitions made and deleted a second', numberArgument)
+    .option('--producer-byte-rate <bytes>', 'bytes produced per second, such as 10MiB', byteCountArgument())
+    .option('--consumer-byte-rate <bytes>', 'bytes consumed per second, such as 10MiB', byteCountArgument())
+    .option('--controller-mutation-rate <count>', 'partitions created or deleted per second', numberArgument)
     .option(
       '--connection-creation-rate <count>',
-      'new connections a second, of addresses',
+      'new connections per second (IP addresses only)',
       integerArgument(1, 1_000_000),
     )
     .addHelpText('after', SET_HELP)
     .action(run('setQuotas'))
-  withClusterOptions(quota.command('list').description('list all limits')).action(run('listQuotas'))
+  withClusterOptions(quota.command('list').description('list all quotas')).action(run('listQuotas'))
   withEntityOptions(
     withClusterOptions(
-      quota.command('remove').description('remove limits of a user, a client id or both, or of an address'),
+      quota.command('remove').description('remove the quotas of a user, a client id, both, or an IP address'),
     ),
   )
-    .option('--key <name>', `only ${KEYS.join(', ')}; repeat for more`, choiceListArgument(KEYS))
+    .option('--key <name>', `only ${KEYS.join(', ')} (repeatable)`, choiceListArgument(KEYS))
     .action(run('removeQuotas'))
   return quota
 }
 
 function withEntityOptions(command: Command): Command {
   return command
-    .option('--user <name>', 'of this user')
-    .option('--user-defaults', 'of every user who has no limit')
-    .option('--client <id>', 'of this client id')
-    .option('--client-defaults', 'of every client id that has no limit')
-    .option('--ip <address>', 'of this address')
-    .option('--ip-defaults', 'of every address that has no limit')
+    .option('--user <name>', 'user name')
+    .option('--user-defaults', 'default for users without their own quota')
+    .option('--client <id>', 'client id')
+    .option('--client-defaults', 'default for client ids without their own quota')
+    .option('--ip <address>', 'IP address')
+    .option('--ip-defaults', 'default for IP addresses without their own quota')
 }

@@ -12,13 +12,13 @@ import {
 
 const COLUMNS_TEXT = 'columns: json = the fields of JSON values, text, raw = bytes'
 const HELP = `
-Positions (--from, --to; --to is exclusive): earliest, latest (the end as of now), an OFFSET, @TIME with TIME as
-2026-01-31T12:00:00Z, a day or in ms, a time ago such as 7d or 12h, group:NAME (what a group has committed).
-A day or time without a zone is local, also in --after and --before.
+Positions (--from, --to; --to is exclusive): earliest, latest (the current end), an OFFSET, @TIME (2026-01-31T12:00:00Z, a date or
+ms since 1970), a duration ago such as 7d or 12h, or group:NAME (that group's committed offsets).
+A date or time without a zone is local, also in --after and --before.
 
-With --out each piece of the plan becomes a file, OUT/topic=T/part=P/START-END.FORMAT. The folder also gets a checkpoint, a summary
-with counts and SHA-256 sums, and _SUCCESS at the end. --resume continues a replay that was stopped. Without --out and --into the
-records go to standard output.
+With --out, each split of the plan becomes a file, OUT/topic=T/part=P/START-END.FORMAT. The directory also gets a checkpoint, a summary
+with counts and SHA-256 sums, and finally _SUCCESS. --resume continues an interrupted replay. Without --out or --into, records are
+written to standard output.
 
 Examples:
   stratalog replay orders --from 7d --format parquet --out week --parallel 8
@@ -29,8 +29,8 @@ Examples:
 
 export function replayCommand(): Command {
   const command = new Command('replay')
-    .description('read a bounded part of topics in parallel, into files, standard output or another topic')
-    .argument('[topic...]', 'what to read')
+    .description('read a bounded range of topics in parallel, into files, standard output or another topic')
+    .argument('[topic...]', 'topics to read')
   withPlanOptions(command)
   withReadOptions(command)
   withFilterOptions(command)
@@ -41,61 +41,67 @@ export function replayCommand(): Command {
 
 function withPlanOptions(command: Command): void {
   command
-    .optionsGroup('What to read:')
-    .option('--from <position>', 'where to begin (default: earliest)')
-    .option('--to <position>', 'where to end, exclusive (default: latest)')
-    .option('--partition <number>', 'only this partition; repeat for more', integerListArgument(0, 2 ** 31 - 1))
-    .option('--clamp', 'take the nearest offset for a bound that does not exist')
-    .option('--plan <file>', 'read what a saved plan says, instead of planning')
+    .optionsGroup('Range options:')
+    .option('--from <position>', 'start position (default: earliest)')
+    .option('--to <position>', 'end position, exclusive (default: latest)')
+    .option('--partition <number>', 'only this partition (repeatable)', integerListArgument(0, 2 ** 31 - 1))
+    .option('--clamp', 'use the nearest offset if a bound is out of range')
+    .option('--plan <file>', 'run a saved plan instead of creating one')
     .option('--save-plan <file>', 'write the plan to a file')
     .option('--dry-run', 'print the plan and read nothing')
-    .option('--split-size <bytes>', 'about how large a piece is to be, such as 64MiB', byteCountArgument())
-    .option('--splits <number>', 'about how many pieces there are to be', integerArgument(1, 1_000_000))
+    .option('--split-size <bytes>', 'approximate size of a split, such as 64MiB', byteCountArgument())
+    .option('--splits <number>', 'approximate number of splits', integerArgument(1, 1_000_000))
 }
 
 function withReadOptions(command: Command): void {
   command
-    .optionsGroup('How to read:')
-    .option('--data <dir>', "a broker's data folder instead of a cluster; it is only read, a broker may be running")
-    .option('--unsafe-to-log-end', 'with --data: read to the end of the files, also what may not be committed')
-    .addOption(new Option('--read-from <replica>', 'which replicas are asked').choices(['leader', 'any']))
+    .optionsGroup('Source options:')
+    .option(
+      '--data <dir>',
+      "read a broker's data directory instead of a cluster (read-only; the broker may be running)",
+    )
+    .option('--unsafe-to-log-end', 'with --data: read to the log end, including records that may be uncommitted')
+    .addOption(new Option('--read-from <replica>', 'replicas to fetch from').choices(['leader', 'any']))
     .option(
       '--parallel <number>',
-      'pieces that are read at once (default: the cores, at most 8)',
+      'number of splits to read concurrently (default: CPU cores, at most 8)',
       integerArgument(1, 64),
     )
-    .option('--rate-limit <bytes>', 'bytes read per second, all together, such as 50MiB', byteCountArgument())
-    .option('--skip-corrupt', 'pass over damaged batches and report them, instead of stopping')
-    .option('--skip-deleted', 'pass over what was deleted since the plan and report it, instead of stopping')
+    .option('--rate-limit <bytes>', 'maximum total bytes read per second, such as 50MiB', byteCountArgument())
+    .option('--skip-corrupt', 'skip and report corrupt batches instead of failing')
+    .option('--skip-deleted', 'skip and report records deleted since planning instead of failing')
 }
 
 function withFilterOptions(command: Command): void {
   command
-    .optionsGroup('Which records:')
-    .option('--key <text>', 'with this key; repeat for more', listArgument)
-    .option('--key-match <regexp>', 'whose key matches')
-    .option('--header <name[=value]>', 'with this header; repeat: all must be there', listArgument)
+    .optionsGroup('Filter options:')
+    .option('--key <text>', 'only records with this key (repeatable)', listArgument)
+    .option('--key-match <regexp>', 'only records whose key matches')
+    .option('--header <name[=value]>', 'only records with this header (repeatable; all must match)', listArgument)
     .option(
       '--where <condition>',
-      'whose JSON value meets it: FIELD=VALUE, also != < <= > >= ~; repeat: all',
+      'filter on the JSON value: FIELD=VALUE, also != < <= > >= ~ (repeatable; all must match)',
       listArgument,
     )
-    .option('--after <time>', 'with a timestamp of this or later')
-    .option('--before <time>', 'with a timestamp before this')
+    .option('--after <time>', 'only records at or after this time')
+    .option('--before <time>', 'only records before this time')
 }
 
 function withOutputOptions(command: Command): void {
   command
-    .optionsGroup('Into what:')
-    .option('--out <dir>', 'a folder, empty or to be made')
-    .addOption(choice('--format <format>', 'form of the files', ['ndjson', 'csv', 'parquet', 'arrow']))
+    .optionsGroup('Output options:')
+    .option('--out <dir>', 'output directory; must be empty or not exist')
+    .addOption(choice('--format <format>', 'output format', ['ndjson', 'csv', 'parquet', 'arrow']))
     .addOption(choice('--columns <kind>', COLUMNS_TEXT, ['auto', 'raw', 'text', 'json']))
     .option(
       '--fields <name:type,...>',
       'only these fields, in this order; a.b is a nested field; types: boolean int32 int64 double string json timestamp timestamp(3|6|9)',
     )
-    .option('--no-place', 'without the columns _partition, _offset, _timestamp, _key, _headers and _rest')
-    .option('--spreadsheet', 'with csv: for Excel and others, which compute formulas and round long numbers')
+    .option('--no-place', 'omit the columns _partition, _offset, _timestamp, _key, _headers and _rest')
+    .option(
+      '--spreadsheet',
+      'with csv: protect values from formula evaluation and number rounding in spreadsheets such as Excel',
+    )
     .addOption(
       new Option('--compress <codec>', 'compression (default: zstd for parquet, else none)').choices([
         'none',
@@ -104,9 +110,13 @@ function withOutputOptions(command: Command): void {
         'snappy',
       ]),
     )
-    .option('--into <topic>', 'another topic, which is made if need be')
-    .option('--partitions <number>', 'with --into: partitions of the topic, by key', integerArgument(1, 10_000))
-    .option('--checkpoint <dir>', 'with --into: folder for the checkpoint')
-    .option('--resume', 'go on with a replay that was stopped, or begin it')
-    .option('--quiet', 'no progress and no summary')
+    .option('--into <topic>', 'destination topic; created if it does not exist')
+    .option(
+      '--partitions <number>',
+      'with --into: partition count of the destination; records are partitioned by key',
+      integerArgument(1, 10_000),
+    )
+    .option('--checkpoint <dir>', 'with --into: checkpoint directory')
+    .option('--resume', 'resume an interrupted replay, or start it if there is none')
+    .option('--quiet', 'suppress progress and summary output')
 }

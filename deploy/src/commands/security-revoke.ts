@@ -9,7 +9,7 @@ export function addRevocationCommands(security: Command): void {
   withSelection(
     security
       .command('revoke')
-      .description('refuse client or broker certificates on all brokers, also on open connections'),
+      .description('revoke client or broker certificates on all brokers, including open connections'),
   )
     .option('--dir <directory>', 'the directory of `security init`, for --broker and --client', 'security')
     .option('--dry-run', 'only check that the revocation would be accepted')
@@ -28,9 +28,9 @@ export function addRevocationCommands(security: Command): void {
 
 function withSelection(command: Command): Command {
   return withClusterOptions(command)
-    .option('--cert <file>', 'this certificate and all with the same key; repeat for more', listArgument)
-    .option('--serial <hex>', 'the certificate with this serial number; repeat for more', listArgument)
+    .option('--cert <file>', 'this certificate and all with the same key (repeatable)', listArgument)
+    .option('--serial <hex>', 'the certificate with this serial number (repeatable)', listArgument)
     .option('--issuer <file>', 'the certificate of the CA that assigned the serial numbers; default: any CA')
     .option('--broker <id>', 'all certificates issued to this broker so far', integerListArgument(0, BROKER_ID_MAX))
-    .option('--client <name>', 'all certificates issued to this client so far; repeat for more', listArgument)
+    .option('--client <name>', 'all certificates issued to this client so far (repeatable)', listArgument)
 }

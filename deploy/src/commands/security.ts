@@ -4,34 +4,32 @@ import { addRevocationCommands } from './security-revoke.ts'
 import { actionsOf, integerArgument, listArgument, withClusterOptions, withOutputOption } from './shared-options.ts'
 
 const DAYS_MAX = 3_650
-const BROKER_HELP = 'a broker by number and address, and further names of its host; repeat for more'
+const BROKER_HELP = 'broker id, address and additional host names (repeatable)'
 const run = actionsOf(() => import('../security/security-actions.ts'))
 
 export function securityCommand(): Command {
-  const security = new Command('security').description(
-    'make certificates and settings for a secured cluster, and check them',
-  )
+  const security = new Command('security').description('manage the certificates and settings of a secured cluster')
   withOutputOption(
-    security.command('init').description('make all files of a new secured cluster: authority, brokers, administrator'),
+    security.command('init').description('generate the CA, broker and administrator files for a new secured cluster'),
   )
     .requiredOption('--broker <id=host:port[,name...]>', BROKER_HELP, listArgument)
-    .option('--dir <folder>', 'where the files go', 'security')
-    .option('--cluster-id <name>', 'name of the cluster; of a running one its own (default: a new one)')
-    .option('--days <count>', 'how long the certificates are valid', integerArgument(1, DAYS_MAX), 365)
+    .option('--dir <folder>', 'output directory', 'security')
+    .option('--cluster-id <name>', 'cluster id; for an existing cluster, its current id (default: a new one)')
+    .option('--days <count>', 'certificate validity in days', integerArgument(1, DAYS_MAX), 365)
     .action(run('initSecurity'))
   withOutputOption(
     security.command('issue').description('issue certificates for new or moved brokers and for clients, or renew all'),
   )
     .option('--renew', 'renew the certificates of all brokers and clients, including the administrator')
     .option('--broker <id=host:port[,name...]>', BROKER_HELP, listArgument)
-    .option('--client <name>', 'a client that logs in by certificate; repeat for more', listArgument)
-    .option('--dir <folder>', 'where `security init` wrote its files', 'security')
-    .option('--days <count>', 'how long the certificates are valid', integerArgument(1, DAYS_MAX), 365)
+    .option('--client <name>', 'client that authenticates with a certificate (repeatable)', listArgument)
+    .option('--dir <folder>', 'the directory of `security init`', 'security')
+    .option('--days <count>', 'certificate validity in days', integerArgument(1, DAYS_MAX), 365)
     .action(run('issueCertificates'))
   security
     .command('kubernetes-secret')
     .description("print the brokers' certificates and keys as a Kubernetes Secret, for `kubectl apply -f -`")
-    .option('--dir <directory>', 'where `security init` wrote its files', 'security')
+    .option('--dir <directory>', 'the directory of `security init`', 'security')
     .action(run('printKubernetesSecret'))
   withClusterOptions(
     security.command('check').description('connect to every broker as a client; exit status 6 if one is not secured'),

@@ -5,12 +5,14 @@ import { actionsOf, withOutputOption } from './shared-options.ts'
 const run = actionsOf(() => import('../segment/segment-actions.ts'))
 
 export function segmentCommand(): Command {
-  const segment = new Command('segment').description('look into segment files; the broker may be running or not')
-  withOutputOption(segment.command('dump <path>').description('show the batches of a .log file or a partition folder'))
+  const segment = new Command('segment').description('inspect segment files; the broker may be running')
+  withOutputOption(
+    segment.command('dump <path>').description('show the batches of a .log file or a partition directory'),
+  )
     .option('--records', 'show the records of each batch too')
     .action(run('dumpSegments'))
   withOutputOption(
-    segment.command('verify <path>').description('check every batch and index; exit status 6 when damaged'),
+    segment.command('verify <path>').description('check every batch and index; exit status 6 if corrupt'),
   ).action(run('verifySegments'))
   return segment
 }

@@ -19,9 +19,9 @@ export function withClusterOptions(command: Command): Command {
       command
         .option(
           '--bootstrap <addresses>',
-          'brokers to ask, HOST:PORT[,...] (or STRATALOG_BOOTSTRAP; default 127.0.0.1:9400)',
+          'bootstrap brokers, HOST:PORT[,...] (or STRATALOG_BOOTSTRAP; default 127.0.0.1:9400)',
         )
-        .option('--timeout <ms>', 'longest that a call may take', integerArgument(1, 3_600_000)),
+        .option('--timeout <ms>', 'timeout of each request', integerArgument(1, 3_600_000)),
     ),
   )
 }
@@ -29,13 +29,13 @@ export function withClusterOptions(command: Command): Command {
 /** Passwords are never options: everybody on the host can read those. */
 function withSecurityOptions(command: Command): Command {
   const options: readonly (readonly [string, string])[] = [
-    ['--profile <file>', 'file of addresses and login, as `security init` writes it (or STRATALOG_PROFILE)'],
-    ['--tls-ca <file>', "certificate of the cluster's authority; `system` for those that Node trusts"],
-    ['--tls-cert <file>', 'certificate to log in with'],
-    ['--tls-key <file>', 'its private key'],
-    ['--login <user>', 'user to log in as'],
-    ['--password-file <file>', 'file with the password of that user'],
-    ['--token-file <file>', 'file with a token to log in with'],
+    ['--profile <file>', 'profile name, or a connection file as written by `security init` (or STRATALOG_PROFILE)'],
+    ['--tls-ca <file>', 'CA certificate; `system` for the CAs that Node trusts'],
+    ['--tls-cert <file>', 'client certificate for mTLS'],
+    ['--tls-key <file>', 'private key of the client certificate'],
+    ['--login <user>', 'user to authenticate as'],
+    ['--password-file <file>', "file containing the user's password"],
+    ['--token-file <file>', 'file containing an authentication token'],
   ]
   for (const [flags, description] of options) {
     command.addOption(new Option(flags, description).helpGroup('Options for secured clusters:'))
@@ -44,9 +44,7 @@ function withSecurityOptions(command: Command): Command {
 }
 
 export function withOutputOption(command: Command): Command {
-  return command.addOption(
-    choice('--output <format>', 'how results and errors are written', ['table', 'json', 'jsonl']),
-  )
+  return command.addOption(choice('--output <format>', 'format of results and errors', ['table', 'json', 'jsonl']))
 }
 
 /** The first of the choices is the default. */

@@ -6,10 +6,10 @@ const run = actionsOf(() => import('../top/run-top.ts'))
 
 export function topCommand(): Command {
   return withClusterOptions(
-    new Command('top').description('watch brokers, busy topics and groups that lag, until Ctrl-C'),
+    new Command('top').description('watch brokers, busy topics and lagging groups, until Ctrl-C'),
   )
-    .option('--interval <ms>', 'time between two looks', integerArgument(200, 3_600_000), 2000)
-    .option('--rows <n>', 'topics, and groups, to show', integerArgument(1, 1000), 10)
-    .option('--count <n>', 'end after so many pages', integerArgument(1, 1_000_000_000))
+    .option('--interval <ms>', 'refresh interval', integerArgument(200, 3_600_000), 2000)
+    .option('--rows <n>', 'maximum number of topics and of groups to show', integerArgument(1, 1000), 10)
+    .option('--count <n>', 'exit after this number of refreshes', integerArgument(1, 1_000_000_000))
     .action(run('runTop'))
 }

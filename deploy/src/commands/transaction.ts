@@ -3,19 +3,21 @@ import { Command, InvalidArgumentError } from 'commander'
 import { actionsOf, withClusterOptions } from './shared-options.ts'
 
 const ABORT_HELP = `
-Name it as the list does: PRODUCER:EPOCH, such as 4201:7. Its client gets an error and may begin again; nobody will read what it has written.
-A transaction that is committed stays so.
+Specify the transaction as \`transaction list\` prints it: PRODUCER:EPOCH, such as 4201:7. Its records are discarded, and its client
+receives an error and can start a new transaction. A committed transaction stays committed.
 `
 const run = actionsOf(() => import('../transaction/transaction-actions.ts'))
 
 export function transactionCommand(): Command {
-  const transaction = new Command('transaction').description('show transactions that hold up readers, and abort them')
+  const transaction = new Command('transaction').description('list and abort transactions that block consumers')
   withClusterOptions(
-    transaction.command('list').description('list those open for a second or more, and those not known everywhere yet'),
+    transaction
+      .command('list')
+      .description('list transactions open for a second or more, or whose outcome is still propagating'),
   ).action(run('listTransactions'))
-  withClusterOptions(transaction.command('abort').description('abort a transaction that its client does not end'))
+  withClusterOptions(transaction.command('abort').description('abort a hanging transaction'))
     .argument('<transaction>', 'PRODUCER:EPOCH', transactionArgument)
-    .option('--yes', 'do not ask')
+    .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', ABORT_HELP)
     .action(run('abortTransaction'))
   return transaction

@@ -47,19 +47,19 @@ export function planConsume(
 ): GroupConsumeRequest | TopicConsumeRequest {
   const { group, pattern: topicPattern, instanceId, partition, until } = options
   if (group === undefined) {
-    refuse(topicPattern !== undefined, '--pattern is for reading in a group', 'add --group NAME')
-    refuse(instanceId !== undefined, '--instance-id is for reading in a group', 'add --group NAME')
-    refuse(topics.length > 1, 'several topics are for reading in a group', 'add --group NAME, or name one topic')
+    refuse(topicPattern !== undefined, '--pattern requires --group', 'add --group NAME')
+    refuse(instanceId !== undefined, '--instance-id requires --group', 'add --group NAME')
+    refuse(topics.length > 1, 'reading several topics requires --group', 'add --group NAME, or name one topic')
     const [topic] = topics
-    if (topic === undefined) throw usageError('no topic is named', 'say what to read, such as: consume flights')
+    if (topic === undefined) throw usageError('no topic given', 'specify a topic, such as: consume flights')
     return { kind: 'topic', topic }
   }
   const noTopic = topics.length === 0 && topicPattern === undefined
-  refuse(noTopic, 'no topic is named', 'say what the group reads: topics, or --pattern REGEXP')
-  const shared = '--partition and --group contradict each other: the group shares its partitions out'
-  refuse(partition !== undefined, shared, 'leave one of them out')
-  const endless = '--until and --group contradict each other: a group has no end'
-  refuse(until !== undefined, endless, 'leave out --until, or end with --count or at the end of what there is')
+  refuse(noTopic, 'no topic given', 'specify topics or --pattern REGEXP')
+  const shared = '--partition cannot be used with --group: the group assigns the partitions'
+  refuse(partition !== undefined, shared, 'omit one of them')
+  const endless = '--until cannot be used with --group'
+  refuse(until !== undefined, endless, 'omit --until; use --count to limit the number of records')
   return { kind: 'group', group, topics, topicPattern, instanceId, from: groupStart(options.from, group) }
 }
 
@@ -68,8 +68,8 @@ function groupStart(text: string, group: string): GroupStart {
   const position = parseRecordPosition('--from', text)
   if (position.kind === 'timestamp') return { timestamp: position.timestampMs }
   if (position.kind !== 'offset') return position.kind
-  const move = `move the group itself: stratalog group seek ${shellWord(group)} --to ${position.offset}`
-  throw usageError('--from with an offset and --group contradict each other: the group has offsets of its own', move)
+  const move = `reset the group's offsets instead: stratalog group seek ${shellWord(group)} --to ${position.offset}`
+  throw usageError('--from with an offset cannot be used with --group: the group has its own offsets', move)
 }
 
 function refuse(isWrong: boolean, message: string, hint: string): void {

@@ -106,8 +106,8 @@ export class GroupEnd {
       const { member, partitions, expiresInMs } = owner
       if (member.silentMs < SILENCE_MS || this.#reported.has(member.memberId)) continue
       this.#reported.add(member.memberId)
-      const silence = `${memberName(owner)} has said nothing for ${formatDuration(member.silentMs)}`
-      const end = `the group gives them away in ${formatDuration(expiresInMs)} unless it comes back`
+      const silence = `${memberName(owner)} has sent no heartbeat for ${formatDuration(member.silentMs)}`
+      const end = `the group reassigns them in ${formatDuration(expiresInMs)} unless it comes back`
       this.#say(`waiting: ${silence} and holds ${formatPlaces(partitions)}; ${end}\n`)
     }
     return silent.length > 0

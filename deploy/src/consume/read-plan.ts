@@ -30,7 +30,7 @@ export function choosePartitions(topic: string, existing: readonly number[], cho
 export function planQueries(request: ReadRequest, partitions: readonly number[]): OffsetQuery[] {
   const { topic, from, until, follow } = request
   if (follow && until !== null && until.kind !== 'offset') {
-    throw usageError('--follow with --until needs an offset to end at', 'leave out --follow, or give --until an offset')
+    throw usageError('--follow with --until needs an offset to end at', 'omit --follow, or give --until an offset')
   }
   return partitions.flatMap((partition) => [
     { topic, partition, position: askFor(from) },
@@ -76,7 +76,7 @@ function startOf({ topic, from }: ReadRequest, answer: OffsetAnswer): number {
     {
       topic,
       partition,
-      hint: 'begin at an offset that exists, at earliest or latest, or choose partitions with --partition',
+      hint: 'use an existing offset, earliest or latest, or select partitions with --partition',
     },
   )
 }

@@ -63,7 +63,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
     if (!shutdown.signal.aborted) throw error
     throw interruptedError(
       `stopped after ${formatCount(progress.recordCount)} records; next offsets: ${placesOf(topic, progress)}`,
-      'go on with --partition P --from OFFSET',
+      'resume with --partition P --from OFFSET',
     )
   } finally {
     shutdown.release()

@@ -69,14 +69,14 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
   } catch (error) {
     if (closed.signal.aborted) {
       // The reader may not have read all that the pipe took, so only committed offsets are certain.
-      const text = `the reader of the output has gone; ${committedText(request.group, progress)}; --count N takes just as many\n`
+      const text = `the output was closed; ${committedText(request.group, progress)}; --count N commits exactly N records\n`
       if (options.quiet !== true && options.output === 'table') writeDiagnostic(text)
       return
     }
     if (!shutdown.signal.aborted) throw withAdvice(error, request.group)
     throw interruptedError(
       `stopped after ${formatCount(progress.recordCount)} records; ${committedText(request.group, progress)}`,
-      'the same command goes on there',
+      'run the same command to resume',
     )
   } finally {
     restoreOutput()
@@ -185,18 +185,18 @@ function printGroupEvents(
     given.push(...places)
   })
   const printGiven = (): void => {
-    if (!subscription.closed) say(`group ${group} gives ${formatPlaces(given)}\n`)
+    if (!subscription.closed) say(`group ${group} assigned ${formatPlaces(given)}\n`)
     given = []
   }
   subscription.on('revoked', (places) => {
-    if (!subscription.closed) say(`group ${group} takes back ${formatPlaces(places)}\n`)
+    if (!subscription.closed) say(`group ${group} revoked ${formatPlaces(places)}\n`)
   })
   subscription.on('lost', ({ partitions, reason }) => say(`lost ${formatPlaces(partitions)}: ${reason.message}\n`))
   subscription.on('committed', (offsets) => {
     for (const { topic, partition, offset } of offsets) committed.set(`${topic}-${partition}`, offset)
   })
   subscription.on('commitFailed', ({ topic, partition, error }) =>
-    say(`what was read of ${topic}-${partition} may come again: ${error.code}: ${error.message}\n`),
+    say(`records of ${topic}-${partition} may be redelivered: ${error.code}: ${error.message}\n`),
   )
 }
 
@@ -207,14 +207,14 @@ function withAdvice(error: unknown, group: string): unknown {
   // The error of this command's own hook is the cause.
   if (code === 'HANDLER_FAILED' && isStratalogError(cause)) return cause
   if (code !== 'OFFSET_OUT_OF_RANGE' || topic === null) return error
-  const hint = `move the group to what exists: stratalog group seek ${shellWord(group)} --to earliest --topic ${topic}:${partition}`
+  const hint = `reset the group to an existing offset: stratalog group seek ${shellWord(group)} --to earliest --topic ${topic}:${partition}`
   return new StratalogError(code, message, { cause: error, topic, hint, ...(partition === null ? {} : { partition }) })
 }
 
 function committedText(group: string, { committed }: GroupProgress): string {
-  if (committed.size === 0) return `group ${group} stays where it was`
+  if (committed.size === 0) return `group ${group} has no new commits`
   const places = [...committed].sort(([a], [b]) => (a < b ? -1 : 1)).map(([place, offset]) => `${place} at ${offset}`)
-  return `group ${group} goes on with ${places.join(', ')}`
+  return `group ${group} resumes from ${places.join(', ')}`
 }
 
 function summary(
@@ -235,7 +235,7 @@ function summary(
   }
   const rate = formatRate(recordCount, bytes, durationMs)
   const others = leftToOthers.map(
-    (each) => `${memberName(each)} reads what is left in ${formatPlaces(each.partitions)}\n`,
+    (each) => `${memberName(each)} reads the remaining records of ${formatPlaces(each.partitions)}\n`,
   )
   const size = `${formatBytes(bytes)} in ${formatDuration(durationMs)}`
   return `read ${formatCount(recordCount)} records, ${size} (${rate})\n${others.join('')}`

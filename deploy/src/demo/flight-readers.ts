@@ -116,7 +116,7 @@ export class FlightReaders implements AsyncDisposable {
       if (!isStratalogError(seen) && this.#isSharedIn(seen)) return
       if (performance.now() > deadlineMs) {
         const why = isStratalogError(seen) ? seen.message : seen.reasons.join(' ') || seen.state
-        const text = `the members of group ${FLIGHTS_GROUP} do not get their partitions: ${why}`
+        const text = `the members of group ${FLIGHTS_GROUP} were not assigned partitions: ${why}`
         throw new CommandError('UNHEALTHY', text, `see: stratalog group describe ${FLIGHTS_GROUP}`)
       }
       await delay(POLL_INTERVAL_MS, signal)

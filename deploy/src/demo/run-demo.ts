@@ -37,13 +37,13 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     await using readers = await FlightReaders.join(cluster.bootstrap, shutdown.signal)
     sayRead(await readers.readAll(client.admin, shutdown.signal))
     sayNext(cluster.bootstrap)
-    readers.failed.catch((error: Error) => say(`a member of group ${FLIGHTS_GROUP} has ended: ${error.message}`))
+    readers.failed.catch((error: Error) => say(`a member of group ${FLIGHTS_GROUP} has failed: ${error.message}`))
     await waitForEnd(cluster, shutdown, 'table')
   } catch (error) {
     if (shutdown.signal.aborted) return
     throw error
   }
-  say('stopping; the data stays')
+  say('stopping; the data is kept')
 }
 
 async function startCluster(options: DemoOptions): Promise<DevCluster> {
@@ -51,7 +51,7 @@ async function startCluster(options: DemoOptions): Promise<DevCluster> {
     return await DevCluster.start({ brokerCount: BROKER_COUNT, dataDir: options.data, basePort: options.port })
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && /_IN_USE$/.test(String(error.code)))) throw error
-    say('another demo or broker seems to run here; a second one: npm start -- --port 9500 --data ./data-2')
+    say('another demo or broker seems to be running; to start a second one: npm start -- --port 9500 --data ./data-2')
     throw error
   }
 }
@@ -63,7 +63,7 @@ function sayLoaded(result: LoadResult): void {
     say(`topic ${FLIGHTS_TOPIC} is loaded already: nothing was sent`)
     return
   }
-  const what = sentCount === FLIGHT_COUNT ? 'flights' : 'flights that an earlier start did not get to'
+  const what = sentCount === FLIGHT_COUNT ? 'flights' : 'flights that an earlier run did not load'
   const rate = formatRate(sentCount, bytes, durationMs)
   say(`loaded ${formatCount(sentCount)} ${what} (key = origin) in ${formatDuration(durationMs)}: ${rate}`)
   say(`every one was acknowledged as ${durability}`)
@@ -73,14 +73,14 @@ function sayRead(result: ReadResult): void {
   const { recordCount, bytes, durationMs, repeatedCount, resumed, shares, samples } = result
   if (repeatedCount > 0 || (!resumed && recordCount < FLIGHT_COUNT)) {
     const count = `${formatCount(recordCount)} of ${formatCount(FLIGHT_COUNT)} flights came back`
-    const message = repeatedCount > 0 ? `${count}, ${formatCount(repeatedCount)} of them again` : `only ${count}`
+    const message = repeatedCount > 0 ? `${count}, ${formatCount(repeatedCount)} of them duplicates` : `only ${count}`
     throw new CommandError('UNHEALTHY', message, `this is a defect: please report it with the brokers' logs`)
   }
   const group = `group ${FLIGHTS_GROUP}, two members,`
   const rate = formatRate(recordCount, bytes, durationMs)
   const amount = `${formatCount(recordCount)}${resumed ? ' more' : ''}, ${formatBytes(bytes)}`
-  if (recordCount === 0) say(`${group} goes on where it was: it has read everything already\n`)
-  else say(`${group} read ${amount}, in ${formatDuration(durationMs)}: ${rate}; each came once\n`)
+  if (recordCount === 0) say(`${group} resumes from its committed offsets: it has read everything already\n`)
+  else say(`${group} read ${amount}, in ${formatDuration(durationMs)}: ${rate}; no duplicates\n`)
   const columns: readonly Column<ReaderShare>[] = [
     left('MEMBER', ({ name }) => name),
     left('PARTITIONS', ({ partitions }) => formatPartitions(partitions)),
@@ -92,14 +92,14 @@ function sayRead(result: ReadResult): void {
 
 function sayNext(bootstrap: string): void {
   const where = bootstrap === DEFAULT_BOOTSTRAP ? '' : ` --bootstrap ${bootstrap}`
-  say(`both members stay; look at them in a browser: http://${bootstrap.split(',')[0]}/
-or look at them, and join them, from another terminal:
+  say(`both members keep running; see them in a browser: http://${bootstrap.split(',')[0]}/
+or inspect and join the group from another terminal:
   npx stratalog group describe ${FLIGHTS_GROUP} --watch${where}
   npx stratalog consume ${FLIGHTS_TOPIC} --group ${FLIGHTS_GROUP} --follow${where}
   npx stratalog consume ${FLIGHTS_TOPIC} --group my-group --count 5 --format '%p@%o %k %v\\n'${where}
   echo hello | npx stratalog produce ${FLIGHTS_TOPIC}${where}
   npx stratalog topic describe ${FLIGHTS_TOPIC}${where}
-stop with Ctrl-C; the data stays`)
+stop with Ctrl-C; the data is kept`)
 }
 
 function say(line: string): void {

@@ -47,7 +47,7 @@ export async function writeBundle(path: string, admin: AdminClient, facts: Bundl
     throw new CommandError(
       'OUTPUT_FAILED',
       `${path} cannot be written (${code})`,
-      'check the folder and its permissions',
+      'check the directory and its permissions',
     )
   }
 }

@@ -29,7 +29,7 @@ function ofCauses({ causes, problems, untoldProblemCount, brokers, partitions }:
 function ofDisks({ brokers, causes, brokerId: answeringId, version }: ClusterDescription): Finding[] {
   const known = brokers.filter(({ diskBytes }) => diskBytes > 0)
   if (known.length === 0) {
-    return [finding('unknown', 'disks', `broker ${answeringId}, which answered, runs ${version}`)]
+    return [finding('unknown', 'disks', `broker ${answeringId}, which handled the request, runs ${version}`)]
   }
   const silent = brokers.filter(({ diskBytes, state }) => diskBytes === 0 && state !== 'unreachable')
   const found = silent.map((broker) => finding('unknown', 'disks', `the disk of ${named(broker)}`))
@@ -37,7 +37,7 @@ function ofDisks({ brokers, causes, brokerId: answeringId, version }: ClusterDes
   if (fullest === undefined || causes.some(({ kind }) => kind.startsWith('disk-'))) return found
   const { brokerId, diskFreeBytes, diskBytes } = fullest
   const free = `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`
-  return [...found, finding('ok', 'disks', `the fullest, that of broker ${brokerId}, has ${free} free`)]
+  return [...found, finding('ok', 'disks', `the fullest disk (broker ${brokerId}) has ${free} free`)]
 }
 
 function ofVersions({ brokers, featureLevel }: ClusterDescription): Finding[] {
@@ -54,10 +54,10 @@ function ofVersions({ brokers, featureLevel }: ClusterDescription): Finding[] {
   const levels = brokers.map(({ featureLevelMax }) => featureLevelMax)
   const level = Math.min(...levels)
   if (featureLevel > 0 && level > featureLevel) {
-    const text = `every broker runs ${version} and knows feature level ${level}; the cluster is at ${featureLevel}. Raising it cannot be undone`
+    const text = `every broker runs ${version} and supports feature level ${level}; the cluster is at ${featureLevel}. Raising it cannot be undone`
     return [finding('note', 'versions', text, 'stratalog cluster upgrade')]
   }
-  const isAbsent = levels.includes(0) ? ', as far as they can be reached' : ''
+  const isAbsent = levels.includes(0) ? ' (unreachable brokers were not checked)' : ''
   return [finding('ok', 'versions', `every broker runs ${version}${isAbsent}; feature level ${featureLevel}`)]
 }
 

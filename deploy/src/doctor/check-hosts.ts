@@ -22,7 +22,7 @@ const EXPIRY_DAYS = 30
 /** @param seen null if a broker answered that does not tell. @param nowMs ms since 1970. */
 export function checkHosts(seen: HostsSeen | null, cluster: ClusterDescription, nowMs: number): Finding[] {
   if (seen === null) {
-    const text = `clocks, limits and certificates: broker ${cluster.brokerId}, which answered, runs ${cluster.version}`
+    const text = `clocks, limits and certificates: broker ${cluster.brokerId}, which handled the request, runs ${cluster.version}`
     return [finding('unknown', 'limits', text)]
   }
   const known = seen.hosts.filter(({ error }) => error === null)
@@ -50,16 +50,16 @@ function ofClocks(hosts: readonly BrokerHost[], { clockAheadMs, roundTripMs }: H
   const apartMs = first.clockAheadMs - last.clockAheadMs
   const doubtMs = (first.roundTripMs + last.roundTripMs) / 2
   if (apartMs - doubtMs > SKEW_MS_MAX) {
-    const text = `the clock of broker ${first.brokerId} is ${formatDuration(apartMs)} ahead of that of broker ${last.brokerId}: times of records, retention and logins depend on them. On the host that is wrong`
+    const text = `the clock of broker ${first.brokerId} is ${formatDuration(apartMs)} ahead of broker ${last.brokerId}, which affects record timestamps, retention and authentication. Run on the host with the wrong time`
     return [finding('problem', 'clocks', text, command)]
   }
   const hereMs = Math.abs(clockAheadMs)
   if (hereMs - roundTripMs / 2 > SKEW_MS_MAX) {
     const direction = clockAheadMs > 0 ? 'behind' : 'ahead of'
-    const text = `the clock of this host is ${formatDuration(hereMs)} ${direction} those of the brokers`
+    const text = `the clock of this host is ${formatDuration(hereMs)} ${direction} the brokers`
     return [finding('warning', 'clocks', text, command)]
   }
-  return [finding('ok', 'clocks', `those of the brokers and of this host differ by less than ${SKEW_MS_MAX} ms`)]
+  return [finding('ok', 'clocks', `the clocks of the brokers and this host differ by less than ${SKEW_MS_MAX} ms`)]
 }
 
 function ofLimits(hosts: readonly BrokerHost[]): Finding[] {
@@ -71,14 +71,14 @@ function ofLimits(hosts: readonly BrokerHost[]): Finding[] {
     return [
       ...(isNearlyOut ? [finding('problem', 'limits', `${figures}: ${advice}`, raise)] : []),
       ...(!isNearlyOut && openFilesMax > 0 && openFilesMax < OPEN_FILES_MIN
-        ? [finding('warning', 'limits', `${figures}, which is little: ${advice}`, raise)]
+        ? [finding('warning', 'limits', `${figures}, which is low: ${advice}`, raise)]
         : []),
       ...(threadPoolSize < THREAD_POOL_MIN
         ? [
             finding(
               'warning',
               'limits',
-              `broker ${brokerId} reads and syncs files with ${threadPoolSize} threads, which is slow with several disks or many partitions: set in its environment`,
+              `broker ${brokerId} reads and syncs files with ${threadPoolSize} threads, which is slow with several disks or many partitions: set this in its environment`,
               'UV_THREADPOOL_SIZE=24',
             ),
           ]

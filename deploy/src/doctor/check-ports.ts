@@ -15,7 +15,7 @@ export async function checkPorts(brokers: readonly BrokerDescription[]): Promise
   const found = places.flatMap(({ brokerId, address }, i) => {
     const fault = faults[i] ?? null
     if (fault === null) return []
-    const text = `clients on this host are told to connect to broker ${brokerId} at ${formatAddress(address)}, and cannot: ${fault}. Check its setting \`advertised\`, and firewalls`
+    const text = `clients on this host cannot connect to broker ${brokerId} at its advertised address ${formatAddress(address)}: ${fault}. Check its setting \`advertised\`, and firewalls`
     return [finding('problem', 'ports', text, 'stratalog broker list')]
   })
   return found.length > 0
@@ -32,7 +32,7 @@ function faultOf(host: string, port: number): Promise<string | null> {
       resolve(fault)
     }
     socket.once('connect', () => finish(null))
-    socket.once('timeout', () => finish(`no answer within ${TIMEOUT_MS} ms`))
+    socket.once('timeout', () => finish(`no response within ${TIMEOUT_MS} ms`))
     socket.once('error', (error: NodeJS.ErrnoException) => finish(error.code ?? error.message))
   })
 }

@@ -35,7 +35,7 @@ export async function runDoctor(options: ClusterOptions & { readonly bundle?: st
   throw new CommandError(
     'UNHEALTHY',
     `${problems.length} of ${findings.length} checks found a problem`,
-    worst.command === null ? 'see above' : `begin with the first: ${worst.command}`,
+    worst.command === null ? 'see above' : `start with the first: ${worst.command}`,
     EXIT_STATUS.unhealthy,
     { areas: [...new Set(problems.map(({ area }) => area))].join(',') },
   )

@@ -52,7 +52,7 @@ test('clocks that differ are a problem of the brokers, or of this host', () => {
   ])
   const [apart] = hostFindings([hostOf(1), hostOf(2, { clockAheadMs: 12_300 })])
   assert.deepEqual([apart!.state, apart!.command], ['problem', 'timedatectl set-ntp true'])
-  assert.match(apart!.text, /^the clock of broker 2 is 12\.3 s ahead of that of broker 1/)
+  assert.match(apart!.text, /^the clock of broker 2 is 12\.3 s ahead of broker 1/)
   const [slow] = hostFindings([hostOf(1), hostOf(2, { clockAheadMs: 1500, roundTripMs: 1900 })])
   assert.equal(slow!.state, 'ok', 'the answer took as long')
   const [here] = hostFindings([hostOf(1)], 5000)

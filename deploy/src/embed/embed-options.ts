@@ -37,10 +37,10 @@ const ADVICE = {
 }
 /** Settings that an option replaces, or that are for brokers with others. */
 const REFUSED_SETTINGS: Readonly<Record<string, string>> = {
-  'data.dir': 'the option folder says it',
-  controllers: 'an embedded broker is alone',
-  join: 'an embedded broker is alone',
-  'peer.listen': 'an embedded broker is alone',
+  'data.dir': 'use the option folder',
+  controllers: 'an embedded broker is standalone',
+  join: 'an embedded broker is standalone',
+  'peer.listen': 'an embedded broker is standalone',
 }
 
 const MIB = 1024 * 1024
@@ -57,13 +57,17 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
   checkOptions('embed', options, OPTIONS, ADVICE)
   const { folder, port, settings = {} } = options
   if (folder !== undefined && (typeof folder !== 'string' || folder === '')) {
-    throw invalidOption('folder', folder, 'the path of a folder')
+    throw invalidOption('folder', folder, 'the path of a directory')
   }
   if (folder !== undefined && options.memoryBytesMax !== undefined) {
-    throw invalidOption('memoryBytesMax', options.memoryBytesMax, 'left out beside folder: the disk has the data')
+    throw invalidOption(
+      'memoryBytesMax',
+      options.memoryBytesMax,
+      'omitted when folder is set, because the data is then on disk',
+    )
   }
   for (const [name, reason] of Object.entries(REFUSED_SETTINGS)) {
-    if (settings[name] !== undefined) throw invalidOption(`settings['${name}']`, settings[name], `left out: ${reason}`)
+    if (settings[name] !== undefined) throw invalidOption(`settings['${name}']`, settings[name], `omitted: ${reason}`)
   }
   const memoryBytesMax = checkedInteger('memoryBytesMax', options.memoryBytesMax, MEMORY_BYTES)
   const flags = {

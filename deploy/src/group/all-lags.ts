@@ -99,7 +99,7 @@ function checkAll(lags: readonly GroupLag[], options: GroupLagOptions): void {
     throw new CommandError(
       'LAGGING',
       `${late.length} of ${lags.length} groups are too far behind: ${listed(late.map(({ text }) => text))}`,
-      `see what holds the first up: stratalog group describe ${shellWord(worst.groupId)}`,
+      `inspect the first one: stratalog group describe ${shellWord(worst.groupId)}`,
       EXIT_STATUS.unhealthy,
       { groups: late.map(({ groupId }) => groupId).join(',') },
     )
@@ -108,7 +108,7 @@ function checkAll(lags: readonly GroupLag[], options: GroupLagOptions): void {
   if (unknown.length > 0) {
     throw new StratalogError(
       'LEADER_NOT_AVAILABLE',
-      `the lag of ${listed(unknown)} is not known in full: leaders of partitions do not answer`,
+      `the lag of ${listed(unknown)} is incomplete: partition leaders do not respond`,
     )
   }
 }

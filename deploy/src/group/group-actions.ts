@@ -82,18 +82,18 @@ export async function deleteOffsets(
   await withClient(options, async ({ admin }) => {
     const offsets = await committedOffsets(admin, groupId, selections, options.topic)
     const places = formatPlaces(offsets)
-    const warning = `Group ${groupId} will not know any more what it has read of ${places}.`
+    const warning = `This deletes the committed offsets of group ${groupId} for ${places}.`
     await confirm({ warning, name: groupId, refusal: 'no offsets were deleted' }, options.yes === true)
     const outcomes = await admin.deleteOffsets(groupId, byTopic(offsets))
     const failed = outcomes.find(({ error }) => error !== null)
     if (failed?.error) throw failed.error
     const deleted = offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset }))
-    printDone(`group ${groupId} has forgotten ${places}`, { groupId, deleted }, options.output)
+    printDone(`deleted the offsets of group ${groupId} for ${places}`, { groupId, deleted }, options.output)
   })
 }
 
 export async function deleteGroup(groupId: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
-  const warning = `This forgets group ${groupId} and all it has read.`
+  const warning = `This deletes group ${groupId} and its committed offsets.`
   await confirm({ warning, name: groupId, refusal: `group ${groupId} was not deleted` }, options.yes === true)
   await withClient(options, ({ admin }) => namingNearest(admin, groupId, () => admin.deleteGroup(groupId)))
   printDone(`deleted group ${groupId}`, { deleted: true, groupId }, options.output)
@@ -114,13 +114,13 @@ function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): vo
     throw new CommandError(
       'LAGGING',
       `group ${groupId} is behind by ${excess.join(', and by ')}`,
-      `see what holds it up: stratalog group describe ${shellWord(groupId)}`,
+      `find the cause: stratalog group describe ${shellWord(groupId)}`,
       EXIT_STATUS.unhealthy,
       { lagRecords: String(lagRecords), ...(lagMs === null ? {} : { lagMs: String(lagMs) }) },
     )
   }
   if (unknownCount > 0) {
-    const text = `the lag of ${counted(unknownCount, 'partition')} is not known: no leader answers`
+    const text = `the lag of ${counted(unknownCount, 'partition')} is not known: no leader responds`
     throw new StratalogError('LEADER_NOT_AVAILABLE', text)
   }
 }
@@ -140,7 +140,7 @@ async function committedOffsets(
 
 function nothingSelected(groupId: string, texts: readonly string[]): Error {
   return usageError(
-    `group ${groupId} has nothing of ${texts.join(', ')}`,
-    `see what it has: stratalog group describe ${shellWord(groupId)}`,
+    `group ${groupId} has no committed offsets for ${texts.join(', ')}`,
+    `list its offsets: stratalog group describe ${shellWord(groupId)}`,
   )
 }

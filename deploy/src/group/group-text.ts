@@ -79,7 +79,7 @@ export function renderGroup(
     ...extra,
   ])
   const reasonList =
-    reasons.length === 0 ? '' : `\nwhat holds it up:\n${reasons.map((each) => `  ${escapeLine(each)}\n`).join('')}`
+    reasons.length === 0 ? '' : `\nblocked by:\n${reasons.map((each) => `  ${escapeLine(each)}\n`).join('')}`
   const settings = Object.entries(group.settings ?? {})
   const settingTable = settings.length === 0 ? '' : `\n${renderTable(SETTING_COLUMNS, settings)}`
   const memberTable = members.length === 0 ? '' : `\n${renderTable(MEMBER_COLUMNS, members)}`
@@ -97,7 +97,7 @@ export function lagText({ lagRecords, lagMs, uncommittedCount, unknownCount }: L
   const time = lagMs === null || lagRecords === 0 ? '' : `, ${formatDuration(lagMs)} behind`
   const uncommitted =
     uncommittedCount === 0 ? '' : `; ${counted(uncommittedCount, 'partition')} without a committed offset`
-  const unknown = unknownCount === 0 ? '' : `; ${counted(unknownCount, 'partition')} whose leader does not answer`
+  const unknown = unknownCount === 0 ? '' : `; ${counted(unknownCount, 'partition')} whose leader does not respond`
   return `${counted(lagRecords, 'record')}${time}${uncommitted}${unknown}`
 }
 

@@ -67,7 +67,7 @@ function parsePartitions(list: string, text: string): number[] {
 
 function noSelection(text: string): Error {
   return usageError(
-    `--topic ${JSON.stringify(text)} names no partitions`,
+    `invalid value ${JSON.stringify(text)} for --topic`,
     'use a topic, or a topic with some of its partitions, such as flights, flights:3 or flights:0,2-4',
   )
 }

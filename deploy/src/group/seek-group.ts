@@ -43,7 +43,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     if (dryRun || moves.length === 0) {
       const sentence =
         moves.length === 0
-          ? `group ${groupId} is there already`
+          ? `group ${groupId} is already at these offsets`
           : `${counted(moves.length, 'offset')} would move${seekMoment(to)}`
       printDone(sentence, { moved: false, groupId, resets: plan.map(resetAsJson) }, output)
       return
@@ -95,7 +95,7 @@ async function nothingToMove(admin: AdminClient, groupId: string): Promise<Error
   const { groups } = await admin.listGroups()
   if (!groups.some((group) => group.groupId === groupId)) return await noSuchGroup(admin, groupId)
   const text = `group ${groupId} has no committed offsets`
-  return usageError(text, 'name the topics that it shall have some of with --topic')
+  return usageError(text, 'select topics with --topic')
 }
 
 function differ(done: readonly OffsetResetResult[], shown: readonly OffsetResetResult[]): boolean {

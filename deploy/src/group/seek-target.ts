@@ -31,7 +31,7 @@ export function seekMoment(target: ResetTarget): string {
 
 function noPlace(text: string): CommandError {
   return usageError(
-    `--to ${JSON.stringify(text)} is no place`,
+    `invalid value ${JSON.stringify(text)} for --to`,
     'use earliest, latest, an offset, a time such as 2026-01-31T12:00:00Z, a duration ago such as 2h, +N, -N or group:OTHER',
   )
 }

@@ -50,7 +50,7 @@ function pageOf(snapshot: Snapshot, before: Snapshot | null, error: StratalogErr
 }
 
 function errorText(error: StratalogError): string {
-  return `asking again: ${error.code}: ${error.message}`
+  return `retrying: ${error.code}: ${error.message}`
 }
 
 /** Records committed per second; offsets that a seek moved back count as 0. */

@@ -89,6 +89,8 @@ test('what cannot be read as text is refused with file, line and what to do', ()
   const unmarked = { message: 'export.txt looks like utf-16le without a byte order mark', hint: /--encoding utf-16le/ }
   assert.throws(() => read(Buffer.from('hello world\n', 'utf16le'), {}, 1000), unmarked)
   assert.throws(() => read(Buffer.from('\ufeff\0a\0', 'utf16le')), { message: /is UTF-32/ })
-  assert.throws(() => read(`${MARK}a`, { encoding: 'windows-1252' }), { message: /begins with the mark of utf-8/ })
+  assert.throws(() => read(`${MARK}a`, { encoding: 'windows-1252' }), {
+    message: /begins with the byte order mark of utf-8/,
+  })
   assert.throws(() => read(`ok\n${'x'.repeat(101)}`), { message: 'line 2 of export.txt is longer than 100 bytes' })
 })

@@ -22,7 +22,7 @@ export interface InputLinesOptions {
 
 const RETURN = 0x0d
 const NEWLINES: Readonly<Record<string, Buffer>> = { 'utf-16le': Buffer.of(0x0a, 0), 'utf-16be': Buffer.of(0, 0x0a) }
-const KEEP = 'add --encoding binary if that is meant'
+const KEEP = 'add --encoding binary if this is intended'
 
 export class InputLines implements LinePlace {
   readonly #options: InputLinesOptions
@@ -87,7 +87,7 @@ export class InputLines implements LinePlace {
     const { encoding: choice, isText, source, lineBytesMax } = this.#options
     const encoding = encodingOf(this.#head, choice, isText, source)
     const tooLong = (): Error =>
-      invalidLine(this.#next, `is longer than ${lineBytesMax} bytes`, 'a record is one line: see where its lines end')
+      invalidLine(this.#next, `is longer than ${lineBytesMax} bytes`, 'each line is one record: check the line endings')
     this.#splitter = new LineSplitter(lineBytesMax, tooLong, NEWLINES[encoding.name])
     this.#toUtf8 = this.#converter(encoding)
     return this.#head.subarray(encoding.markBytes)
@@ -100,7 +100,7 @@ export class InputLines implements LinePlace {
   #converter({ name }: InputEncoding): ((line: Buffer) => Buffer) | null {
     if (name === 'bytes') return null
     const refuse = (): Error =>
-      invalidLine(this.#next, `is not ${name}`, 'name what it was saved in, such as --encoding windows-1252')
+      invalidLine(this.#next, `is not ${name}`, 'specify its encoding, such as --encoding windows-1252')
     if (name === 'utf-8') {
       return (line) => {
         if (isUtf8(line)) return line

@@ -22,12 +22,12 @@ export function readShape(options: InputOptions & { readonly partition?: number 
   const { format, keySeparator, keyField, partition } = options
   if (keySeparator !== undefined && format === 'jsonl') {
     throw usageError(
-      '--key-separator is for lines',
+      '--key-separator requires --format lines',
       'with --format jsonl the key is the field "key", or use --key-field',
     )
   }
   if (keySeparator !== undefined && keyField !== undefined) {
-    throw usageError('--key-separator and --key-field exclude each other', 'choose one of them')
+    throw usageError('--key-separator and --key-field cannot be used together', 'choose one of them')
   }
   if (keySeparator === '') throw usageError('--key-separator is empty', 'give the text between key and value')
   const shape: InputShape = {
@@ -38,10 +38,7 @@ export function readShape(options: InputOptions & { readonly partition?: number 
     partition,
   }
   if (isJsonInput(shape) && options.encoding === 'binary') {
-    throw usageError(
-      '--encoding binary is for lines that are no JSON',
-      'leave it out, or name the encoding of the text',
-    )
+    throw usageError('--encoding binary cannot be used with JSON input', 'omit it, or specify the text encoding')
   }
   return shape
 }
@@ -57,5 +54,5 @@ export function readHeader(text: string): InputHeader {
 export function checkSkipped(skipLines: number, { lineNumber, source }: LinePlace): void {
   if (lineNumber >= skipLines) return
   const message = `--skip-lines is ${skipLines}, and ${source ?? 'the input'} has ${lineNumber} lines`
-  throw usageError(message, 'give the input that was begun with')
+  throw usageError(message, 'use the same input as in the interrupted run')
 }

@@ -124,7 +124,7 @@ function bytesOf(text: string, name: string, place: LinePlace): Buffer | null {
   if (!text.startsWith('"')) return Buffer.from(text)
   const content = textOf(text)
   if (!LONE_SURROGATE.test(content)) return Buffer.from(content)
-  throw invalidLine(place, `has a ${name} with half of a surrogate pair, which no UTF-8 text can have`)
+  throw invalidLine(place, `has a ${name} with an unpaired surrogate, which UTF-8 cannot encode`)
 }
 
 function readBase64(text: string, name: string, place: LinePlace): Buffer {
@@ -145,7 +145,7 @@ function readHeaders(text: string, place: LinePlace): InputHeader[] {
   return jsonItems(text).map((item) => {
     const header = fieldsOf(item, place, 'a header')
     const key = header.get('key') ?? ''
-    if (!key.startsWith('"')) throw invalidLine(place, 'has a header without a "key" of text')
+    if (!key.startsWith('"')) throw invalidLine(place, 'has a header without a string "key"')
     return { key: textOf(key), value: readBytes(header, 'value', place) }
   })
 }
@@ -208,7 +208,7 @@ function checkJson(text: string, place: LinePlace): void {
 }
 
 /** `INPUT_INVALID` for a line. @param complaint follows the line number. */
-export function invalidLine(place: LinePlace, complaint: string, hint = 'mend the line'): CommandError {
+export function invalidLine(place: LinePlace, complaint: string, hint = 'fix the line'): CommandError {
   return new CommandError('INPUT_INVALID', `${lineText(place)} ${complaint}`, hint)
 }
 

@@ -66,7 +66,7 @@ export function encodingOf(
   const isOpen = choice === 'auto' || (choice === 'utf-16' && mark?.name !== 'utf-8')
   if (mark !== undefined) {
     if (isOpen || mark.name === choice) return { name: mark.name, markBytes: mark.bytes.length }
-    throw invalid(`${input} begins with the mark of ${mark.name}, not of ${choice}`, 'leave out --encoding')
+    throw invalid(`${input} begins with the byte order mark of ${mark.name}, not of ${choice}`, 'omit --encoding')
   }
   if (choice !== 'auto') return { name: choice === 'utf-16' ? 'utf-16le' : choice, markBytes: 0 }
   const unmarked = unmarkedUtf16(head)

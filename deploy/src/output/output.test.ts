@@ -54,7 +54,7 @@ test('templates know the letters and escapes, and keep bytes', () => {
   ]
   assert.deepEqual(line, Buffer.concat(expected))
   assert.throws(() => recordFormat('%q'), /unknown letter %q/)
-  assert.throws(() => recordFormat('xml'), /is no format/)
+  assert.throws(() => recordFormat('xml'), /invalid value "xml" for --format/)
 })
 
 test('the chunk writer keeps order over chunk borders and asks for a pause when the stream is full', async () => {

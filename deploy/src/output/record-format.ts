@@ -112,7 +112,8 @@ function templateFormat(template: string, isTerminal: boolean): RecordFormat {
 
 function parseTemplate(template: string): (string | ((record: PrintableRecord) => string | Buffer))[] {
   const known = 'raw, json, or a template of %t topic %p partition %o offset %k key %v value %T timestamp %h headers'
-  if (!template.includes('%')) throw usageError(`--format ${JSON.stringify(template)} is no format`, `use ${known}`)
+  if (!template.includes('%'))
+    throw usageError(`invalid value ${JSON.stringify(template)} for --format`, `use ${known}`)
   return [...template.matchAll(/%(.?)|\\x([0-9a-fA-F]{2})|\\(.)|[^%\\]+|\\/gs)].map(([text, letter, hex, escaped]) => {
     if (letter !== undefined) {
       const piece = LETTERS[letter]

@@ -66,12 +66,12 @@ export async function waitUntilDone<Result extends object>(
 /** No broker answers. */
 class NoAnswer implements Obstacle {
   readonly reason: string
-  readonly hint = 'see whether a broker is up; the change goes on without this command'
+  readonly hint = 'check that a broker is up; the change continues without this command'
   readonly error: StratalogError
 
   constructor(error: StratalogError) {
     this.error = error
-    this.reason = `no broker answers: ${error.message}`
+    this.reason = `no broker responds: ${error.message}`
   }
 }
 

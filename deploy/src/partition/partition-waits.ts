@@ -29,26 +29,26 @@ function whyNotMoved(found: PartitionDescription, to: readonly number[]): Obstac
   const name = `${found.topic}-${found.partition}`
   const now = replicas.map(({ brokerId }) => brokerId).join(',')
   if (!sameBrokers(targetReplicas, to)) {
-    const reason = `${name} is on ${now} and is not on its way to ${to.join(',')}: somebody has cancelled or changed the move`
-    return { reason, hint: 'repeat the command if it is to move' }
+    const reason = `${name} is on ${now} and is not moving to ${to.join(',')}: the move was cancelled or changed`
+    return { reason, hint: 'run the command again to move it' }
   }
   if (leaderId === null) {
-    const hint = `start enough of the brokers ${now}: the move then goes on by itself`
+    const hint = `start enough of the brokers ${now}: the move then continues automatically`
     return { reason: `${name} has no leader: no majority of its replicas is up`, hint }
   }
   const behind = replicas.filter(({ brokerId, caughtUp }) => to.includes(brokerId) && !caughtUp)
   const absent = behind.filter(({ live }) => !live).map(({ brokerId }) => brokerId)
   if (absent.length > 0) {
-    const hint = `start it: the move then goes on by itself; \`stratalog partition move-cancel\` gives it up`
+    const hint = `start it: the move then continues automatically; \`stratalog partition move-cancel\` cancels it`
     return {
-      reason: `${name} is to have a replica on broker ${absent.join(', ')}, which has not begun or cannot be reached`,
+      reason: `${name} needs a replica on broker ${absent.join(', ')}, which has not begun or cannot be reached`,
       hint,
     }
   }
   const lacks = behind.map(
     ({ brokerId, lagOffsets }) => `broker ${brokerId} lacks ${lagOffsets ?? 'some'} of ${highWatermark ?? '?'} offsets`,
   )
-  return { reason: `${name}: ${lacks.join(', ') || 'the old replicas are given up'}`, hint: null }
+  return { reason: `${name}: ${lacks.join(', ') || 'the old replicas are being removed'}`, hint: null }
 }
 
 function sameBrokers(left: readonly number[], right: readonly number[]): boolean {

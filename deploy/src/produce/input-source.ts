@@ -27,7 +27,7 @@ export async function findInputs(paths: readonly string[]): Promise<InputSource[
 
 /** Throws when `signal` is aborted. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
 export async function* readInput({ name }: InputSource, signal: AbortSignal): AsyncGenerator<Buffer, void, undefined> {
-  if (name === null && process.stdin.isTTY) writeDiagnostic('type one record a line; end with Ctrl-D\n')
+  if (name === null && process.stdin.isTTY) writeDiagnostic('type one record per line; end with Ctrl-D\n')
   const stream: Readable = name === null ? process.stdin : createReadStream(name, { highWaterMark: CHUNK_BYTES })
   try {
     yield* addAbortSignal(signal, stream) as AsyncIterable<Buffer>
@@ -42,6 +42,6 @@ async function findInput(path: string): Promise<InputSource> {
   const stats = await stat(path).catch((error: unknown) => {
     throw fileError(path, error)
   })
-  if (stats.isDirectory()) throw usageError(`${path} is a folder`, 'give the path of a file')
+  if (stats.isDirectory()) throw usageError(`${path} is a directory`, 'give the path of a file')
   return { name: path, totalBytes: stats.isFile() ? stats.size : null }
 }

@@ -19,15 +19,15 @@ export function withResumeHint(
   const line = `line ${formatCount(lineNumber)}${inputs.length > 1 ? ` of ${file ?? 'standard input'}` : ''}`
   const done = acks === 'none' ? 'sent' : 'acknowledged'
   const isNothing = acknowledgedPlace === null
-  const reached = isNothing ? `nothing is ${done}` : `all up to ${line} is ${done}`
+  const reached = isNothing ? `nothing is ${done}` : `everything up to ${line} is ${done}`
   const rest = inputs.slice(inputIndex).map(({ name }) => `--file ${name ?? STANDARD_INPUT} `)
   const same = inputs.length > 1 ? rest.join('') : 'the same input and '
-  const goOn = lineNumber === 0 ? 'begin again' : `go on with ${same}--skip-lines ${lineNumber}`
+  const goOn = lineNumber === 0 ? 'start again' : `resume with ${same}--skip-lines ${lineNumber}`
   const hint = error.hint === '' ? goOn : `${error.hint.replace(/\.$/, '')}; ${goOn}`
   const place = { ...metadata, acknowledgedLine: String(lineNumber), ...(file === null ? {} : { file }) }
   const text =
     code === 'INTERRUPTED'
-      ? `${message} after ${line}: ${isNothing ? reached : `all up to there is ${done}`}`
+      ? `${message} after ${line}: ${isNothing ? reached : `everything up to there is ${done}`}`
       : `${message}; ${reached}`
   if (error instanceof CommandError) return new CommandError(error.code, text, hint, error.exitStatus, place)
   return new StratalogError(error.code, text, { cause: error, hint, metadata: place })

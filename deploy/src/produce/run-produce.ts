@@ -71,7 +71,7 @@ async function checkTarget(
   signal: AbortSignal,
 ): Promise<void> {
   const [described] = await client.admin.describeTopics([topic], { signal }).catch((error: unknown) => {
-    throw signal.aborted ? interruptedError('stopped after line 0: nothing was sent', 'begin again') : error
+    throw signal.aborted ? interruptedError('stopped after line 0: nothing was sent', 'start again') : error
   })
   const count = described?.partitions.length ?? 0
   if (partition !== undefined && partition >= count) throw noSuchPartition(topic, partition, count)
@@ -86,6 +86,6 @@ function summary(topic: string, sender: InputSender, durationMs: number, options
   const how = options.acks === 'none' ? 'sent' : 'acknowledged'
   const rate = formatRate(recordCount, inputBytes, durationMs)
   const size = `${formatBytes(inputBytes)} of input in ${formatDuration(durationMs)}`
-  const empty = emptyLineCount === 0 ? '' : `; passed over ${formatCount(emptyLineCount)} empty lines`
+  const empty = emptyLineCount === 0 ? '' : `; skipped ${formatCount(emptyLineCount)} empty lines`
   return `${how} ${formatCount(recordCount)} records, ${size} (${rate})${empty}\n`
 }

@@ -13,12 +13,12 @@ interface ProfileOptions {
 
 export function addProfile(name: string, options: ProfileOptions & AccessOptions & { readonly replace?: true }): void {
   if (!ProfileStore.isName(name)) {
-    throw usageError(`${JSON.stringify(name)} is no name of a profile`, 'give up to 64 letters, digits, _, - and .')
+    throw usageError(`invalid profile name ${JSON.stringify(name)}`, 'give up to 64 letters, digits, _, - and .')
   }
   const store = new ProfileStore(process.env)
   if (store.has(name) && !options.replace) {
     const hint = 'give another name, or --replace'
-    throw new CommandError('ALREADY_EXISTS', `there is a profile ${name} already`, hint, EXIT_STATUS.alreadyExists)
+    throw new CommandError('ALREADY_EXISTS', `profile ${name} already exists`, hint, EXIT_STATUS.alreadyExists)
   }
   const variables = variablesOf(options)
   if (!variables['STRATALOG_BOOTSTRAP']) {
@@ -28,7 +28,7 @@ export function addProfile(name: string, options: ProfileOptions & AccessOptions
     )
   }
   store.write(name, variables)
-  printDone(`profile ${name} is kept in ${store.pathOf(name)}`, { name, path: store.pathOf(name) }, options.output)
+  printDone(`profile ${name} is saved in ${store.pathOf(name)}`, { name, path: store.pathOf(name) }, options.output)
 }
 
 export function listProfiles({ output }: ProfileOptions): void {
@@ -61,7 +61,7 @@ export function useProfile(
   name: string | undefined,
   { none, output }: ProfileOptions & { readonly none?: true },
 ): void {
-  if ((name === undefined) !== (none === true)) throw usageError('which profile?', 'give its name, or --none')
+  if ((name === undefined) !== (none === true)) throw usageError('no profile given', 'give its name, or --none')
   const store = new ProfileStore(process.env)
   if (name !== undefined) mustExist(store, name)
   store.use(name ?? null)
@@ -79,6 +79,7 @@ export function removeProfile(name: string, { output }: ProfileOptions): void {
 function mustExist(store: ProfileStore, name: string): void {
   if (store.has(name)) return
   const names = store.names()
-  const hint = names.length === 0 ? 'make one with `stratalog profile add`' : `there are ${names.join(', ')}`
+  const hint =
+    names.length === 0 ? 'create one with `stratalog profile add`' : `available profiles: ${names.join(', ')}`
   throw new CommandError('NOT_FOUND', `there is no profile ${name}`, hint, EXIT_STATUS.notFound)
 }

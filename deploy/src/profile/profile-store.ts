@@ -98,6 +98,6 @@ function homeFolder(): string {
   try {
     return homedir()
   } catch {
-    throw usageError('this user has no home folder, where profiles are kept', 'set HOME or XDG_CONFIG_HOME')
+    throw usageError('this user has no home directory, where profiles are kept', 'set HOME or XDG_CONFIG_HOME')
   }
 }

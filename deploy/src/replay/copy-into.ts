@@ -22,7 +22,7 @@ export async function copyInto(
 ): Promise<RecordSink> {
   const { topic, partitionCount } = target
   if (manifest.topics.some((source) => source.topic === topic)) {
-    throw usageError(`${topic} is what is read`, 'copy into another topic')
+    throw usageError(`${topic} is a source of this replay`, 'copy into another topic')
   }
   const partitions = manifest.topics.flatMap((source) => source.partitions.map(({ partition }) => partition))
   const sameCount = Math.max(0, ...partitions) + 1

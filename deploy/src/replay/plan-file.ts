@@ -13,7 +13,7 @@ export async function savePlan(path: string, manifest: ReplayManifest): Promise<
     if (!(cause instanceof Error && 'code' in cause && cause.code === 'EEXIST')) throw fileError(path, cause)
     const found = await readPlan(path).catch(() => null)
     if (found?.id === manifest.id) return
-    const message = `${path} exists already, and is ${found === null ? 'no plan' : 'another plan'}`
+    const message = `${path} exists already, and is ${found === null ? 'not a plan' : 'another plan'}`
     throw new CommandError('USAGE', message, 'give another file', EXIT_STATUS.alreadyExists)
   }
 }
@@ -28,7 +28,7 @@ export async function readPlan(path: string): Promise<ReplayManifest> {
     content = JSON.parse(decodeText(bytes))
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new CommandError('INPUT_INVALID', `${path} is no JSON: ${why}`, 'give a file that --save-plan wrote')
+    throw new CommandError('INPUT_INVALID', `${path} is not JSON: ${why}`, 'give a file that --save-plan wrote')
   }
   return parseManifest(content)
 }

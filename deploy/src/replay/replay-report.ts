@@ -13,8 +13,8 @@ const MISFIT_TEXT = {
   'no-column': 'without a column',
   type: 'not of its type',
   precision: 'truncated to the precision of the column',
-  'no-object': 'that are no JSON objects',
-  repeated: 'with a name that comes more than once',
+  'no-object': 'that are not JSON objects',
+  repeated: 'with a duplicate name',
   'not-utf8': 'that are not UTF-8 text',
 } as const
 
@@ -25,7 +25,7 @@ export function barLine(progress: ReplayProgress): string {
   const left = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
   const rate = `${formatCount(recordsPerSecond)} records/s, ${formatBytes(bytesPerSecond)}/s`
   const percent = String(Math.floor(share * 100)).padStart(3)
-  return `[${bar}] ${percent} %  ${formatCount(recordCount)} records, ${doneSplitCount}/${splitCount} pieces, ${rate}${left}`
+  return `[${bar}] ${percent} %  ${formatCount(recordCount)} records, ${doneSplitCount}/${splitCount} splits, ${rate}${left}`
 }
 
 export function renderPlan(manifest: ReplayManifest): string {
@@ -48,7 +48,7 @@ export function renderPlan(manifest: ReplayManifest): string {
   ]
   const offsetCount = manifest.splits.reduce((sum, split) => sum + split.endOffset - split.startOffset, 0)
   const bytes = manifest.splits.reduce((sum, split) => sum + split.bytes, 0)
-  const sum = `${formatCount(offsetCount)} offsets, about ${formatBytes(bytes)}, in ${manifest.splits.length} pieces`
+  const sum = `${formatCount(offsetCount)} offsets, about ${formatBytes(bytes)}, in ${manifest.splits.length} splits`
   return `${renderTable(columns, rows)}plan ${manifest.id}: ${sum}; from ${manifest.from} to ${manifest.to}\n`
 }
 
@@ -110,7 +110,7 @@ function misfitLines({ misfits, form }: ReplaySummary): string[] {
 function sentences(summary: ReplaySummary): string[] {
   const { recordCount, readBytes, durationMs, files, fileBytes, rejectedCount, rejects, gaps } = summary
   const resumed =
-    summary.resumedSplitCount === 0 ? '' : `, ${summary.resumedSplitCount} of ${summary.splitCount} pieces earlier`
+    summary.resumedSplitCount === 0 ? '' : `, ${summary.resumedSplitCount} of ${summary.splitCount} splits earlier`
   const rate = summary.resumedSplitCount === 0 ? ` (${formatRate(recordCount, readBytes, durationMs)})` : ''
   const lines = [
     `replayed ${formatCount(recordCount)} records, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,
@@ -120,9 +120,7 @@ function sentences(summary: ReplaySummary): string[] {
   if (rejectedCount > 0) {
     const where = rejects[0]?.path.split('/')[0] ?? ''
     const count = formatCount(rejectedCount)
-    lines.push(
-      `the columns do not hold all of ${count} records: these are in ${where}, too, whole and with the reasons`,
-    )
+    lines.push(`${count} records do not fit the columns: they are also in ${where}, complete and with the reasons`)
   }
   for (const gap of gaps.filter(({ cause }) => cause !== 'control').slice(0, GAPS_MAX)) {
     const { topic, partition, startOffset, endOffset, missingCount, cause, detail } = gap

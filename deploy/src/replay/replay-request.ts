@@ -75,26 +75,30 @@ export function planReplayRequest(topics: readonly string[], options: ReplayComm
   const fromPlan = plan !== undefined
   refuse(
     topics.length === 0 && !fromPlan && resume !== true,
-    'no topic is named',
-    'say what to read, such as: replay orders',
+    'no topic given',
+    'specify a topic, such as: replay orders',
   )
   refuse(
     fromPlan && (topics.length > 0 || from !== undefined || to !== undefined),
-    '--plan says what to read',
-    'leave out topics, --from and --to',
+    '--plan already defines the range',
+    'omit topics, --from and --to',
   )
   refuse(new Set(topics).size < topics.length, 'a topic is named twice', 'name each once')
   refuse(
     splits !== undefined && splitSize !== undefined,
-    '--splits and --split-size contradict each other',
-    'leave one of them out',
+    '--splits and --split-size cannot be used together',
+    'omit one of them',
   )
-  refuse(data === undefined && options.unsafeToLogEnd === true, '--unsafe-to-log-end is for folders', 'add --data DIR')
-  refuse(data !== undefined && options.readFrom !== undefined, '--read-from is for clusters', 'leave it or --data out')
+  refuse(data === undefined && options.unsafeToLogEnd === true, '--unsafe-to-log-end requires --data', 'add --data DIR')
+  refuse(
+    data !== undefined && options.readFrom !== undefined,
+    '--read-from cannot be used with --data',
+    'omit one of them',
+  )
   refuse(
     data !== undefined && options.bootstrap !== undefined && target.kind !== 'topic',
-    '--data and --bootstrap contradict each other',
-    'leave one of them out',
+    '--data and --bootstrap cannot be used together',
+    'omit one of them',
   )
   return {
     topics,
@@ -122,7 +126,7 @@ export function boundOf(option: string, text: string): ReplayBound {
 }
 
 function targetOf({ out, into, partitions, checkpoint, resume, format, dryRun }: ReplayCommandOptions): ReplayTarget {
-  refuse(out !== undefined && into !== undefined, '--out and --into contradict each other', 'leave one of them out')
+  refuse(out !== undefined && into !== undefined, '--out and --into cannot be used together', 'omit one of them')
   if (into !== undefined) {
     refuse(
       resume === true && checkpoint === undefined,
@@ -131,10 +135,10 @@ function targetOf({ out, into, partitions, checkpoint, resume, format, dryRun }:
     )
     return { kind: 'topic', topic: into, partitionCount: partitions ?? null, checkpointDir: checkpoint ?? null }
   }
-  refuse(partitions !== undefined, '--partitions is for --into', 'add --into TOPIC')
-  refuse(checkpoint !== undefined, '--checkpoint is for --into', 'with --out the checkpoint is in that folder')
+  refuse(partitions !== undefined, '--partitions requires --into', 'add --into TOPIC')
+  refuse(checkpoint !== undefined, '--checkpoint requires --into', 'with --out the checkpoint is in that directory')
   if (out !== undefined) return { kind: 'files', dir: out }
-  refuse(resume === true, '--resume needs a folder', 'add --out DIR')
+  refuse(resume === true, '--resume requires a directory', 'add --out DIR')
   const isText = format === 'ndjson' || format === 'csv'
   refuse(!isText && dryRun !== true, `${format} cannot go to standard output`, 'add --out DIR, or use ndjson or csv')
   return { kind: 'stdout' }
@@ -144,13 +148,13 @@ function formOf({ format, compress, columns, fields, place, spreadsheet, into }:
   refuse(
     fields !== undefined && into !== undefined,
     '--into copies whole records, so --fields cannot be used',
-    'leave one of them out',
+    'omit one of them',
   )
   const given: readonly Column[] | undefined = fields === undefined ? undefined : parseFields(fields)
   refuse(
     given !== undefined && columns !== 'auto' && columns !== 'json',
-    `--fields are for JSON values, and --columns ${columns} are none`,
-    'leave one of them out',
+    `--fields requires JSON columns, not --columns ${columns}`,
+    'omit one of them',
   )
   refuse(spreadsheet === true && format !== 'csv', `--spreadsheet is for csv, not ${format}`, 'add --format csv')
   const kind = given === undefined ? columns : 'json'

@@ -141,11 +141,11 @@ async function findPlan(
     const given = Object.entries(said).filter(([, value]) => value !== undefined)
     const [unknown] = given.filter(([name]) => !(name in begun.request))
     if (unknown !== undefined) {
-      throw usageError(`--${unknown[0]} is in the plan that the replay in ${dir} was begun with`, `leave it out`)
+      throw usageError(`--${unknown[0]} is fixed by the plan of the replay in ${dir}`, 'omit it')
     }
     return { manifest: begun.manifest, asked: { ...begun.request, ...Object.fromEntries(given) } }
   }
-  if (request.topics.length === 0) throw usageError('nothing was begun there', 'name the topics to read')
+  if (request.topics.length === 0) throw usageError('there is no replay to resume', 'name the topics to read')
   const manifest = await planReplay(source, {
     topics: request.topics,
     from: request.from,
@@ -163,7 +163,7 @@ async function findPlan(
 function checkTopics(dir: string, named: readonly string[], { topics }: ReplayManifest): void {
   const begun = topics.map(({ topic }) => topic).sort()
   if (named.length === 0 || isDeepStrictEqual([...named].sort(), begun)) return
-  const message = `the checkpoint in ${dir} is of ${begun.join(', ')}, not of ${named.join(', ')}`
+  const message = `the checkpoint in ${dir} is for ${begun.join(', ')}, not for ${named.join(', ')}`
   throw new StratalogError('CHECKPOINT_MISMATCH', message, { metadata: { path: dir } })
 }
 
@@ -207,21 +207,21 @@ function incomplete({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRe
   const [first] = lost
   const place = first === undefined ? '' : `, from offset ${first.startOffset} of ${first.topic}-${first.partition} on`
   const parts = [
-    ...(missingCount === 0 ? [] : [`${formatCount(missingCount)} records were passed over${place}`]),
-    ...(rejectedCount === 0 ? [] : [`${formatCount(rejectedCount)} records are not in the columns in full`]),
+    ...(missingCount === 0 ? [] : [`${formatCount(missingCount)} records were skipped${place}`]),
+    ...(rejectedCount === 0 ? [] : [`${formatCount(rejectedCount)} records do not fit the columns`]),
   ]
   const where = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
-  return new CommandError('INCOMPLETE', `the output is not whole: ${parts.join('; ')}`, where, EXIT_STATUS.unhealthy)
+  return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, where, EXIT_STATUS.unhealthy)
 }
 
 /** Records of unfinished pieces are read again by `--resume`. */
 function interrupted(progress: ReplayProgress | null, request: ReplayRequest): CommandError {
   const hint =
     checkpointDirOf(request) === null
-      ? 'begin again; with --out, or with --into and --checkpoint, a replay can be resumed'
-      : 'go on with the same command and --resume'
+      ? 'start again; with --out, or with --into and --checkpoint, a replay can be resumed'
+      : 'run the same command with --resume'
   const { recordCount = 0, doneSplitCount = 0, splitCount = 0 } = progress ?? {}
-  const done = splitCount === 0 ? '' : `: ${doneSplitCount} of ${splitCount} pieces are done`
+  const done = splitCount === 0 ? '' : `: ${doneSplitCount} of ${splitCount} splits are done`
   const message = `stopped after reading ${formatCount(recordCount)} records${done}`
   return interruptedError(message, hint)
 }

@@ -42,12 +42,12 @@ export async function listAcls(options: ClusterOptions & FilterOptions): Promise
 export async function removeAcls(options: ClusterOptions & FilterOptions & { readonly yes?: true }): Promise<void> {
   const filters = aclFilters(options, 'literal')
   if (filters.some((filter) => Object.keys(filter).length === 0)) {
-    throw usageError('nothing is named', 'say which: --user, --topic, --group, --operation, ...')
+    throw usageError('no filter given', 'specify --user, --topic, --group, --operation, ...')
   }
   await withClient(options, async ({ admin }) => {
     const acls = await admin.security.deleteAcls(filters, { validateOnly: true })
     if (acls.length === 0) {
-      const hint = 'see `stratalog acl list`; names that are beginnings need --prefix'
+      const hint = 'see `stratalog acl list`; prefixed ACLs need --prefix'
       throw new CommandError('NOT_FOUND', 'there is no such ACL', hint, EXIT_STATUS.notFound)
     }
     const count = counted(acls.length, 'ACL')

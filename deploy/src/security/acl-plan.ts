@@ -43,14 +43,14 @@ export function newAcls(options: NewAclOptions): NewAcl[] {
     ...allow.map((user) => ({ principal: principalOf(user), permission: 'allow' as const })),
     ...deny.map((user) => ({ principal: principalOf(user), permission: 'deny' as const })),
   ]
-  if (users.length === 0) throw usageError('nobody is named', 'give --allow USER or --deny USER')
+  if (users.length === 0) throw usageError('no user given', 'give --allow USER or --deny USER')
   const resources = resourcesOf(options)
   if (resources.length === 0) {
-    throw usageError('nothing is named', 'give --topic, --group, --transactional-id or --cluster')
+    throw usageError('no resource given', 'give --topic, --group, --transactional-id or --cluster')
   }
   const shortcuts = [...(producer ? [PRODUCER] : []), ...(consumer ? [CONSUMER] : [])]
   if (operation.length === 0 && shortcuts.length === 0) {
-    throw usageError('no operation is named', 'give --operation, --producer or --consumer')
+    throw usageError('no operation given', 'give --operation, --producer or --consumer')
   }
   checkShortcuts(options, resources)
   const pattern = options.prefix ? 'prefixed' : 'literal'
@@ -70,7 +70,7 @@ export function newAcls(options: NewAclOptions): NewAcl[] {
 function checkShortcuts({ producer, consumer, deny, operation }: NewAclOptions, resources: readonly Resource[]): void {
   const has = (type: ResourceType): boolean => resources.some(({ resourceType }) => resourceType === type)
   if ((producer || consumer) && deny !== undefined) {
-    throw usageError('--producer and --consumer allow something', 'name with --deny what is denied by --operation')
+    throw usageError('--producer and --consumer require --allow', 'use --operation with --deny')
   }
   if (producer && !has('topic')) throw usageError('--producer needs a topic', 'give --topic, and --prefix for several')
   if (consumer && !(has('topic') && has('group'))) {
@@ -81,8 +81,8 @@ function checkShortcuts({ producer, consumer, deny, operation }: NewAclOptions, 
     return operation === undefined && !isUsed
   })
   if (useless !== undefined) {
-    const text = `nothing is allowed on ${useless.resourceType} ${useless.name}`
-    throw usageError(text, 'name with --operation what is, or leave it out')
+    const text = `no operation given for ${useless.resourceType} ${useless.name}`
+    throw usageError(text, 'add --operation, or omit that resource')
   }
 }
 

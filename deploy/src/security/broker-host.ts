@@ -27,7 +27,7 @@ export function parseBrokerHosts(texts: readonly string[]): BrokerHost[] {
       throw usageError(`two brokers have the address ${host}:${port}`, 'give brokers on one host different ports')
     }
     if (neighbours.some((other) => other.port === peerPort(port))) {
-      const text = `${host}:${peerPort(port)} is the address of broker ${brokerId} for other brokers, and of another broker for clients`
+      const text = `${host}:${peerPort(port)} is both the peer address of broker ${brokerId} and the client address of another broker`
       throw usageError(text, `give brokers on one host ports that are not ${PEER_PORT_OFFSET} apart`)
     }
   })
@@ -42,7 +42,8 @@ export function peerPort(port: number): number {
 function parseBrokerHost(text: string): BrokerHost {
   const [, id = '', rest = ''] = /^(\d{1,5})=(.+)$/.exec(text) ?? []
   const brokerId = Number(id)
-  if (id === '' || brokerId > BROKER_ID_MAX) throw usageError(`--broker ${JSON.stringify(text)} names no broker`, HINT)
+  if (id === '' || brokerId > BROKER_ID_MAX)
+    throw usageError(`invalid value ${JSON.stringify(text)} for --broker`, HINT)
   const [address = '', ...others] = rest.split(',').map((part) => part.trim())
   const { host, port } = parseAddress(address, `--broker ${text}`)
   return { brokerId, host, port, names: [...new Set([host, ...others])] }

@@ -10,11 +10,11 @@ const CONTROLLER_COUNTS = [5, 3, 1]
 export function renderBrokerSettings(broker: BrokerHost, cluster: ClusterRecord): string {
   const { brokerId } = broker
   return [
-    `# Broker ${brokerId}. Start it with: stratalog broker --config broker.toml --data FOLDER`,
-    '# Relative paths begin at this file.',
+    `# Broker ${brokerId}. Start it with: stratalog broker --config broker.toml --data DIR`,
+    '# Paths are relative to this file.',
     ...settings({ 'broker.id': brokerId, 'cluster.id': cluster.clusterId, ...addressSettings(broker, cluster) }),
     '',
-    '# Who gets in, and what they may do.',
+    '# Authentication and authorization.',
     ...settings({
       tls: 'required',
       'tls.cert.file': 'broker.pem',

@@ -25,7 +25,7 @@ export function renderProfile({ bootstrap, ca, proof }: ClientFile): string {
       : { TLS_CERT: proof.certificate, TLS_KEY: proof.key }),
   }
   const lines = Object.entries(values).map(([name, value]) => `STRATALOG_${name}="${value.trimEnd()}"\n`)
-  return `# For the command: stratalog --profile FILE ...; for services: node --env-file=FILE ...\n${lines.join('')}`
+  return `# For the CLI: stratalog --profile FILE ...; for services: node --env-file=FILE ...\n${lines.join('')}`
 }
 
 export function renderJavaProperties({ bootstrap, ca, proof }: ClientFile): string {

@@ -34,11 +34,11 @@ export async function setQuotas(options: SetOptions): Promise<void> {
   const set: Record<string, number> = {}
   for (const [key, value] of Object.entries(limits)) if (value !== undefined) set[key] = value
   if (Object.keys(set).length === 0) {
-    throw usageError('no limit is given', 'give --producer-byte-rate or another limit: see --help')
+    throw usageError('no limit given', 'give --producer-byte-rate or another limit: see --help')
   }
   await withClient(options, ({ admin }) => admin.security.setQuotas(entity, { set }))
   const texts = Object.entries(set).map(([key, value]) => `${key} ${limitText(key, value)}`)
-  printDone(`${entityText(entity)} may have ${texts.join(', ')}`, { entity, quotas: set }, options.output)
+  printDone(`${entityText(entity)} is limited to ${texts.join(', ')}`, { entity, quotas: set }, options.output)
 }
 
 export async function listQuotas(options: ClusterOptions): Promise<void> {
@@ -65,7 +65,7 @@ export async function removeQuotas(options: EntityOptions & { readonly key?: rea
     const unset = Object.keys(own?.quotas ?? {}).filter((key) => options.key?.includes(key) ?? true)
     if (unset.length === 0) {
       const hint = 'see `stratalog quota list`'
-      throw new CommandError('NOT_FOUND', `there is no such limit of ${name}`, hint, EXIT_STATUS.notFound)
+      throw new CommandError('NOT_FOUND', `there is no such quota for ${name}`, hint, EXIT_STATUS.notFound)
     }
     await admin.security.setQuotas(entity, { unset })
     printDone(`removed ${unset.join(', ')} of ${name}`, { entity, removed: unset }, options.output)
@@ -81,7 +81,10 @@ function entityOf(options: EntityOptions): QuotaEntity {
     ...named('ip', 'ip', ip, ipDefaults),
   }
   if (Object.keys(entity).length > 0) return entity
-  throw usageError('nobody is named', 'give --user, --client or --ip, or one of them for all others: see --help')
+  throw usageError(
+    'no quota entity given',
+    'give --user, --client or --ip, or one of their -defaults options: see --help',
+  )
 }
 
 function named(
@@ -91,7 +94,7 @@ function named(
   isDefault: true | undefined,
 ): QuotaEntity {
   if (name !== undefined && isDefault)
-    throw usageError(`--${flag} and --${flag}-defaults exclude each other`, 'give one')
+    throw usageError(`--${flag} and --${flag}-defaults cannot be used together`, 'give one')
   if (name === undefined && !isDefault) return {}
   return { [field]: name ?? null }
 }

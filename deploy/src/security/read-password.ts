@@ -25,8 +25,8 @@ async function askTwice(user: string): Promise<string> {
     return value
   }
   try {
-    const password = await ask(`Password of ${user}: `)
-    if ((await ask('The same again: ')) === password) return password
+    const password = await ask(`Password for ${user}: `)
+    if ((await ask('Repeat the password: ')) === password) return password
   } finally {
     terminal.close()
   }
@@ -40,5 +40,5 @@ function decode(bytes: Buffer): string {
     if (!/[\0\r\n]/.test(text)) return text
   } catch {}
   const hint = 'standard input must be the password alone, on one line, in UTF-8'
-  throw new CommandError('INPUT_INVALID', 'what came on standard input is no password', hint)
+  throw new CommandError('INPUT_INVALID', 'standard input is not a valid password', hint)
 }

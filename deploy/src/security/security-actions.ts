@@ -33,7 +33,7 @@ export async function initSecurity({
   output,
 }: InitOptions): Promise<void> {
   if (!/^[\w-]{1,64}$/.test(clusterId)) {
-    throw usageError(`${JSON.stringify(clusterId)} is no name of a cluster`, 'give up to 64 letters, digits, _ and -')
+    throw usageError(`invalid cluster id ${JSON.stringify(clusterId)}`, 'give up to 64 letters, digits, _ and -')
   }
   const cluster: ClusterRecord = { clusterId, founders: parseBrokerHosts(broker), joined: [] }
   const authority = createClusterAuthority(clusterId)
@@ -60,9 +60,9 @@ export async function initSecurity({
   await folder.write('.', { 'ca.key': authority.key })
   const owners = brokers.map(({ each }) => `broker-${each.brokerId}`)
   reportWritten({ dir, clusterId, brokers: owners, clients: [ADMIN], updated: [] }, output, [
-    `Copy each broker's folder to its host, and start it there: stratalog broker --config broker.toml --data FOLDER`,
+    `Copy each broker's directory to its host, and start it there: stratalog broker --config broker.toml --data DIR`,
     `Then: stratalog cluster health --profile ${dir}/${ADMIN}/client.env`,
-    `Take ${dir}/ca.key off this host and keep it safe: whoever has it can make certificates for anybody.`,
+    `Take ${dir}/ca.key off this host and keep it safe: it can issue a certificate for any identity.`,
   ])
 }
 

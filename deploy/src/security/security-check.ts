@@ -56,7 +56,12 @@ export async function checkSecurity(options: ClusterOptions): Promise<void> {
     unsecured.length > 0
       ? `${counted(unsecured.length, 'broker')} of ${checks.length} with problems`
       : 'the address of a broker is not known'
-  throw new CommandError('NOT_SECURED', message, 'docs/security.md says how to secure a cluster', EXIT_STATUS.unhealthy)
+  throw new CommandError(
+    'NOT_SECURED',
+    message,
+    'docs/security.md explains how to secure a cluster',
+    EXIT_STATUS.unhealthy,
+  )
 }
 
 async function checkBroker(
@@ -78,9 +83,9 @@ async function checkBroker(
   const isExpiring = validUntil !== null && validUntil.getTime() < Date.now() + RENEWAL_DAYS * DAY_MS
   const problems = [
     ...(own === null ? [] : [own.message]),
-    ...(isPlainTaken ? ['connections without TLS are taken'] : []),
-    ...(stranger === null ? ['nobody has to log in'] : []),
-    ...(isExpiring ? ['the certificate ends soon'] : []),
+    ...(isPlainTaken ? ['connections without TLS are accepted'] : []),
+    ...(stranger === null ? ['authentication is not required'] : []),
+    ...(isExpiring ? ['the certificate expires soon'] : []),
   ]
   return {
     brokerId,

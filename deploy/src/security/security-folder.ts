@@ -24,7 +24,7 @@ export interface ClusterRecord {
   readonly joined: readonly BrokerHost[]
 }
 
-const AUTHORITY_HINT = 'give the folder that `stratalog security init` wrote with --dir'
+const AUTHORITY_HINT = 'give the directory that `stratalog security init` wrote with --dir'
 
 export class SecurityFolder {
   readonly path: string
@@ -36,8 +36,8 @@ export class SecurityFolder {
   /** Errors: `OUTPUT_EXISTS` if there is an authority already: with another its certificates would be worth nothing. */
   async mustBeNew(): Promise<void> {
     if (!(await this.has('ca.key'))) return
-    const hint = 'add brokers and clients with `stratalog security issue`, or give another folder with --dir'
-    const message = `${this.path} has the authority of a cluster already`
+    const hint = 'add brokers and clients with `stratalog security issue`, or give another directory with --dir'
+    const message = `${this.path} already contains a cluster CA`
     throw new CommandError('OUTPUT_EXISTS', message, hint, EXIT_STATUS.alreadyExists)
   }
 
@@ -51,7 +51,7 @@ export class SecurityFolder {
     try {
       return JSON.parse(text) as ClusterRecord
     } catch {
-      throw new CommandError('INPUT_INVALID', `${join(this.path, 'cluster.json')} is no JSON`, AUTHORITY_HINT)
+      throw new CommandError('INPUT_INVALID', `${join(this.path, 'cluster.json')} is not JSON`, AUTHORITY_HINT)
     }
   }
 

@@ -19,18 +19,18 @@ interface AddOptions extends ClusterOptions {
 export async function addUser(name: string, options: AddOptions): Promise<void> {
   const { replace = false, mechanism, iterations, password: given, output } = options
   if (given !== undefined) {
-    const hint = 'leave out --password: type the password when asked, or give it on standard input'
+    const hint = 'omit --password: type the password when asked, or give it on standard input'
     throw usageError('other users of this host can read the arguments of a command', hint)
   }
   await withClient(options, async ({ admin }) => {
     const exists = await hasUser(() => admin.security.listUsers([name]))
     if (exists && !replace) {
-      const hint = 'add --replace to give it another password'
+      const hint = 'add --replace to change its password'
       throw new CommandError('ALREADY_EXISTS', `user ${name} exists already`, hint, EXIT_STATUS.alreadyExists)
     }
     const mechanisms = mechanism === 'both' ? undefined : [mechanism]
     await admin.security.setPassword(name, await readPassword(name), { mechanisms, iterations })
-    const sentence = exists ? `user ${name} has another password` : `added user ${name}`
+    const sentence = exists ? `changed the password of user ${name}` : `added user ${name}`
     printDone(sentence, { created: !exists, name }, output)
   })
 }
@@ -54,7 +54,7 @@ export async function listUsers(options: ClusterOptions): Promise<void> {
 }
 
 export async function removeUser(name: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
-  const warning = `After this ${name} can no longer log in with a password. Its ACLs stay.`
+  const warning = `${name} will no longer be able to authenticate with a password. Its ACLs are kept.`
   await confirm({ warning, name, refusal: `user ${name} was not removed` }, options.yes === true)
   await withClient(options, ({ admin }) => admin.security.removeUser(name))
   printDone(`removed user ${name}`, { removed: true, name }, options.output)

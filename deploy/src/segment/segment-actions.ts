@@ -40,7 +40,7 @@ export async function verifySegments(path: string, options: { readonly output: O
   printDocument(report, () => renderTable(COLUMNS, report.segments), options.output)
   if (report.sound) return
   const problems = report.problems.map(({ path: file, position, reason }) => `${file} at byte ${position}: ${reason}`)
-  const hint = 'the partition needs another replica or a backup; docs/log-format.md says what is in the files'
+  const hint = 'the partition needs another replica or a backup; docs/log-format.md describes the files'
   throw new CommandError('SEGMENT_DAMAGED', problems.join('; '), hint, EXIT_STATUS.unhealthy)
 }
 
@@ -65,7 +65,12 @@ async function readingFiles<Result>(path: string, action: () => Promise<Result>)
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : null
     if (code === 'NOT_A_SEGMENT' && error instanceof Error) {
-      throw new CommandError('NOT_A_SEGMENT', error.message, 'give such a file or folder', EXIT_STATUS.usage)
+      throw new CommandError(
+        'NOT_A_SEGMENT',
+        error.message,
+        'give a segment file or a partition directory',
+        EXIT_STATUS.usage,
+      )
     }
     if (typeof code === 'string' && /^E[A-Z]+$/.test(code)) throw fileError(path, error)
     throw error
@@ -98,7 +103,7 @@ function* entryAsText(entry: SegmentDumpEntry): Generator<string, void, undefine
       yield `  at byte ${entry.position}: ${entry.sizeBytes} bytes are CORRUPT (${entry.reason})`
       return
     case 'incomplete':
-      yield `  at byte ${entry.position}: ${entry.sizeBytes} bytes that are no whole batch (${entry.reason})`
+      yield `  at byte ${entry.position}: ${entry.sizeBytes} bytes of an incomplete batch (${entry.reason})`
       return
     default:
       entry satisfies never

@@ -61,7 +61,7 @@ test('a folder that is no backup, or of another cluster, is left as it is', asyn
   cpSync(ARCHIVE, folder.join('other'), { recursive: true })
   const cases: readonly (readonly [string[], number, RegExp])[] = [
     [['backup', folder.join('other')], 2, /BACKUP_MISMATCH.*ea1bca81/],
-    [['backup', folder.path], 4, /OUTPUT_EXISTS.*it holds other/],
+    [['backup', folder.path], 4, /OUTPUT_EXISTS.*it contains other/],
     [['restore', folder.path], 3, /FILE_NOT_FOUND.*backup\.json/],
     [['restore', ARCHIVE, '--topic', 'order'], 3, /the backup has no topic order/],
     [['restore', ARCHIVE, '--rename', 'a=b'], 2, /--rename names a/],

@@ -70,7 +70,7 @@ test('what cannot be done is refused with a reason', async () => {
   assert.match(moved.stderr, /^error: [A-Z_]+: .*\nhint: /)
   const twice = await command('partition', 'move', 'watched', '0', '--to', '1,1')
   assert.equal(twice.status, 2)
-  assert.match(twice.stderr, /named once/)
+  assert.match(twice.stderr, /must be unique/)
   const led = await command('partition', 'transfer-leader', 'watched', '0', '--to', '2')
   assert.match(led.stderr, /^error: INELIGIBLE_REPLICA: /)
   const unasked = await command('broker', 'decommission', '1')

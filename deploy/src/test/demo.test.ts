@@ -20,7 +20,7 @@ test('the demo loads once, reads back, and keeps its data from one start to the 
   assert.match(text, /created topic flights with 6 partitions/)
   assert.match(text, /loaded 20,000 flights/)
   assert.match(text, /acknowledged as fsynced/)
-  assert.match(text, /group flight-readers, two members, read 20,000, .*; each came once/)
+  assert.match(text, /group flight-readers, two members, read 20,000, .*; no duplicates/)
   const shares = [...text.matchAll(/^reader-[12] +([-,0-9]+) +([0-9,]+)$/gm)].map(([, , count]) => count ?? '')
   assert.equal(shares.length, 2)
   assert.equal(
@@ -39,7 +39,7 @@ test('the demo loads once, reads back, and keeps its data from one start to the 
   const second = startCommand(['demo'], { env: { STRATALOG_DEMO_DATA: folder.path, STRATALOG_DEMO_PORT: '0' } })
   const again = await waitForOutput(second, /stop with Ctrl-C/)
   assert.match(again, /topic flights is loaded already: nothing was sent/)
-  assert.match(again, /two members, (goes on where it was|read 1 more)/)
+  assert.match(again, /two members, (resumes from its committed offsets|read 1 more)/)
 
   const third = await runProcess(args)
   assert.equal(third.status, 75)

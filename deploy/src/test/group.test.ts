@@ -150,7 +150,7 @@ test('two members share the partitions, hand them over, and leave at once', asyn
   await first.stop()
   // It has left the group, instead of letting its session expire.
   assert.match(String((await command('group', 'describe', 'share')).stdout), /^members: +1$/m)
-  assert.match(first.stderr, /INTERRUPTED: stopped after 30 records; group share goes on with shared-\d at 10/)
+  assert.match(first.stderr, /INTERRUPTED: stopped after 30 records; group share resumes from shared-\d at 10/)
   await until(
     async () => new Set(await owners()).size === 1,
     () => 'the partitions of the member that left went to nobody',
@@ -227,7 +227,7 @@ test('a seek shows first, asks, and moves all or nothing', async () => {
   ])
   const there = await command('group', 'seek', 'seek', '--to', 'latest')
   assert.equal(there.status, 0)
-  assert.match(String(there.stdout), /group seek is there already/)
+  assert.match(String(there.stdout), /group seek is already at these offsets/)
   assert.deepEqual(await moves('--to', '+5', '--dry-run'), [
     [0, 100, 100],
     [1, 100, 100],
@@ -313,7 +313,8 @@ test('after a crash the next member says who holds the partitions, and waits', a
   next.stderr?.on('data', (chunk: Buffer) => {
     stderr += chunk.toString()
   })
-  const told = /^waiting: member \S+ of \S+ has said nothing for \d.* holds crashed:0; the group gives them away in \d/m
+  const told =
+    /^waiting: member \S+ of \S+ has sent no heartbeat for \d.* holds crashed:0; the group reassigns them in \d/m
   await until(
     () => told.test(stderr),
     () => stderr,
@@ -336,7 +337,7 @@ test('what a living member reads is left to it, and told', async () => {
   assert.equal(sent.status, 0, sent.stderr)
   const { status, stdout, stderr } = await command('consume', 'held', '--group', 'hold')
   assert.deepEqual([status, String(stdout)], [0, ''])
-  assert.match(stderr, /^read 0 records.*\nmember \S+ of \S+ reads what is left in held:0$/m)
+  assert.match(stderr, /^read 0 records.*\nmember \S+ of \S+ reads the remaining records of held:0$/m)
   first.child.kill('SIGKILL')
 })
 

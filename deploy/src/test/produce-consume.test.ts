@@ -135,8 +135,8 @@ test('an interrupted input is sent as far as it was read', async () => {
   producer.kill('SIGINT')
   assert.deepEqual(await once(producer, 'close'), [130, null])
   assert.match(stderr, /acknowledged 2 records/)
-  assert.match(stderr, /INTERRUPTED: stopped after line 2: all up to there is acknowledged/)
-  assert.match(stderr, /^hint: go on with the same input and --skip-lines 2$/m)
+  assert.match(stderr, /INTERRUPTED: stopped after line 2: everything up to there is acknowledged/)
+  assert.match(stderr, /^hint: resume with the same input and --skip-lines 2$/m)
 })
 
 test('several files are one input, and a failure says where to go on', async () => {
@@ -148,12 +148,12 @@ test('several files are one input, and a failure says where to go on', async () 
   const args = ['produce', 'files', '--format', 'jsonl', '--partition', '1']
   const failed = await command([...args, '--file', files[0], '--file', files[1]])
   assert.equal(failed.status, 1)
-  assert.match(failed.stderr, /^acknowledged 4 records.*; passed over 1 empty lines$/m)
+  assert.match(failed.stderr, /^acknowledged 4 records.*; skipped 1 empty lines$/m)
   assert.match(
     failed.stderr,
-    /INPUT_INVALID: line 3 of .*b\.jsonl has the unknown field "vlaue"; did you mean "value"\?; all up to line 2 of .*b\.jsonl is/,
+    /INPUT_INVALID: line 3 of .*b\.jsonl has the unknown field "vlaue"; did you mean "value"\?; everything up to line 2 of .*b\.jsonl is/,
   )
-  const [, rest = ''] = /go on with --file (.*)$/m.exec(failed.stderr) ?? []
+  const [, rest = ''] = /resume with --file (.*)$/m.exec(failed.stderr) ?? []
   assert.equal(rest, `${files[1]} --skip-lines 2`)
   writeFileSync(files[1], '{"value":"3"}\n{"value":"é"}\n{"value":"5"}')
   await output([...args, '--file', ...rest.split(' ')])

@@ -49,7 +49,7 @@ test('put reads files, encodings and keys as produce does, in input order', LIMI
 test('an invalid line ends put after the jobs before it, and the error tells where to continue', LIMITED, async () => {
   const { status, stderr } = await cli.run('put partial --format jsonl', '{"value":1}\n{"value":2}\n{"value":null}\n')
   assert.equal(status, 1)
-  assert.match(stderr, /line 3 has the value null; all up to line 2 is acknowledged\n.*--skip-lines 2/)
+  assert.match(stderr, /line 3 has the value null; everything up to line 2 is acknowledged\n.*--skip-lines 2/)
   assert.equal((await cli.json('jobs partial')).length, 2)
 })
 

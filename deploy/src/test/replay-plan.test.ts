@@ -27,7 +27,7 @@ test('--save-plan and --plan of the same plan resume each other', async () => {
   await run(['replay', 'orders', '--out', planned, '--resume'])
   assert.match(
     await run(['replay', 'orders', '--from', '2', '--out', planned, '--resume'], 2),
-    /USAGE: --from is in the plan/,
+    /USAGE: --from is fixed by the plan/,
   )
   assert.match(
     await run(['replay', 'orders', '--save-plan', plan, '--dry-run'], 4),

@@ -105,14 +105,14 @@ describe('stratalog replay', () => {
     const plan = folder.join('plan.json')
     const table = await ok(['replay', 'orders', '--dry-run', '--splits', '9', '--save-plan', plan])
     assert.match(table, /^TOPIC +PARTITION +START +END/)
-    assert.match(table, /plan [0-9a-f]{32}: 3,000 offsets, about .*, in \d+ pieces; from earliest to latest/)
+    assert.match(table, /plan [0-9a-f]{32}: 3,000 offsets, about .*, in \d+ splits; from earliest to latest/)
     const manifest = JSON.parse(await ok(['replay', '--plan', plan, '--dry-run', '--output', 'json']))
     assert.deepEqual(manifest, JSON.parse(readFileSync(plan, 'utf8')))
     const splits = await ok(['replay', '--plan', plan, '--dry-run', '--output', 'jsonl'])
     assert.equal(splits.trimEnd().split('\n').length, manifest.splits.length)
     assert.deepEqual(numbersIn(await ok(['replay', '--plan', plan, '--quiet'])), EVERY)
     await fails(['replay', 'orders', '--dry-run', '--save-plan', plan], 4, /exists already/)
-    await fails(['replay', 'orders', '--plan', plan], 2, /--plan says what to read/)
+    await fails(['replay', 'orders', '--plan', plan], 2, /--plan already defines the range/)
     writeFileSync(folder.join('no.json'), '{"format":"x"}')
     await fails(['replay', '--plan', folder.join('no.json')], 1, /INVALID_REQUEST/)
     await fails(['replay', '--plan', folder.join('missing.json')], 3, /FILE_NOT_FOUND/)
@@ -190,7 +190,11 @@ describe('stratalog replay', () => {
       assert.ok(!existsSync(join(dir, '_SUCCESS')))
       killedCount++
     }
-    await fails(['replay', 'other', '--out', dir, '--resume'], 2, /CHECKPOINT_MISMATCH: .* is of orders, not of other/)
+    await fails(
+      ['replay', 'other', '--out', dir, '--resume'],
+      2,
+      /CHECKPOINT_MISMATCH: .* is for orders, not for other/,
+    )
     await fails(
       ['replay', 'orders', '--from', '5', '--out', dir, '--resume', '--format', 'csv', '--columns', 'json'],
       2,
@@ -230,7 +234,7 @@ describe('stratalog replay', () => {
         .sort()
     assert.deepEqual(await content('wider'), await content('orders'))
     await fails(args, 4, /OUTPUT_EXISTS: wider-\d holds records already/)
-    await fails(['replay', 'orders', '--into', 'orders'], 2, /orders is what is read/)
+    await fails(['replay', 'orders', '--into', 'orders'], 2, /orders is a source of this replay/)
   })
 
   it('chosen fields are columns of every record; what does not fit one is kept and told', async () => {
@@ -335,7 +339,7 @@ describe('stratalog replay', () => {
     assert.equal((await closed)[0], 130)
     assert.match(
       stderr,
-      /INTERRUPTED: stopped after reading [\d,]+ records: \d+ of \d+ pieces are done\nhint: go on with the same/,
+      /INTERRUPTED: stopped after reading [\d,]+ records: \d+ of \d+ splits are done\nhint: run the same command with --resume/,
     )
     assert.ok(!existsSync(join(dir, '_lock')))
     await ok([...args.slice(0, -2), '--resume', '--quiet'])

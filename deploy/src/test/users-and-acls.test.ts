@@ -26,7 +26,7 @@ test('a user comes with a password from standard input, gets another one, and go
   assert.equal(repeated.status, 4)
   assert.match(repeated.stderr, /add --replace/)
   const replaced = await command(['user', 'add', 'alice', '--replace', '--mechanism', 'SCRAM-SHA-512'], 'other\r\n')
-  assert.equal(String(replaced.stdout), 'user alice has another password\n')
+  assert.equal(String(replaced.stdout), 'changed the password of user alice\n')
   assert.deepEqual(await json('user', 'list'), [{ name: 'alice', mechanisms: ['SCRAM-SHA-256', 'SCRAM-SHA-512'] }])
   assert.equal((await command(['user', 'remove', 'alice'])).status, 2)
   assert.deepEqual(await json('user', 'remove', 'alice', '--yes'), { removed: true, name: 'alice' })
@@ -79,12 +79,12 @@ test('ACLs are added by shortcuts, found by what they touch, and removed by name
 
 test('options of acl add that leave something open are refused', async () => {
   for (const [args, text] of [
-    ['--topic t --operation read', /nobody is named/],
-    ['--allow a --operation read', /nothing is named/],
-    ['--allow a --topic t', /no operation is named/],
+    ['--topic t --operation read', /no user given/],
+    ['--allow a --operation read', /no resource given/],
+    ['--allow a --topic t', /no operation given/],
     ['--allow a --consumer --topic t', /needs a topic and a group/],
-    ['--allow a --producer --topic t --group g', /nothing is allowed on group g/],
-    ['--deny a --producer --topic t', /allow something/],
+    ['--allow a --producer --topic t --group g', /no operation given for group g/],
+    ['--deny a --producer --topic t', /require --allow/],
     ['--allow a --topic t --operation fly', /one of all, read/],
     ['--allow a --topic t --operation read --host nowhere', /no address of a client/],
   ] as const) {
@@ -100,7 +100,11 @@ test('options of acl add that leave something open are refused', async () => {
 
 test('quotas are set for users, clients and addresses, and removed', async () => {
   const set = await command(['quota', 'set', '--user', 'shop', '--client', 'app', '--producer-byte-rate', '10MiB'])
-  assert.equal(String(set.stdout), 'user shop with client app may have producer_byte_rate 10.0 MiB/s\n', set.stderr)
+  assert.equal(
+    String(set.stdout),
+    'user shop with client app is limited to producer_byte_rate 10.0 MiB/s\n',
+    set.stderr,
+  )
   await json('quota', 'set', '--user-defaults', '--consumer-byte-rate', '1000', '--controller-mutation-rate', '0.5')
   await json('quota', 'set', '--ip', '10.0.0.1', '--connection-creation-rate', '5')
   assert.deepEqual((await json('quota', 'list')).length, 3)

@@ -42,7 +42,7 @@ async function showAgainAndAgain(admin: AdminClient, options: TopOptions, signal
     } catch (error) {
       if (signal.aborted) return
       if (!isStratalogError(error) || !error.retriable || before === null) throw error
-      const remark = `asking again: ${error.code}: ${error.message}`
+      const remark = `retrying: ${error.code}: ${error.message}`
       if (isForPeople) screen.draw(renderTop(snapshotOf(before, null, rows), new Date(), remark))
     }
     if (page >= count) return

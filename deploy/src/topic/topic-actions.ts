@@ -87,7 +87,7 @@ export async function describeTopics(names: readonly string[], options: ClusterO
 export async function alterTopic(name: string, options: AlterOptions): Promise<void> {
   const { config: set, unset, dryRun: validateOnly, output } = options
   if (set === undefined && unset === undefined) {
-    throw usageError('nothing to change', 'give --config key=value or --unset key, each as often as needed')
+    throw usageError('nothing to change', 'specify --config key=value or --unset key')
   }
   const topic = await withClient(options, ({ admin }) => admin.alterTopicConfig(name, { set, unset, validateOnly }))
   const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)

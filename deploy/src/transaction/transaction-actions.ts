@@ -30,7 +30,7 @@ export async function abortTransaction(
   options: ClusterOptions & { readonly yes?: true },
 ): Promise<void> {
   const name = nameOf(transaction)
-  const warning = `Nobody will read what transaction ${name} has written.`
+  const warning = `This discards the records of transaction ${name}.`
   await confirm({ warning, name, refusal: `transaction ${name} was not aborted` }, options.yes === true)
   await withClient(options, ({ admin }) => admin.transactions.abort(transaction))
   const { producerId, producerEpoch } = transaction
