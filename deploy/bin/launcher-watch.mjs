@@ -1,13 +1,15 @@
 /**
- * Stops the command when its launchers were stopped and did not pass the signal on.
+ * Stops the CLI when its launcher processes were stopped without forwarding the signal.
  *
- * `npx stratalog broker` runs npm, which runs a shell, perhaps a second shell that a package manager has written in place of the command,
- * and then the broker. SIGTERM ends npm and the shells, and the broker would keep its port and folder. These launchers only wait for the
- * command, so if one ends first, it was stopped. Other parents, such as an interactive shell, `nohup`, `setsid` or a script, may end.
+ * `npx stratalog broker` runs npm, then a shell, possibly a package manager's shim script, and then the broker. SIGTERM
+ * terminates npm and the shells, but the broker would keep its port and data directory. These launchers only wait for
+ * the CLI, so one that exits first must have been stopped. Other parents, such as an interactive shell, `nohup`,
+ * `setsid` or a script, are allowed to exit.
  *
- * A launcher also ends when the terminal is closed. Then this process gets SIGHUP, and if it survives that, it goes on.
+ * A launcher also exits when the terminal is closed. This process then receives SIGHUP, and keeps running if it
+ * survives that signal.
  *
- * Plain JavaScript for Node >= 18. Without `/proc` it watches only the parent, and only below npm.
+ * Plain JavaScript for Node >= 18. Without `/proc` it watches only the parent, and only under npm.
  */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
@@ -17,12 +19,12 @@ const DEPTH_MAX = 12
 
 const MANAGER = /(^|[/\0 ])(npm|npx|pnpm|pnpx|yarn)(-cli)?(\.c?js)?([\0 ]|$)/
 const SHELL = /^(ba|da|a|k|z)?sh$|^busybox$/
-/** Script of a shell that a package manager has written in place of a command. */
+/** A shim script that a package manager has installed for a command. */
 const STAND_IN = /(^|\/)node_modules\/\.bin\/[^/]+$/
-/** These pass signals on, unless they are killed. */
+/** These launchers forward signals unless they are killed. */
 const OURS = /(^|\/)(stratalog|bootstrap)\.mjs$/
 
-/** Calls `onStopped` once when a launcher has ended before this process; never when there is none. */
+/** Calls `onStopped` once if a launcher exits before this process. Does nothing if there is no launcher. */
 export function watchLauncher(onStopped) {
   const launchers = process.platform === 'linux' ? launchersAbove() : parentBelowNpm()
   if (launchers.length === 0) return
@@ -46,7 +48,7 @@ function parentBelowNpm() {
 /** Process ids from the parent up to the last launcher. */
 function launchersAbove() {
   const launchers = []
-  // A shell with a command line is one only if npm has started it.
+  // A shell running a command line counts as a launcher only if npm started it.
   let shells = []
   try {
     for (let pid = process.ppid, depth = 0; pid > 0 && depth < DEPTH_MAX; pid = parentOf(pid), depth++) {
@@ -63,12 +65,12 @@ function launchersAbove() {
       }
     }
   } catch {
-    // The process has just ended, or belongs to another user.
+    // The process has just exited, or belongs to another user.
   }
   return launchers
 }
 
-/** A process whose parent has ended gets another one. */
+/** A process is reparented when its parent exits. */
 function isWhole(launchers) {
   try {
     return launchers.every((pid, i) => pid === (i === 0 ? process.ppid : parentOf(launchers[i - 1])))
@@ -77,7 +79,7 @@ function isWhole(launchers) {
   }
 }
 
-/** The fields after the name, which is in parentheses and may hold anything: state, parent, ... */
+/** Parses the fields after the name (state, parent, ...). The name is in parentheses and may contain any character. */
 function parentOf(pid) {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1])

@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 /**
- * The `stratalog` command's first lines: finds a Node that can run it and hands over.
+ * CLI launcher: finds a Node version that can run the CLI and starts it.
  *
- * Plain JavaScript for Node >= 18, because it is what an older Node runs first. Nothing here may touch the thread pool:
- * its size is read from the environment at its first use.
+ * Plain JavaScript for Node >= 18, because an older Node may run it. Nothing here may use the thread pool, whose size
+ * is read from the environment on first use.
  */
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'

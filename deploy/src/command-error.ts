@@ -1,7 +1,7 @@
-/** Errors of the command itself; those of a cluster are StratalogErrors. */
+/** Errors of the CLI itself. Cluster errors are StratalogErrors. */
 import { EXIT_STATUS, type ExitStatus } from './exit-status.ts'
 
-/** Never renamed: scripts look for them. */
+/** Scripts depend on these codes; never rename them. */
 export type CommandErrorCode =
   | 'USAGE'
   | 'ALREADY_EXISTS'
@@ -48,7 +48,7 @@ export class CommandError extends Error {
   }
 }
 
-/** A wrong option or argument; exit status 2. */
+/** An invalid option or argument; exit status 2. */
 export function usageError(message: string, hint: string): CommandError {
   return new CommandError('USAGE', message, hint, EXIT_STATUS.usage)
 }

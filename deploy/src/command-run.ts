@@ -1,4 +1,6 @@
-/** One run of the command: parses the arguments, runs the action, and turns its failure into text and an exit status. */
+/**
+ * One CLI invocation: parses the arguments, runs the action, and converts a failure into a message and an exit status.
+ */
 
 import { CommanderError } from 'commander'
 import { usageError } from './command-error.ts'
@@ -45,7 +47,7 @@ export class CommandRun {
   }
 }
 
-/** Commander reports wrong usage with exit code 1 and texts of several lines. */
+/** Commander reports usage errors with exit code 1 and multi-line messages. */
 function fromCommander(error: CommanderError): Error {
   const help = 'run the command with --help for its options'
   if (error.code === 'commander.help') return usageError('no command given', help)

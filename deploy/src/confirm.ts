@@ -1,4 +1,4 @@
-/** Asks before an action that cannot be undone: a person types its name on a terminal; without a terminal `--yes` is needed. */
+/** Confirms an irreversible action: on a terminal the user types its name; otherwise `--yes` is required. */
 
 import { createInterface } from 'node:readline/promises'
 import { escapeControls } from '@stratalog/proto/terminal-text'

@@ -1,6 +1,6 @@
 /**
- * Exit statuses of the `stratalog` command. Scripts depend on them, so a number never changes its meaning. From 64 up they are those of
- * BSD's sysexits, which the broker's start-up errors use too.
+ * Exit statuses of the CLI. Scripts depend on them, so a number never changes its meaning. Values from 64 up follow
+ * BSD's sysexits, as do the broker's startup errors.
  */
 import type { ErrorName } from '@stratalog/proto'
 

@@ -1,4 +1,4 @@
-/** Entry of the `stratalog` command. */
+/** Entry point of the CLI. */
 import { outputError } from './command-error.ts'
 import { CommandRun } from './command-run.ts'
 import { endWithOutput } from './output/closed-output.ts'

@@ -4,10 +4,10 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Longer than one press of Ctrl-C takes to come by all its ways. */
+/** Longer than the time in which all signals from one Ctrl-C arrive. */
 const NEXT_PRESS_MS = 700
 
-/** A command that needs a while to stop in order, and is sent two signals. @returns its exit status. */
+/** Sends two signals to a command with a slow graceful shutdown. @returns its exit status. */
 async function statusAfterTwo(signal: 'SIGINT' | 'SIGTERM'): Promise<number> {
   const script = `
     import { ShutdownSignal } from '${new URL('./shutdown-signal.ts', import.meta.url)}'
@@ -24,7 +24,7 @@ async function statusAfterTwo(signal: 'SIGINT' | 'SIGTERM'): Promise<number> {
   await once(command.stdout, 'data')
   await sleep(NEXT_PRESS_MS)
   command.kill(signal)
-  // It has heard the second signal when it hears this.
+  // The second signal is handled before this input arrives.
   setTimeout(() => command.stdin.end(), NEXT_PRESS_MS)
   return (await ended)[0]
 }

@@ -1,12 +1,12 @@
 /**
  * Signals that stop a long-running command.
  *
- * The first SIGINT or SIGTERM asks it to stop, a second Ctrl-C ends the process at once. One Ctrl-C arrives several times (from the
- * terminal, npm and the parent process), so signals within SAME_PRESS_MS count as one. SIGTERM may be repeated: service managers send it
- * to every process, and each passes it on.
+ * The first SIGINT or SIGTERM starts a graceful shutdown; a second Ctrl-C exits immediately. One Ctrl-C arrives several
+ * times (from the terminal, npm and the parent process), so signals within SAME_PRESS_MS count as one. Repeated
+ * SIGTERMs are ignored, because service managers send one to every process and each forwards it.
  *
- * SIGHUP means that the terminal was closed, and counts only with a terminal. `nohup` takes it away from all three standard streams; Node
- * resets signals that were ignored, so that cannot be seen.
+ * SIGHUP means that the terminal was closed, and counts only if a terminal is attached. `nohup` detaches all three
+ * standard streams from the terminal. Its ignoring of SIGHUP cannot be detected, because Node resets ignored signals.
  */
 import { constants } from 'node:os'
 import { isatty } from 'node:tty'

@@ -31,7 +31,10 @@ export interface BackupCommandOptions extends ClusterOptions {
   readonly quiet?: true
 }
 
-/** Errors: INCOMPLETE (status 6) when a partition or other state could not be saved; INTERRUPTED; those of the cluster and the folder. */
+/**
+ * Errors: INCOMPLETE (status 6) if a partition or other state could not be saved; INTERRUPTED; cluster and directory
+ * errors.
+ */
 export async function runBackup(path: string, options: BackupCommandOptions): Promise<void> {
   const shutdown = new ShutdownSignal()
   const bar = new ProgressLine(process.stderr, options.output)

@@ -1,4 +1,7 @@
-/** The file system as backups use it: only its owner can read what is written, as records and passwords' checks are in it. */
+/**
+ * File system access for backups. Files are readable only by their owner, because they contain records and password
+ * verifiers.
+ */
 import { fchmodSync, mkdirSync, openSync, rmdirSync } from 'node:fs'
 import { NODE_OUTPUT_FILES, type OutputFiles } from '@stratalog/consumer/output'
 
@@ -6,7 +9,7 @@ const OWNER_FILE = 0o600
 const OWNER_FOLDER = 0o700
 
 export interface BackupFiles extends OutputFiles {
-  /** The folder must be empty. */
+  /** The directory must be empty. */
   removeFolder(path: string): void
 }
 
@@ -15,7 +18,7 @@ export const BACKUP_FILES: BackupFiles = {
   makeFolder: (path) => void mkdirSync(path, { recursive: true, mode: OWNER_FOLDER }),
   create: (path) => {
     const fd = openSync(path, 'w', OWNER_FILE)
-    // One that was there keeps its mode otherwise.
+    // An existing file would otherwise keep its mode.
     fchmodSync(fd, OWNER_FILE)
     return fd
   },

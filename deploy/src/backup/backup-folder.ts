@@ -1,10 +1,10 @@
 /**
- * The folder of a backup: its manifest, its lock, and the files that no manifest names any more.
+ * A backup directory: its manifest, its lock, and the cleanup of unreferenced files.
  *
  * ```
- *  record files ──synced, renamed──> manifest ──synced, renamed──> files that it no longer names are removed
+ *  record files ──synced, renamed──> manifest ──synced, renamed──> unreferenced files are removed
  * ```
- * So a run that is killed at any point leaves the last manifest valid, with all files that it names.
+ * A run that is killed at any point therefore leaves the last manifest valid, with all the files that it references.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -23,10 +23,10 @@ import { type BackupManifest, MANIFEST_FILE, recordFiles, type StoredFile, TOPIC
 import { damagedBackup, decodeManifest, encodeManifest } from './manifest-json.ts'
 import type { StateStore } from './state-store.ts'
 
-/** Files that a run writes at the top level before a manifest names them, and those that it writes below `topics`. */
+/** Files that a run writes before a manifest references them: at the top level, and below `topics`. */
 const TOP_FILE = /^(users-[0-9a-f]{16}\.json(\.tmp)?|state-[0-9a-f]{16}\.tmp|backup\.json\.tmp)$/
 const TOPIC_FILE = /^(\d{20}\.log(\.tmp)?|delayed-jobs-[0-9a-f]{16}\.jsonl)$/
-/** Neither makes a directory unusable for a first run: the second is in the root of every ext4 file system. */
+/** Entries that do not prevent a first run. `lost+found` exists in the root of every ext4 file system. */
 const HARMLESS: ReadonlySet<string> = new Set(['_lock', 'lost+found'])
 
 export class BackupFolder implements StateStore, Disposable {
@@ -40,10 +40,10 @@ export class BackupFolder implements StateStore, Disposable {
   }
 
   /**
-   * Locks the folder for writing, and makes it if need be.
+   * Locks the directory for writing, and creates it if necessary.
    *
-   * @returns the backup in it, or null when it is new. Errors: OUTPUT_EXISTS when it holds something else, OUTPUT_IN_USE, OUTPUT_FAILED,
-   * BACKUP_DAMAGED.
+   * @returns the existing backup, or null if there is none. Errors: OUTPUT_EXISTS if the directory has other content,
+   * OUTPUT_IN_USE, OUTPUT_FAILED, BACKUP_DAMAGED.
    */
   openForWriting(): BackupManifest | null {
     const { path, files } = this
@@ -144,7 +144,10 @@ export class BackupFolder implements StateStore, Disposable {
     if (rest !== '') yield rest
   }
 
-  /** Removes files that the saved manifest does not name: of runs that were killed, and of what was left out since. */
+  /**
+   * Removes files that the saved manifest does not reference: leftovers of killed runs, and data that has since been
+   * dropped.
+   */
   removeUnnamed({ topics, access }: BackupManifest): void {
     const stored = [access?.users, ...topics.flatMap((topic) => [topic.delayedJobs, ...recordFiles(topic)])]
     const named = new Set(stored.flatMap((file) => file?.path ?? []))

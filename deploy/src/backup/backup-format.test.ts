@@ -1,4 +1,7 @@
-/** The format under random logs and kills: whatever a run was doing, the folder holds a valid backup, and the next run completes it. */
+/**
+ * Tests the backup format with random logs and kills: the directory always holds a valid backup, and the next run
+ * completes it.
+ */
 import assert from 'node:assert/strict'
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -18,10 +21,10 @@ import { verifyFolder } from './verify-backup.ts'
 const TOPIC_ID = '0123456789abcdef0123456789abcdef'
 const NEVER = new AbortController().signal
 
-/** A batch of so many records, or a control batch, which readers do not get. */
+/** The record count of a batch, or a control batch, which readers do not receive. */
 type Entry = number | 'control'
 
-/** The log of one partition, which grows and loses its beginning. */
+/** A partition log that is appended to and trimmed at its start. */
 class FakeLog {
   readonly batches: Buffer[] = []
   startOffset = 0
@@ -42,7 +45,7 @@ class FakeLog {
     }
   }
 
-  /** As a fetch gives it: each chunk ends before a control batch. */
+  /** Like a fetch response, each chunk ends before a control batch. */
   source(): ReplaySource {
     const { batches } = this
     async function* read(split: { readonly endOffset: number }, options: { readonly fromOffset: number }) {
@@ -78,7 +81,7 @@ function newManifest(): BackupManifest {
   return { ...head, createdAt: new Date(0).toISOString(), asOf: null, topics: [topic], ...state }
 }
 
-/** What takeBackup does with one partition. */
+/** The steps of takeBackup for one partition. */
 async function run(log: FakeLog, path: string, files: BackupFiles): Promise<void> {
   const folder = new BackupFolder(path, files)
   BACKUP_FILES.makeFolder(path)
@@ -151,7 +154,7 @@ test('records that the cluster deleted before a run are a gap between files; tho
   ])
 })
 
-test('a log that was written anew is not mixed with what was saved', async () => {
+test('a re-created log is not mixed with the saved one', async () => {
   using place = new TemporaryFolder()
   const path = place.join('backup')
   const log = new FakeLog()

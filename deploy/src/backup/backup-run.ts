@@ -1,4 +1,7 @@
-/** What the parts of one backup run share: its options, and the state that it has read but not yet committed to the manifest. */
+/**
+ * Context shared by the parts of a backup run: its options, and the state that it has read but not yet committed to the
+ * manifest.
+ */
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { type BackupPart, STATE_KINDS } from '@stratalog/proto'
 import type {
@@ -19,7 +22,7 @@ export interface BackupOptions {
   readonly withAccess: boolean
   /** Whether dynamic broker settings are saved too. */
   readonly withSettings: boolean
-  /** Remove what the cluster does not have any more. */
+  /** Whether to remove data that the cluster has deleted. */
   readonly prune: boolean
   readonly parallelism: number
   readonly bytesPerSecondMax: number | null
@@ -52,7 +55,7 @@ export class BackupPass {
   readonly delayedJobs: Map<string, DelayedJobsFile | null> = new Map()
   /** Ids of the topics that the pass has saved. */
   readonly topicIds: Set<string> = new Set()
-  /** Errors that leave the backup incomplete, and that another run may not meet. */
+  /** Errors that leave the backup incomplete and may not recur in another run. */
   readonly failures: StratalogError[] = []
   /** Includes the failures. */
   readonly omissions: Omission[] = []
@@ -99,7 +102,7 @@ export function isUnsupported(error: unknown): boolean {
   return isStratalogError(error, 'INVALID_REQUEST') && /does not offer this call|knows no request/.test(error.message)
 }
 
-/** The topics of the run as the cluster has them now. Errors: UNKNOWN_TOPIC_OR_PARTITION for a name in the options. */
+/** Lists the current metadata of the selected topics. Errors: UNKNOWN_TOPIC_OR_PARTITION for a name in the options. */
 export async function listChosenTopics({ client, options }: BackupRun): Promise<readonly TopicMetadata[]> {
   const { topics: names, signal } = options
   const found = (await client.admin.listTopics({ signal })).filter(({ internal }) => !internal)

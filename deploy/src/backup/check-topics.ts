@@ -13,8 +13,9 @@ import { isOriginal, newTopicOf, type RestoreRun, skipTopic } from './restore-ru
 const RENAME_HINT = 'Restore it under another name with --rename, or delete the topic first.'
 
 /**
- * A topic that exists must be empty, or have the beginning of the backup's records. Fills `run.targets` and `run.presentEnds`.
- * Errors: TOPIC_ALREADY_EXISTS; those of the cluster.
+ * Checks that each existing topic is empty or has a prefix of the backup's records. Fills `run.targets` and
+ * `run.presentEnds`.
+ * Errors: TOPIC_ALREADY_EXISTS; cluster errors.
  */
 export async function checkTopics(run: RestoreRun, folder: BackupFolder): Promise<void> {
   const { client, plan, options } = run
@@ -95,7 +96,7 @@ async function checkTopic(
   return ends
 }
 
-/** A restored queue deletes its done jobs by itself, which must not prevent the restore from being repeated. */
+/** A restored queue deletes its finished jobs automatically, which must not prevent repeating the restore. */
 function firstNeededOffset(
   { plan }: RestoreRun,
   { name, saved }: PlannedTopic,

@@ -1,6 +1,6 @@
 /** Bounded concurrency for the requests of a backup or restore. */
 
-/** Requests about groups, topics or queues that are in flight together. */
+/** Maximum number of concurrent group, topic or queue requests. */
 export const REQUESTS_IN_FLIGHT = 8
 
 /** Runs `task` for each item, at most `countMax` concurrently. Rejects with the first failure, once no task is running. */

@@ -1,6 +1,6 @@
 /**
- * The manifest of a backup as text. Its last line but one is the SHA-256 of all lines before, so that a damaged or changed manifest is
- * noticed: `head -n -2 backup.json | sha256sum`.
+ * Encodes and decodes a backup manifest. The second-to-last line is the SHA-256 of all preceding lines, which detects
+ * corruption and edits: `head -n -2 backup.json | sha256sum`.
  */
 import { createHash } from 'node:crypto'
 import { CommandError } from '../command-error.ts'

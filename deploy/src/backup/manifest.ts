@@ -1,9 +1,9 @@
 /**
- * What a backup holds. docs/backup.md describes the files for readers without this program.
+ * The backup manifest. docs/backup.md specifies the file format.
  *
- * Invariant: at any time the manifest in the folder names only whole files with these checksums; a file may be longer than it says,
- * as a run that was interrupted has added batches. Invariant: no committed offset lies beyond the saved end of its partition.
- * Ends are exclusive, times are ISO 8601 in UTC, topic ids 32 hexadecimal digits.
+ * Invariant: the manifest only references complete files with matching checksums. A file may be longer than recorded if
+ * an interrupted run has appended batches. Invariant: no committed offset is beyond the saved end of its partition.
+ * End offsets are exclusive, times are ISO 8601 in UTC, and topic ids are 32 hexadecimal digits.
  */
 import type { Acl, EntityQuotas } from '@stratalog/client'
 
@@ -22,7 +22,7 @@ export interface BackupManifest {
   /** Distinguishes clusters that were founded with the same `clusterId`; null if the cluster has none. */
   readonly foundingId: string | null
   readonly createdAt: string
-  /** Start of the last run that reached its end, as of which the backup is; null before the first. */
+  /** The backup's point in time: the start of the last completed run. Null before the first one. */
   readonly asOf: string | null
   readonly topics: readonly BackupTopic[]
   readonly groups: readonly BackupGroup[]
@@ -30,7 +30,7 @@ export interface BackupManifest {
   readonly access: BackupAccess | null
   /** Null when no run has saved them. */
   readonly settings: readonly BackupSettings[] | null
-  /** What the last run could not save. */
+  /** State that the last run could not save. */
   readonly omissions: readonly Omission[]
 }
 
@@ -53,7 +53,7 @@ export interface StoredFile {
   /** Relative to the backup. */
   readonly path: string
   readonly bytes: number
-  /** Of the first `bytes` bytes. */
+  /** Checksum of the first `bytes` bytes. */
   readonly sha256: string
 }
 
@@ -87,11 +87,11 @@ export interface BackupJob {
   readonly headers: readonly { readonly key: string; readonly value: string | null }[]
 }
 
-/** Changed while a run adds to it. */
+/** Mutated during a run. */
 export interface BackupTopic {
   readonly name: string
   readonly topicId: string
-  /** When a run first did not find the topic in the cluster; null while it is there. */
+  /** Time at which a run first found the topic missing from the cluster; null while it exists. */
   missingSince: string | null
   replicationFactor: number
   /** The topic's own settings. */
@@ -106,13 +106,13 @@ export interface BackupTopic {
 
 export interface BackupPartition {
   readonly partition: number
-  /** First offset that the cluster had when it was last read. Files may hold earlier ones. */
+  /** The cluster's log start offset at the last read. Files may contain earlier offsets. */
   logStartOffset: number
-  /** Up to where the log is saved. */
+  /** End of the saved log. */
   endOffset: number
-  /** The last saved batch, by which a later run sees that it continues the same log. */
+  /** The last saved batch. A later run uses it to verify that it continues the same log. */
   lastBatch: BatchPlace | null
-  /** By offset. Where one does not begin at the end of the one before, the offsets between were deleted before they were saved. */
+  /** Sorted by offset. A gap between two files means that those offsets were deleted before they were saved. */
   readonly files: BackupFile[]
   /** Replaces `files` below its end in a restore. Invariant: no file in `files` has batches on both sides of that end. */
   compacted: CompactedCopy | null
@@ -122,7 +122,10 @@ export interface BackupPartition {
   hasLostFiles: boolean
 }
 
-/** A second copy of a partition from its log start, which lacks what compaction has removed since the first one. */
+/**
+ * A second copy of a partition from its log start, without the records that compaction has removed since the first
+ * copy.
+ */
 export interface CompactedCopy {
   readonly endOffset: number
   readonly files: readonly BackupFile[]
@@ -133,7 +136,7 @@ export interface BatchPlace {
   readonly leaderEpoch: number
 }
 
-/** Record batches one after another, byte for byte as on the brokers, but for the log's own control batches. */
+/** Consecutive record batches, byte for byte as on the brokers, without the log's own control batches. */
 export interface BackupFile extends StoredFile {
   readonly startOffset: number
   readonly endOffset: number
@@ -183,7 +186,7 @@ export interface BackupOffset {
 }
 
 export interface BackupAccess {
-  /** The file with what checks the passwords. */
+  /** The file with the password verifiers. */
   readonly users: StoredFile
   readonly acls: readonly Acl[]
   readonly quotas: readonly EntityQuotas[]
@@ -248,7 +251,7 @@ export function delayedJobsPath({ name, topicId }: TopicName, sha256: string): s
   return `${TOPICS_FOLDER}/${name}/${topicId}/delayed-jobs-${sha256.slice(0, 16)}.jsonl`
 }
 
-/** Named as a segment of Kafka is, so that tools for segments read it. */
+/** Follows Kafka's segment naming, so that segment tools can read the file. */
 export function recordFileName(startOffset: number): string {
   return `${String(startOffset).padStart(20, '0')}.log`
 }

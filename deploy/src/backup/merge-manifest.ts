@@ -85,7 +85,7 @@ export function hasState({ protocol, settings, offsets, queues }: BackupGroup): 
   return protocol !== null || Object.keys(settings).length + offsets.length + queues.length > 0
 }
 
-/** Without topics that are gone, and without files whose records the cluster has deleted or that a compacted copy has replaced. */
+/** Drops deleted topics, and files whose records the cluster has deleted or that a compacted copy has replaced. */
 export function pruned(manifest: BackupManifest): BackupManifest {
   const topics = manifest.topics
     .filter(({ missingSince }) => missingSince === null)

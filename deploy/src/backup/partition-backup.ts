@@ -56,7 +56,7 @@ export async function backUpPartition(
   return false
 }
 
-/** Looks at sizes only: reading every file in every run is the job of `backup verify`. */
+/** Checks sizes only; `backup verify` reads the contents. */
 function dropLostFiles({ folder, onLostFile }: CopyContext, partition: BackupPartition): void {
   const isIntact = ({ path, bytes }: BackupFile): boolean => {
     const whole = folder.pathOf(path)
@@ -81,7 +81,7 @@ async function copyAgain(context: CopyContext, topic: BackupTopic, partition: Ba
   const quiet: CopyContext = {
     ...context,
     onRead: () => undefined,
-    // The first copy has what the cluster deletes meanwhile.
+    // The first copy already has the records that the cluster deletes in the meantime.
     onMissed: (missed) => (missed.cause === 'corrupt' ? context.onMissed(missed) : undefined),
   }
   await new PartitionCopy(quiet, topic, copy, options).run(endOffset)

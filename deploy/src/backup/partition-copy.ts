@@ -25,7 +25,7 @@ import { isDamagedBackup } from './manifest-json.ts'
 import { CONTINUED_BYTES, RecordFileWriter } from './record-file.ts'
 import { splitOf } from './split-of.ts'
 
-/** Bytes that are read ahead for each partition. */
+/** Read-ahead per partition. */
 const PREFETCH_BYTES = 4 * 1024 * 1024
 
 export interface CopyContext {
@@ -34,11 +34,11 @@ export interface CopyContext {
   readonly signal: AbortSignal
   readonly limiter: RateLimiter | null
   readonly skipCorrupt: boolean
-  /** Called for what is read. */
+  /** Reports read progress. */
   readonly onRead: (offsetCount: number, recordCount: number, bytes: number) => void
   /** Called when a file was added to the partition's entry. */
   readonly onFile: () => void
-  /** Records that the backup cannot have. */
+  /** Reports records that could not be saved. */
   readonly onMissed: (missed: MissedRange) => void
   /** A file was missing or corrupt, and has been dropped from the partition's entry. */
   readonly onLostFile: (problem: string) => void
@@ -54,7 +54,7 @@ export interface MissedRange {
 }
 
 export interface CopyOptions {
-  /** Of the files; default: the partition's directory. */
+  /** Destination of the files; default: the partition's directory. */
   readonly directory?: string
   /**
    * Until this `performance.now()`, a tombstone that compaction has removed cannot belong to a value that this copy has saved.
@@ -71,7 +71,7 @@ export class PartitionCopy {
   readonly #partition: BackupPartition
   readonly #options: CopyOptions
   #writer: RecordFileWriter | null = null
-  /** Up to where batches are in the open file or in whole ones, and the last of them. */
+  /** The end offset of all batches written so far, including the open file, and the last such batch. */
   #position: number
   #lastBatch: BatchPlace | null
 
@@ -85,8 +85,8 @@ export class PartitionCopy {
   }
 
   /**
-   * @param end of the log, exclusive. What was read before an error is kept.
-   * Errors: those of a replay's source, such as OFFSET_OUT_OF_RANGE when the log is not the one that was saved.
+   * Copies up to `end`, exclusive. Batches read before an error are kept.
+   * Errors: those of a replay source, such as OFFSET_OUT_OF_RANGE if the log is not the one that was saved.
    */
   async run(end: number): Promise<void> {
     const { logStartOffset } = this.#partition
@@ -96,7 +96,7 @@ export class PartitionCopy {
       while (this.#position < end) await this.#readTo(end)
       this.#complete()
     } catch (error) {
-      // The disk may be what failed.
+      // The disk may have failed.
       if (isStratalogError(error, 'OUTPUT_FAILED')) this.#discard()
       else this.#complete()
       throw error
@@ -206,7 +206,7 @@ export class PartitionCopy {
     }
   }
 
-  /** Makes what was read part of the backup. */
+  /** Adds the batches read so far to the backup. */
   #complete(): void {
     const writer = this.#writer
     this.#writer = null
@@ -218,7 +218,7 @@ export class PartitionCopy {
       if (last?.path === file.path) files.pop()
       files.push(file)
     } else if (last !== null) {
-      // Only control batches came, which are not saved.
+      // Only control batches were read, and they are not saved.
       files.splice(-1, 1, { ...last, endOffset: this.#position })
     }
     partition.lastBatch = this.#lastBatch
@@ -231,7 +231,7 @@ export class PartitionCopy {
     this.#writer = null
   }
 
-  /** Leaves out offsets that nobody has. */
+  /** Skips offsets that neither the cluster nor the backup has. */
   #skipTo(offset: number, cause: MissedRange['cause']): void {
     if (offset <= this.#position) return
     this.#complete()
@@ -263,7 +263,7 @@ export class PartitionCopy {
   }
 }
 
-/** Where the log begins now, when the error says that a part of the range was deleted; else null. */
+/** Returns the new log start offset if the error reports that part of the range was deleted; otherwise null. */
 function deletedBefore(error: unknown): number | null {
   if (!isStratalogError(error, 'OFFSET_OUT_OF_RANGE') || error.metadata['reason'] !== 'deleted') return null
   return Number(error.metadata['logStartOffset'])

@@ -13,9 +13,9 @@ export interface BatchPiece {
 }
 
 /**
- * The batches in order, about `pieceBytes` at a time, but at least one.
+ * Yields the batches in order, about `pieceBytes` at a time and at least one batch.
  *
- * Errors: BACKUP_DAMAGED when the file is shorter than the manifest says, or does not consist of batches; those of the disk.
+ * Errors: BACKUP_DAMAGED if the file is shorter than the manifest records or does not consist of batches; I/O errors.
  */
 export function* readBatches(
   path: string,
@@ -49,7 +49,7 @@ function openRecordFile(path: string, sizeBytes: number): number {
   throw damagedBackup(`${path} has ${size} bytes; ${sizeBytes} were written`)
 }
 
-/** @param restBytes of the file, from `position` on. */
+/** @param restBytes bytes left in the file from `position`. */
 function readPiece(fd: number, path: string, position: number, wantedBytes: number, restBytes: number): BatchPiece {
   const buffer = Buffer.allocUnsafe(wantedBytes)
   for (let filled = 0; filled < wantedBytes; ) {

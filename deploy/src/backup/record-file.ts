@@ -1,8 +1,8 @@
 /**
  * Writes one file of record batches.
  *
- * A small file is continued: its bytes are copied to the new one, which then takes its name. So the old one is whole until then, also
- * where others have it by a hard link, and small runs do not leave a file each.
+ * A small file is extended by copying it to a new file, which then replaces it. The old file stays intact until then,
+ * also for any hard links to it, and small runs do not each leave a file.
  */
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
@@ -13,7 +13,7 @@ import type { BackupFile } from './manifest.ts'
 import { damagedBackup } from './manifest-json.ts'
 import { readBatches } from './record-file-reader.ts'
 
-/** A file is ended once it has this size. */
+/** A file is closed when it reaches this size. */
 export const FILE_BYTES = 256 * 1024 * 1024
 /** Smaller files are continued by the next run. */
 export const CONTINUED_BYTES = 8 * 1024 * 1024
@@ -29,7 +29,7 @@ export class RecordFileWriter {
   #recordCount = 0
   #bytes = 0
 
-  /** @param path in the folder. */
+  /** @param path relative to the backup directory. */
   constructor(folder: BackupFolder, path: string, startOffset: number) {
     this.#folder = folder
     this.#path = path
@@ -41,7 +41,7 @@ export class RecordFileWriter {
     })
   }
 
-  /** Errors: BACKUP_DAMAGED when the file is not as the manifest says. */
+  /** Errors: BACKUP_DAMAGED if the file does not match the manifest. */
   static continuing(folder: BackupFolder, file: BackupFile): RecordFileWriter {
     const writer = new RecordFileWriter(folder, file.path, file.startOffset)
     try {
@@ -62,7 +62,7 @@ export class RecordFileWriter {
     return this.#bytes >= FILE_BYTES
   }
 
-  /** @param batches neighbours, all in `bytes`. */
+  /** @param batches consecutive batches, all within `bytes`. */
   add(bytes: Buffer, batches: readonly BatchView[]): void {
     const [first, last] = [batches[0], batches.at(-1)]
     if (first === undefined || last === undefined) return
@@ -71,7 +71,7 @@ export class RecordFileWriter {
     for (const { header } of batches) this.#recordCount += header.recordCount
   }
 
-  /** Ends the file. Once this returns, it is whole under its name. */
+  /** Closes the file. On return it is complete under its final name. */
   complete(endOffset: number): BackupFile {
     const whole = this.#folder.pathOf(this.#path)
     const { files } = this.#folder

@@ -30,7 +30,7 @@ export interface RestoreCommandOptions extends ClusterOptions {
   readonly quiet?: true
 }
 
-/** Errors: INCOMPLETE (status 6) when some state could not be restored; INTERRUPTED; those of the cluster and the folder. */
+/** Errors: INCOMPLETE (status 6) if some state could not be restored; INTERRUPTED; cluster and directory errors. */
 export async function runRestore(path: string, options: RestoreCommandOptions): Promise<void> {
   const folder = new BackupFolder(path)
   const manifest = folder.read()

@@ -1,12 +1,12 @@
 /**
- * Writes one partition's files into a topic, every batch at the offset that it had.
+ * Writes one partition's files into a topic, each batch at its original offset.
  *
  * ```
  *  backup     files    [ . . . ][ . . ]   [ . . . ]
  *  requests   0 ──────────────> 1 MiB ──> 1 MiB ──>        each begins where the log ends; the broker fills offsets without a batch
  * ```
- * A request whose answer was lost may have been written. The broker then says where its log ends, and writing continues there if the log
- * has what the backup has before it: that is also how a restore that was stopped is continued.
+ * A request whose response was lost may have been written. The broker then reports its log end offset, and writing
+ * resumes there if the log matches the backup up to that point. An interrupted restore resumes in the same way.
  */
 import { type Client, delay, isStratalogError, leaderBackoffDelayMs, StratalogError } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
@@ -26,9 +26,9 @@ import { splitOf } from './split-of.ts'
 import { withinQuota } from './within-quota.ts'
 
 const PIECE_BYTES = 1024 * 1024
-/** For how long requests may fail in a row. */
+/** Maximum duration of consecutive failures. */
 const RETRY_MS = 120_000
-/** Errors after which the same request may succeed, beside those that are always retriable. */
+/** Errors that are retried here in addition to the generally retriable ones. */
 const PASSING: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'DISK_FULL'])
 
 export interface RestoreTarget {
@@ -61,14 +61,14 @@ export class PartitionRestore {
   }
 
   /**
-   * @param endOffset up to where the log is to go, exclusive.
-   * Errors: TOPIC_ALREADY_EXISTS when the log has something else than the backup at some offset; BACKUP_DAMAGED; those of the cluster.
+   * @param endOffset target end of the log, exclusive.
+   * Errors: TOPIC_ALREADY_EXISTS if the log differs from the backup at some offset; BACKUP_DAMAGED; cluster errors.
    */
   async run(endOffset: number): Promise<void> {
     for (const file of this.#files) {
       if (file.endOffset <= this.position) continue
       const path = this.#context.folder.pathOf(file.path)
-      // Before any of it is written: the CRC of a batch does not cover its offset, and a restore cannot be undone.
+      // Verified before writing, because a batch's CRC does not cover its offset and a restore cannot be undone.
       checkRecordFile(path, file)
       for (const piece of readBatches(path, file.bytes, PIECE_BYTES)) await this.#writePiece(piece)
     }
@@ -135,7 +135,7 @@ export class PartitionRestore {
     return await this.#isSameBefore(visibleEnd, this.#batchesAround(visibleEnd).before)
   }
 
-  /** Errors: TOPIC_ALREADY_EXISTS unless the log has, up to its end, what the backup has there. */
+  /** Errors: TOPIC_ALREADY_EXISTS unless the log matches the backup up to the log's end. */
   async continueAt(logEndOffset: number): Promise<void> {
     const { before, after } = this.#batchesAround(logEndOffset)
     const isWithin = after !== null && after.header.baseOffset < logEndOffset
@@ -245,8 +245,8 @@ const PRODUCER_ID_POSITION = 43
 const RECORD_COUNT_POSITION = 57
 
 /**
- * Whether a batch is the restored one, which has another leader epoch and CRC, and neither a producer nor a transaction. Of one whose first
- * records were deleted, the cluster sends only the rest.
+ * Whether `found` is the restored form of `saved`, which has a different leader epoch and CRC, and no producer or
+ * transaction. If a batch's first records were deleted, the cluster sends only the rest.
  */
 function isSameBatch(saved: Buffer, found: Buffer): boolean {
   const stored = Buffer.from(saved)

@@ -1,4 +1,4 @@
-/** Decides what of a backup is restored, and under which names. Pure. */
+/** Selects the contents of a backup to restore, and their names. Pure. */
 import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
@@ -25,7 +25,7 @@ export interface RestoreChoice {
   readonly topics: readonly string[]
   /** New names by old ones. */
   readonly renamed: Readonly<Record<string, string>>
-  /** Also records that the cluster had deleted by the last run, as far as the backup has them. */
+  /** Whether to include records that the cluster had deleted by the last run but the backup still has. */
   readonly withDeleted: boolean
   readonly withGroups: boolean
   /** These two apply only to a restore of all topics. */
@@ -34,7 +34,7 @@ export interface RestoreChoice {
 }
 
 export interface PlannedTopic {
-  /** In the cluster that is restored into. */
+  /** Name in the target cluster. */
   readonly name: string
   readonly saved: BackupTopic
   readonly partitions: readonly PlannedPartition[]
@@ -56,7 +56,7 @@ export interface RestorePlan {
   readonly groups: readonly BackupGroup[]
   readonly access: BackupAccess | null
   readonly settings: readonly BackupSettings[]
-  /** What the backup lacks of the restored state. */
+  /** Omissions of the backup that affect the restored state. */
   readonly warnings: readonly Warning[]
 }
 
@@ -81,7 +81,7 @@ export function planRestore(manifest: BackupManifest, choice: RestoreChoice): Re
   }
 }
 
-/** What a backup lacks of these topics, and of the state that belongs to no topic. */
+/** Returns warnings for the backup's omissions in these topics and in cluster-wide state. */
 export function warningsOf({ omissions }: BackupManifest, topics: readonly BackupTopic[]): Warning[] {
   const ids = new Set(topics.map(({ topicId }) => topicId))
   const omitted = omissions.filter(({ topicId }) => topicId === null || ids.has(topicId))
@@ -103,7 +103,7 @@ export function warningsOf({ omissions }: BackupManifest, topics: readonly Backu
   ]
 }
 
-/** Topics that the user may expect in the restore. */
+/** Warns about omitted topics that the user may expect to be restored. */
 function leftOutWarnings({ topics }: BackupManifest, chosen: readonly BackupTopic[], choice: RestoreChoice): Warning[] {
   const names = new Set(chosen.map(({ name }) => name))
   const isAll = choice.topics.length === 0
@@ -166,7 +166,7 @@ function chosenTopics({ topics }: BackupManifest, names: readonly string[]): rea
   if (names.length === 0) return topics.filter(({ missingSince }) => missingSince === null)
   return [...new Set(names)].map((name) => {
     const found = topics.filter((topic) => topic.name === name)
-    // Of topics with one name, the last is meant.
+    // If several topics have this name, the most recent one is chosen.
     const newest = found.find(({ missingSince }) => missingSince === null) ?? found.sort(byEnd).at(-1)
     const chosen = newest ?? topics.find(({ topicId }) => topicId === name)
     if (chosen !== undefined) return chosen

@@ -1,4 +1,4 @@
-/** What the parts of one restore share. */
+/** Context shared by the parts of a restore. */
 import {
   type Client,
   isStratalogError,
@@ -13,7 +13,7 @@ import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
 import type { StateStore } from './state-store.ts'
 
 export interface RestoreOptions {
-  /** Null: as the topic had. */
+  /** Null keeps the topic's original replication factor. */
   readonly replicationFactor: number | null
   /** Only checks that the topics can be restored. */
   readonly isDryRun: boolean
@@ -32,7 +32,7 @@ export interface RestoreProgress {
 
 export interface RestoredAccess {
   readonly userCount: number
-  /** Users that the cluster had, whose passwords stay. */
+  /** Users that already existed; their passwords are kept. */
   readonly keptUsers: readonly string[]
   readonly aclCount: number
   readonly quotaCount: number
@@ -51,7 +51,7 @@ export interface RestoreRun {
   readonly options: RestoreOptions
   /** The restored topics, by their new names. */
   readonly targets: Map<string, TopicMetadata>
-  /** Of topics that existed, by name and partition: the offset up to which they had the backup's records. */
+  /** For existing topics, by name and partition: the offset up to which they already had the backup's records. */
   readonly presentEnds: Map<string, readonly number[]>
   /** Topics whose files are corrupt. Neither their groups nor their delayed jobs are restored. */
   readonly skipped: Set<string>

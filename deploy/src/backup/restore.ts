@@ -23,7 +23,7 @@ const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, folder: BackupFolder)
   access: restoreAccess,
 }
 
-/** Errors: those of topics and of users, which end the restore. */
+/** Errors: topic and user errors, which abort the restore. */
 export async function restorePlan(
   client: Client,
   folder: BackupFolder,

@@ -1,4 +1,7 @@
-/** Where a backup keeps state that is too large or too secret for its manifest. The parts of a backup know no more about its storage. */
+/**
+ * Storage for backup state that is too large or too sensitive for the manifest. The parts of a backup use only this
+ * interface.
+ */
 import type { StoredFile } from './manifest.ts'
 
 export interface StateStore {

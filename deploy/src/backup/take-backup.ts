@@ -1,12 +1,13 @@
 /**
- * One run of a backup: saves what has changed since the last run, while the cluster serves.
+ * One backup run: saves the changes since the last run while the cluster is online.
  *
- * The parts are read in the direction in which work moves, so whatever moves during the run is saved twice rather than not at all:
+ * The parts are read in the direction in which work moves, so anything that moves during the run is saved twice rather
+ * than missed:
  * ```
  *  group progress ──> delayed jobs ──> ends of the logs ──> records up to there ──> manifest with the new state
  * ```
- * Until the last step the manifest has the state of the previous run, which the records cover too. So a run that is stopped at any
- * point leaves a valid backup.
+ * Until the last step the manifest has the state of the previous run, which the saved records also cover. An
+ * interrupted run therefore leaves a valid backup.
  */
 import type { Client, StratalogError } from '@stratalog/client'
 import { type BackupPart, VERSION } from '@stratalog/proto'
@@ -26,7 +27,7 @@ export interface BackupReport extends BackupProgress {
   readonly manifest: BackupManifest
   /** Errors that left the backup incomplete. */
   readonly failures: readonly StratalogError[]
-  /** What this run did not save, including the failures. */
+  /** State that this run did not save, including the failures. */
   readonly omissions: readonly Omission[]
 }
 

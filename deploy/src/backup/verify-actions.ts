@@ -1,4 +1,4 @@
-/** `stratalog backup verify`: for a backup, and for a copy of a broker's data folder. */
+/** `stratalog backup verify`: verifies a backup, or a copy of a broker's data directory. */
 import { CommandError, interruptedError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -44,7 +44,7 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
   }
 }
 
-/** @returns what is wrong. */
+/** @returns the problems found. */
 async function verifyFiles(
   folder: BackupFolder,
   signal: AbortSignal,
@@ -60,7 +60,7 @@ async function verifyFiles(
   return verdict.problems
 }
 
-/** @returns what is wrong. */
+/** @returns the problems found. */
 async function verifyCopy(
   folder: BackupFolder,
   signal: AbortSignal,

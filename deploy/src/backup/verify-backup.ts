@@ -24,9 +24,9 @@ export interface BackupVerdict extends StateCounts {
   readonly asOf: string | null
   readonly groupCount: number
   readonly topics: readonly VerifiedTopic[]
-  /** Those of the topics and of the other files. */
+  /** Problems in the topics and in the other files. */
   readonly problems: readonly string[]
-  /** What the backup lacks, although its files are intact. */
+  /** Omissions of the backup that do not stem from corrupt files. */
   readonly warnings: readonly Warning[]
 }
 
@@ -36,7 +36,7 @@ const NO_COMPLETE_RUN: Warning = {
   hint: 'complete it with `stratalog backup`',
 }
 
-/** Errors: BACKUP_DAMAGED for a manifest that cannot be used; CANCELLED. Other faults are in the answer. */
+/** Errors: BACKUP_DAMAGED for an unusable manifest; CANCELLED. Other problems are returned in the result. */
 export async function verifyFolder(
   folder: BackupFolder,
   signal: AbortSignal,

@@ -1,9 +1,12 @@
-/** Checks a copy of a broker's data folder: whether a broker could open every partition and the store. */
+/**
+ * Verifies a copy of a broker's data directory: checks that a broker could open every partition and the key-value
+ * store.
+ */
 import { type SegmentProblem, verifySegment, verifyStore } from '@stratalog/broker'
 import type { BackupFolder } from './backup-folder.ts'
 
 export interface VerifiedPartition {
-  /** Folder below the data folder, such as `topics/orders-0`. */
+  /** Relative to the data directory, such as `topics/orders-0`. */
   readonly path: string
   readonly endOffset: number
   readonly recordCount: number
@@ -17,7 +20,7 @@ export interface DataFolderVerdict {
   readonly problems: readonly string[]
 }
 
-/** Names it as the data folder of a broker. */
+/** Identifies a broker's data directory. */
 const META_FILE = 'meta.properties'
 const PARTITIONS_FOLDERS = ['metadata', 'topics']
 
@@ -25,7 +28,7 @@ export function isDataFolder(folder: BackupFolder): boolean {
   return folder.files.exists(folder.pathOf(META_FILE))
 }
 
-/** Errors: CANCELLED, those of the file system. Other faults are in the answer. */
+/** Errors: CANCELLED; I/O errors. Other problems are returned in the result. */
 export async function verifyDataFolder(
   folder: BackupFolder,
   signal: AbortSignal,

@@ -1,19 +1,20 @@
-/** Functions of the C library that Node does not have. */
+/** Bindings for C library functions that Node does not expose. */
 import { promisify } from 'node:util'
 import type { LibraryHandle } from 'koffi'
 
 export interface CFunction {
   readonly call: ReturnType<LibraryHandle['func']>
-  /** Calls it on a thread of the pool. */
+  /** Calls the function on the thread pool. */
   readonly callInPool: (...values: number[]) => Promise<number>
-  /** Of the last `call`. */
+  /** Returns the errno of the last `call`. */
   errno(): number
 }
 
 /**
- * The function is loaded when it is first needed, as most brokers never need it.
- * @param isUsable asked once.
- * @returns resolves to null if it is not usable, if the C library lacks it, or on a machine that the package has no binary for.
+ * Loads the function lazily, because most brokers never need it.
+ * @param isUsable called once.
+ * @returns a loader that resolves to null if the function is unusable or missing, or if the package has no binary for
+ * this platform.
  */
 export function cFunction(
   declaration: string,

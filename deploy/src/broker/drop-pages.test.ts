@@ -8,7 +8,7 @@ import { missingTool } from '@stratalog/test-support'
 import { dropPages } from './drop-pages.ts'
 
 const MIB = 1024 * 1024
-/** Types of ext4 and XFS. Others, such as tmpfs, may have nothing behind their pages. */
+/** File system types of ext4 and XFS. Others, such as tmpfs, may have no backing store. */
 const DISK_TYPES: readonly number[] = [0xef53, 0x5846_5342]
 
 function cachedBytes(path: string): number | null {

@@ -1,17 +1,19 @@
 /**
- * Memory settings of a broker's process, which handles many large buffers beside a small heap.
+ * V8 memory settings for a broker process, which has many large buffers and a small heap.
  *
- * Buffers lie outside V8's heap but count towards its limits. With V8's defaults they cause collections of a heap that has not changed:
- * one for every 7 MB of payload, which took half of a broker's CPU time for records of 1 KiB (`--trace-gc` shows them). So:
+ * Buffers are outside V8's heap but count towards its limits. With V8's defaults they trigger one collection of an
+ * unchanged heap for every 7 MB of payload, which took half of a broker's CPU time with 1 KiB records (see
+ * `--trace-gc`). Therefore:
  *
- * - Buffers count towards the heap's own limit, and that grows threefold. Otherwise every 64 MiB of buffers that outlive the young
- *   generation start a full collection, whatever the limit: three a second at 160 MB/s.
- * - The young generation may be 32 MB. It is also collected for the buffers in it, and those on their way to replicas should not outlive it.
- * - Scavenges run on one thread, as there is too little work to share.
- * - Every object begins in the young generation. With a thousand busy partitions V8 would put entries and waiters into the old one at
- *   once, where they keep their payloads alive until a full collection.
+ * - Buffers count towards the heap's own limit, which grows threefold. Otherwise every 64 MiB of buffers that survive
+ *   the young generation trigger a full collection regardless of the limit: three per second at 160 MB/s.
+ * - The young generation may grow to 32 MB. Buffers also trigger its collection, and buffers being replicated should
+ *   not survive it.
+ * - Scavenges run on one thread, because there is too little work to parallelize.
+ * - Pretenuring is off. With a thousand busy partitions V8 would allocate entries and waiters directly in the old
+ *   generation, where they keep their payloads alive until a full collection.
  *
- * Freed memory is kept for the next payload: else there are up to 70 page faults for each replicated MB.
+ * Freed memory is retained for the next payload; otherwise each replicated MB causes up to 70 page faults.
  */
 
 import { keepFreedMemory } from '@stratalog/proto'

@@ -6,7 +6,7 @@ import { returnMemoryWhenIdle } from './idle-memory.ts'
 const MIB = 1024 * 1024
 const BLOCK_COUNT = 1600
 const BLOCK_BYTES = 64 * 1024
-/** Some 100 MiB of heap that stay in use, as of a broker with thousands of partitions. */
+/** About 100 MiB of live heap, like a broker with thousands of partitions. */
 const OBJECT_COUNT = 2_000_000
 const DEADLINE_MS = 60_000
 
@@ -14,7 +14,7 @@ test('an idle process drops its caches and their memory goes back to the kernel'
   skip: process.platform !== 'linux' && 'needs glibc',
 }, async () => {
   const objects = Array.from({ length: OBJECT_COUNT }, (_, index) => ({ index }))
-  // Of each pair one stays, so that no free memory lies at the end of the heap.
+  // One buffer of each pair is kept, so that there is no free memory at the end of the heap.
   const kept: Buffer[] = []
   let cache: Buffer[] = []
   for (let index = 0; index < BLOCK_COUNT; index++) {

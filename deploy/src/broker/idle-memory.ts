@@ -1,12 +1,13 @@
 /**
- * Releases memory that the start or a load has left behind when the broker is idle: drops caches, collects garbage, and lets glibc
- * return free pages to the kernel.
+ * Releases memory left over from startup or load while the broker is idle: drops caches, collects garbage, and has
+ * glibc return free pages to the kernel.
  *
- * By itself glibc returns only what is free at the end of its heap, where some small block always remains: after a load 150 MB stayed.
- * V8's optimizing compiler is 6 MB of Node's binary, in memory from its first use on. It is switched off until there is a load.
+ * By default glibc only trims the end of its heap, where some small block always remains, so 150 MB stayed resident
+ * after a load. V8's optimizing compiler is 6 MB of Node's binary and resident from its first use, so it is disabled
+ * until there is load.
  *
- * This stops the main thread for 1 to 2 ms per MiB of live heap, once in each idle time: a tenth of a second with 2,000 partitions, up to
- * half a second on busy processors.
+ * This pauses the main thread for 1 to 2 ms per MiB of live heap, once per idle period: 0.1 s with 2,000 partitions,
+ * and up to 0.5 s on busy CPUs.
  */
 import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,19 +17,19 @@ import { cFunction } from './c-library.ts'
 import { useOptimizingCompiler } from './small-start.ts'
 
 const INTERVAL_MS = 1000
-/** Share of the time that the event loop is busy; 0.005 to 0.03 in an idle broker, depending on what else the host does. */
+/** Event loop utilization. An idle broker has 0.005 to 0.03, depending on other load on the host. */
 const IDLE_UTILIZATION_MAX = 0.05
 /** More than releasing memory causes, and less than any real load. */
 const BUSY_UTILIZATION_MIN = 0.2
-/** Checks in a row that must find the broker idle. */
+/** Number of consecutive checks that must find the broker idle. */
 const IDLE_CHECK_COUNT = 5
 /** Growth of the process since memory was last released. */
 const GROWTH_BYTES_MIN = 32 * 1024 * 1024
-/** The pause grows with the heap, and nobody is served meanwhile. 10,000 partitions use most of this. */
+/** The pause grows with the heap, and no requests are served during it. 10,000 partitions use most of this limit. */
 const HEAP_BYTES_MAX = 320 * 1024 * 1024
 /** After a longer pause, as on an overloaded machine, the limit becomes half the size of that heap. */
 const PAUSE_MS_MAX = 500
-/** Other brokers are told of a pause of this length: the machine may be busy with something else by then. */
+/** Pause duration announced to other brokers. It has a margin because the machine may be busy by then. */
 const ANNOUNCED_PAUSE_MS = 3 * PAUSE_MS_MAX
 /** Below this V8 collects in its last-resort mode: at least twice, and it releases 7 MB of reserved pages. */
 const SMALL_HEAP_BYTES_MAX = 32 * 1024 * 1024
@@ -38,8 +39,8 @@ const FREED_AFTER_MS = 1000
 const loadTrim = cFunction('int malloc_trim(size_t pad)')
 
 /**
- * Watches this process and does not keep it alive.
- * @param prepare called before each pause with its longest duration: drops caches, and tells who might wonder.
+ * Monitors this process without keeping it alive.
+ * @param prepare called before each pause with its maximum duration, to drop caches and announce the pause.
  */
 export function returnMemoryWhenIdle(prepare: (pauseMsMax: number) => void): void {
   let before = performance.eventLoopUtilization()

@@ -1,4 +1,7 @@
-/** `stratalog broker`: runs a broker until a signal. Standard output gets one line when it serves, standard error its log. */
+/**
+ * `stratalog broker`: runs a broker until it receives a signal. Prints one line on standard output when ready, and logs
+ * to standard error.
+ */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -28,13 +31,13 @@ interface BrokerOptions {
   readonly output: OutputFormat
 }
 
-/** The built web console: beside this package in a checkout and in the package that users install. */
+/** The built web console. The path is the same in a checkout and in the published package. */
 const CONSOLE = fileURLToPath(new URL('../../console/dist', import.meta.url))
 
 /** Environment variables of `stratalog demo`; the others with this prefix are settings. */
 const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as const
 
-/** A broker learns them from its cluster. */
+/** A broker receives dynamic settings from its cluster. */
 const DYNAMIC_SETTINGS_NOTE =
   '# Dynamic settings override these values: `stratalog broker config ID` shows the effective ones.'
 
@@ -83,7 +86,7 @@ async function serve(options: BrokerOptions): Promise<void> {
     broker.releaseCaches()
     broker.announcePause(pauseMsMax)
   })
-  // With a terminal the same signal is the end of the terminal, and a stop.
+  // With a terminal attached, SIGHUP means that the terminal was closed, and stops the broker.
   process.on('SIGHUP', () => void broker.reloadCertificates())
   const removal = await Promise.race([stopped.then(() => null), broker.removed])
   await broker.stop()
@@ -91,7 +94,7 @@ async function serve(options: BrokerOptions): Promise<void> {
     throw new CommandError('BROKER_DECOMMISSIONED', removal.message, removal.hint, EXIT_STATUS.config)
 }
 
-/** `null` if it was stopped while it still waited for the other brokers. */
+/** @returns null if the broker was stopped while waiting for the other brokers. */
 async function start(config: BrokerConfig, signal: AbortSignal): Promise<Broker | null> {
   try {
     return await Broker.start(config, { signal, syncFileSystem, dropPages, consoleDirectory: CONSOLE })

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 
-/** Prints whether a function that also ran during the start is compiled after as many calls as V8 normally wants. */
+/** Prints whether a function that also ran during startup is compiled after V8's usual number of calls. */
 const PROGRAM = `
   import { endSmallStart, startSmall } from ${JSON.stringify(new URL('small-start.ts', import.meta.url).href)}
   function size(record) {

@@ -1,12 +1,15 @@
 /**
- * Settings of V8 with which a broker starts in little memory. They come before the broker's modules, so none of those is imported here.
+ * V8 settings that reduce a broker's memory use at startup. They are applied before the broker's modules load, so this
+ * file imports none of them.
  *
- * Loading modules creates more lasting objects than any load. V8 would answer with a young generation of up to 32 MB and keep it, so it
- * may grow only when the broker serves. Code is not compiled before that either, as most of it never runs again, unless there is data to
- * recover, which would take a third longer. The optimizing compiler, 6 MB of Node's binary, waits for a load (idle-memory.ts).
+ * Loading modules creates more long-lived objects than any workload. V8 would grow the young generation to as much as
+ * 32 MB and keep it, so growth is allowed only once the broker is ready. Compilation is also off until then, because
+ * most startup code never runs again. The exception is data recovery, which would take a third longer. The optimizing
+ * compiler, 6 MB of Node's binary, stays off until there is load (idle-memory.ts).
  *
- * A function that V8 looks at while a compiler is off is next looked at after the calls that the compiler after that wants: 3,000 instead of
- * 400. A broker with large batches would run in the interpreter for minutes, so at the start both want 400.
+ * If V8 considers a function while a compiler is off, it reconsiders it only at the next tier's threshold: 3,000 calls
+ * instead of 400. A broker with large batches would run in the interpreter for minutes, so both thresholds are 400
+ * during startup.
  */
 import { setV8Flags, type V8Flags } from '@stratalog/proto/v8-flags'
 
@@ -27,17 +30,17 @@ const SERVING_FLAGS: V8Flags = {
 
 /** Call this before the broker's modules are loaded. */
 export function startSmall(): void {
-  // The native package of CRC-32C brings mimalloc, which would take a huge page of 2 MB for the little that it needs.
+  // The native CRC-32C package includes mimalloc, which would allocate a 2 MB huge page for very little data.
   process.env['MIMALLOC_ALLOW_THP'] ??= '0'
   setV8Flags(STARTING_FLAGS)
 }
 
-/** Call this when the broker serves, or before it recovers data. */
+/** Call this when the broker is ready, or before it recovers data. */
 export function endSmallStart(): void {
   setV8Flags(SERVING_FLAGS)
 }
 
-/** Code that it has compiled stays in use when it is switched off. */
+/** Code that is already optimized stays in use when the compiler is disabled. */
 export function useOptimizingCompiler(isUsed: boolean): void {
   setV8Flags({ turbofan: isUsed })
 }

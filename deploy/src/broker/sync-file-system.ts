@@ -1,14 +1,14 @@
-/** `syncfs` of the C library, which Node does not have. */
+/** Binding for `syncfs`, which Node does not expose. */
 import { constants } from 'node:os'
 import { cFunction } from './c-library.ts'
 
-/** Sandboxes may forbid it, which must not be taken for a failed disk. */
+/** Sandboxes may forbid the call, which must not be mistaken for a disk failure. */
 const loadSync = cFunction(
   'int syncfs(int descriptor)',
   (sync) => sync.call(-1) === -1 && sync.errno() === constants.errno.EBADF,
 )
 
-/** Makes all durable that was written to the file system of an open file. @returns false if it cannot be called here. */
+/** Flushes the whole file system that contains an open file. @returns false if `syncfs` is unavailable. */
 export async function syncFileSystem(descriptor: number): Promise<boolean> {
   const sync = await loadSync()
   if (sync === null) return false

@@ -29,7 +29,7 @@ export async function balanceCluster(options: BalanceCommandOptions): Promise<vo
   })
 }
 
-/** Waits until no round is under way. */
+/** Waits until no balancing round is in progress. */
 function balanced(balance: AdminClient['balance']): PendingChange<BalanceDescription> {
   return {
     poll: async () => {

@@ -14,11 +14,11 @@ export interface BrokerProcessOptions {
   /** Created if missing. */
   readonly dataDir: string
   readonly host: string
-  /** 0 = a free one. */
+  /** 0 picks a free port. */
   readonly port: number
   /** The log is appended to this file. */
   readonly logPath: string
-  /** Further settings of docs/config.md. Without `peer.listen` the port for other brokers is a free one. */
+  /** Additional settings (docs/config.md). Without `peer.listen`, a free peer port is used. */
   readonly settings?: Readonly<Record<string, string>>
   /** For Node, such as `--cpu-prof`. */
   readonly nodeFlags?: readonly string[]
@@ -48,7 +48,7 @@ export class BrokerProcess {
   readonly port: number
   readonly dataDir: string
   readonly logPath: string
-  /** Resolves when the process has ended, with the reason, such as `ended with status 1`. */
+  /** Resolves when the process exits, with the reason, such as `ended with status 1`. */
   readonly exited: Promise<string>
   readonly #child: ChildProcess
   readonly #options: BrokerProcessOptions
@@ -65,12 +65,12 @@ export class BrokerProcess {
   }
 
   /**
-   * Resolves when the broker serves.
+   * Resolves when the broker is ready.
    *
-   * Errors: BrokerStartError with the broker's own code (`PORT_IN_USE`, `DATA_DIRECTORY_IN_USE`, ...); `BROKER_EXITED` if
-   * it ended without reporting one.
+   * Errors: BrokerStartError with the broker's own code (`PORT_IN_USE`, `DATA_DIRECTORY_IN_USE`, ...), or
+   * `BROKER_EXITED` if it exited without reporting one.
    *
-   * @param signal stops a broker that does not serve yet; it would wait for its controllers without end.
+   * @param signal stops a broker that is not ready yet, which would otherwise wait for its controllers indefinitely.
    */
   static async start(options: BrokerProcessOptions, signal?: AbortSignal): Promise<BrokerProcess> {
     const child = spawnBroker(options)
@@ -107,7 +107,7 @@ export class BrokerProcess {
     return this.#options.settings?.['peer.listen'] ?? ''
   }
 
-  /** Whether the process has exited because the cluster removed it: no other cause has this status after a start. */
+  /** Whether the process exited because the cluster removed it. After startup, no other cause has this exit status. */
   get isDecommissioned(): boolean {
     return this.#child.exitCode === EXIT_STATUS.config
   }
@@ -117,8 +117,8 @@ export class BrokerProcess {
   }
 
   /**
-   * Starts the broker again with the same options and port, after the process has ended. Errors: as {@link start}.
-   * @param changes settings that are new or have another value from now on.
+   * Restarts an exited broker with the same options and port. Errors: as {@link start}.
+   * @param changes settings to add or override from now on.
    */
   restart(changes: Readonly<Record<string, string>> = {}): Promise<BrokerProcess> {
     const settings = { ...this.#options.settings, ...changes }
@@ -130,7 +130,7 @@ export class BrokerProcess {
     return this.restart()
   }
 
-  /** SIGTERM, then SIGKILL after STOP_TIMEOUT_MS. Resolves when the process has ended. */
+  /** Sends SIGTERM, then SIGKILL after STOP_TIMEOUT_MS. Resolves when the process has exited. */
   async stop(): Promise<void> {
     this.#child.kill('SIGTERM')
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), STOP_TIMEOUT_MS)
@@ -138,7 +138,7 @@ export class BrokerProcess {
     clearTimeout(timer)
   }
 
-  /** SIGKILL, like a crash: nothing is flushed or closed. Resolves when the process has ended. */
+  /** Sends SIGKILL to simulate a crash: nothing is flushed or closed. Resolves when the process has exited. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL')
     await this.exited
@@ -164,8 +164,8 @@ function spawnBroker(options: BrokerProcessOptions): ChildProcess {
       ],
       {
         stdio: ['ignore', 'ignore', log, 'ipc'],
-        // Ctrl-C is for this process, which stops the brokers after their clients. If it dies, the brokers notice that the
-        // channel is closed.
+        // Only this process receives Ctrl-C, and it stops the brokers after their clients. If it dies, the brokers see
+        // the IPC channel close.
         detached: process.platform !== 'win32',
         env: { ...process.env, UV_THREADPOOL_SIZE: process.env['UV_THREADPOOL_SIZE'] ?? '24' },
       },

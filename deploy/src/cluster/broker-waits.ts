@@ -1,6 +1,6 @@
 /**
- * What `broker drain --wait` and `broker decommission --wait` wait for. The broker need not be up: others take over its
- * leaderships, and its replicas are rebuilt from the others.
+ * Wait conditions of `broker drain --wait` and `broker decommission --wait`. The broker need not be up: others take
+ * over its leaderships, and its replicas are rebuilt from the remaining ones.
  */
 import type { AdminClient, BrokerDescription, PartitionDescription } from '@stratalog/client'
 import { counted } from '../output/quantity.ts'
@@ -30,7 +30,7 @@ export async function partitionsOn(admin: AdminClient, brokerId: number): Promis
 export interface Handover {
   /** `null` if the broker has left the cluster. */
   readonly broker: BrokerDescription | null
-  /** Partitions that the broker goes on leading, as it has their only replica. */
+  /** Partitions that the broker continues to lead because it has their only replica. */
   readonly stays: readonly string[]
 }
 

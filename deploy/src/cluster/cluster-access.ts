@@ -1,8 +1,10 @@
 /**
- * Where a command finds its cluster and how it logs in: options, then the file of `--profile`, then environment variables, then the file
- * that STRATALOG_PROFILE names. A command that names neither a cluster nor a profile uses the one of `stratalog profile use`.
+ * Resolves the CLI's connection settings and credentials. Precedence: options, the `--profile` file, environment
+ * variables, then the STRATALOG_PROFILE file. If none specifies a cluster or a profile, the default from `stratalog
+ * profile use` applies.
  *
- * Address, TLS and login each come from one of these as a whole: a user with the password of another is of no use.
+ * Address, TLS and credentials are each taken as a whole from one source, so a user is never paired with another
+ * source's password.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -47,19 +49,19 @@ export function findAccess(options: AccessOptions, environment: Variables): Clus
   ]
   const isNamed = options.profile !== undefined || usualProfile || sources.some((each) => each['STRATALOG_BOOTSTRAP'])
   const inUse = isNamed ? null : profiles.inUse
-  // A login is not sent to another cluster than its own.
+  // The default profile's credentials must not be sent to a different cluster.
   if (inUse !== null) sources.push(readProfile(profiles.pathOf(inUse), profiles))
   return accessFromEnvironment(joined(sources))
 }
 
-/** What the options and their profile say, as variables; files by their whole paths. Errors: `FILE_NOT_FOUND`, `USAGE`. */
+/** Converts the options and their profile to variables, with absolute file paths. Errors: `FILE_NOT_FOUND`, `USAGE`. */
 export function variablesOf(options: AccessOptions): Variables {
   const given = withWholePaths(fromOptions(options), process.cwd())
   if (options.profile === undefined) return joined([given])
   return joined([given, readProfile(options.profile, new ProfileStore(process.env))])
 }
 
-/** Each group of variables as the first of the sources has it. */
+/** Takes each group of variables from the first source that sets it. */
 function joined(sources: readonly Variables[]): Variables {
   const groups = [['STRATALOG_BOOTSTRAP'], TLS, LOGIN]
   const found = groups.flatMap((names) => {
@@ -85,7 +87,7 @@ function fromOptions(options: AccessOptions): Variables {
   }
 }
 
-/** Relative paths in it begin at the file. @param given a path, or else the name of a profile. */
+/** Reads a profile; paths in it are relative to its file. @param given a path, or else a profile name. */
 function readProfile(given: string, profiles: ProfileStore): Variables {
   const path = !existsSync(given) && profiles.has(given) ? profiles.pathOf(given) : given
   let text: string

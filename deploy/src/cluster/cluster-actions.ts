@@ -25,8 +25,8 @@ export async function showCluster(options: ClusterOptions): Promise<void> {
 }
 
 /**
- * Prints the causes of all problems. Errors: `UNHEALTHY` (status 6) if there is a problem of the cluster itself; those of consumers are
- * told and leave it healthy, so that a broker can be restarted while a consumer stands still.
+ * Prints the causes of all problems. Errors: `UNHEALTHY` (status 6) if the cluster itself has a problem. Consumer
+ * problems are printed but do not count, so that a broker can be restarted while a consumer is stalled.
  */
 export async function checkHealth(options: ClusterOptions): Promise<void> {
   const cluster = await withClient(options, ({ admin }) => admin.describeCluster())
@@ -60,7 +60,7 @@ function unhealthy(cluster: ClusterDescription, unreachable: readonly number[]):
   const { causes, problems, untoldProblemCount, partitions } = cluster
   const ofCluster = causes.filter((each) => !isOfReaders(each)).map(({ title }) => title)
   const symptoms = problems.length > 0 ? problems : unreachable.map((id) => `broker ${id} cannot be reached`)
-  // Brokers of release 0.1.0 tell no causes.
+  // Brokers of release 0.1.0 do not report causes.
   const text = ofCluster.length > 0 ? problemText(ofCluster, 0) : problemText(symptoms, untoldProblemCount)
   return new CommandError(
     'UNHEALTHY',
@@ -75,7 +75,10 @@ function unhealthy(cluster: ClusterDescription, unreachable: readonly number[]):
   )
 }
 
-/** Without a level it asks for the highest that any broker knows, so that the error names the brokers that still need an upgrade. */
+/**
+ * The default level is the highest that any broker supports, so that the error names the brokers that still need an
+ * upgrade.
+ */
 export async function upgradeCluster(
   options: ClusterOptions & { readonly dryRun?: true; readonly level?: number },
 ): Promise<void> {

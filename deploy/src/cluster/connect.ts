@@ -1,10 +1,10 @@
-/** The client of a command, made from its options and closed at its end. */
+/** Creates the client for a command from its options, and closes it afterwards. */
 import { type Client, type ClientOptions, createClient, type Logger, SILENT_LOGGER } from '@stratalog/client'
 import type { OutputFormat } from '../output/failure.ts'
 import { printWarning } from '../output/warning.ts'
 import { type AccessOptions, findAccess } from './cluster-access.ts'
 
-/** What every command that talks to a cluster takes. */
+/** Options of every command that connects to a cluster. */
 export interface ClusterOptions extends AccessOptions {
   /** Deadline of a call, ms. */
   readonly timeout?: number
@@ -25,7 +25,7 @@ export async function withClient<Result>(
   return await action(client)
 }
 
-/** Prints what the client logs with a code and a hint as a warning; the rest is meant for the logs of services. */
+/** Prints client log entries that have a code and a hint as warnings, and drops the rest. */
 function warningsOnly(format: OutputFormat): Logger {
   const warn = (details: object, message = ''): void => {
     const { code, hint } = details as { readonly code?: unknown; readonly hint?: unknown }

@@ -1,5 +1,6 @@
 /**
- * A cluster of broker processes on this machine. Its data folder holds the folder `broker-<id>` and the log `broker-<id>.log` of each.
+ * A cluster of local broker processes. Each has a directory `broker-<id>` and a log `broker-<id>.log` in the data
+ * directory.
  */
 import { setMaxListeners } from 'node:events'
 import { join, resolve } from 'node:path'
@@ -12,13 +13,13 @@ export interface DevClusterOptions {
   readonly brokerCount: number
   /** Created if missing, kept when the cluster stops. */
   readonly dataDir: string
-  /** Client port of the first broker; the others follow, and ports for other brokers are 100 above. 0 = free ones. */
+  /** Client port of the first broker; the others follow. Peer ports are 100 higher. 0 picks free ports. */
   readonly basePort: number
   /** Default `127.0.0.1`. */
   readonly host?: string
   /** Settings of docs/config.md for every broker. */
   readonly settings?: Readonly<Record<string, string>>
-  /** Flags of each broker's Node, such as `--cpu-prof`. */
+  /** Node flags for each broker, such as `--cpu-prof`. */
   readonly nodeFlags?: (brokerId: number) => readonly string[]
 }
 
@@ -28,7 +29,7 @@ export type BrokerEvent =
   | { readonly kind: 'decommissioned'; readonly brokerId: number }
   | { readonly kind: 'back'; readonly brokerId: number; readonly address: string; readonly pid: number }
 
-/** A broker that ends within this time of its start SHORT_LIVES_MAX times in a row is not restarted any more. */
+/** A broker that exits within this time of starting, SHORT_LIVES_MAX times in a row, is no longer restarted. */
 const SHORT_LIFE_MS = 10_000
 const SHORT_LIVES_MAX = 3
 const RESTART_DELAY_MS = 1000
@@ -77,9 +78,9 @@ export class DevCluster implements AsyncDisposable {
   }
 
   /**
-   * Restarts brokers that end by themselves, as a service manager would. Resolves when the cluster is stopped.
+   * Restarts brokers that exit, as a service manager would. Resolves when the cluster is stopped.
    *
-   * Errors: `BROKER_EXITED` if a broker ends {@link SHORT_LIVES_MAX} times right after its start; those of its start.
+   * Errors: `BROKER_EXITED` if a broker exits {@link SHORT_LIVES_MAX} times right after starting; startup errors.
    */
   async supervise(onEvent: (event: BrokerEvent) => void): Promise<void> {
     await Promise.all(this.#brokers.map((_, index) => this.#keepRunning(index, onEvent)))
@@ -115,13 +116,13 @@ export class DevCluster implements AsyncDisposable {
     return broker
   }
 
-  /** Starts a broker that has ended. Resolves when it serves. @param changes as those of {@link BrokerProcess.restart}. */
+  /** Restarts an exited broker and resolves when it is ready. @param changes see {@link BrokerProcess.restart}. */
   async restart(brokerId: number, changes: Readonly<Record<string, string>> = {}): Promise<void> {
     const broker = this.broker(brokerId)
     this.#brokers[this.#brokers.indexOf(broker)] = await broker.restart(changes)
   }
 
-  /** For the setting `join` of further brokers. */
+  /** The value of the `join` setting for additional brokers. */
   get peerAddresses(): readonly string[] {
     return this.#brokers.map((broker) => broker.peerAddress)
   }

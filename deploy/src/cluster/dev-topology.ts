@@ -1,13 +1,13 @@
 /** Ports and settings of the brokers of a local cluster. */
 import { createServer, type Server } from 'node:net'
 
-/** From the port for clients to the one for other brokers. */
+/** Peer port minus client port. */
 const PEER_PORT_OFFSET = 100
 const CONTROLLER_COUNT = 3
 
 export interface DevBroker {
   readonly brokerId: number
-  /** Port for clients; 0 = a free one. */
+  /** Client port; 0 picks a free port. */
   readonly port: number
   /** The settings of docs/config.md that make it part of the cluster. */
   readonly settings: Readonly<Record<string, string>>
@@ -16,12 +16,15 @@ export interface DevBroker {
 export interface DevTopologyOptions {
   /** 1 or more. */
   readonly brokerCount: number
-  /** Port of the first broker; 0 = free ones. */
+  /** Port of the first broker; 0 picks free ports. */
   readonly basePort: number
   readonly host: string
 }
 
-/** Brokers 1 to `brokerCount`. Fewer than three have one controller: two would need both to be up. */
+/**
+ * Plans brokers 1 to `brokerCount`. With fewer than three there is one controller, because a quorum of two needs both
+ * to be up.
+ */
 export async function planDevCluster({ brokerCount, basePort, host }: DevTopologyOptions): Promise<DevBroker[]> {
   const ids = Array.from({ length: brokerCount }, (_, index) => index + 1)
   const controllerIds = ids.slice(0, brokerCount < CONTROLLER_COUNT ? 1 : CONTROLLER_COUNT)
@@ -39,7 +42,9 @@ export async function planDevCluster({ brokerCount, basePort, host }: DevTopolog
   }))
 }
 
-/** Below the ports of outgoing connections, which could take a port before the broker does. */
+/**
+ * Ports are picked below the ephemeral range, where an outgoing connection could take one before the broker binds it.
+ */
 const LOWEST_FREE_PORT = 10_000
 const FREE_PORT_COUNT = 20_000
 
@@ -55,7 +60,7 @@ export async function freePorts(count: number, host = '127.0.0.1'): Promise<numb
   return [...servers.keys()]
 }
 
-/** `null` if the port is in use. Errors: any other reason why the host cannot be listened on. */
+/** Returns `null` if the port is in use, and throws any other listen error. */
 function listen(host: string, port: number): Promise<Server | null> {
   return new Promise((resolve, reject) => {
     const server = createServer()

@@ -1,4 +1,4 @@
-/** Problems of a cluster for people: the most urgent first, each with what it means and the command that shows or mends it. */
+/** Formats cluster problems, most urgent first, each with its impact and a command to inspect or fix it. */
 
 import type { ClusterProblem } from '@stratalog/client'
 import { escapeLine } from '@stratalog/proto/terminal-text'
@@ -15,7 +15,7 @@ function renderProblem({ severity, title, text, sinceAtMs, command }: ClusterPro
   return `${severity}: ${escapeLine(title)}${since}\n  ${escapeLine(text)}\n${next}`
 }
 
-/** Problems of consumers: the cluster itself can be healthy with them. */
+/** Whether this is a consumer problem, which does not make the cluster unhealthy. */
 export function isOfReaders({ kind }: ClusterProblem): boolean {
   return kind === 'stuck-group' || kind === 'lagging-group' || kind === 'group-without-members'
 }

@@ -1,4 +1,4 @@
-/** `cluster health` tells of a consumer that stands still, which leaves the cluster healthy. */
+/** `cluster health` reports a stalled consumer without marking the cluster unhealthy. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GroupsClient, startTestBroker } from '@stratalog/broker/testing'
@@ -6,7 +6,7 @@ import { createClient } from '@stratalog/client'
 import { GroupsService } from '@stratalog/proto'
 import { runCommand } from '../test/run-command.ts'
 
-test('a stuck group is told with its record, and the status stays 0', async () => {
+test('a stuck group is reported with its record, and the status stays 0', async () => {
   await using broker = await startTestBroker()
   const { bootstrap } = broker
   await using client = createClient({ bootstrap })

@@ -1,4 +1,4 @@
-/** The others are only counted: a single broker that is down makes one problem for each of its partitions. */
+/** Further problems are only counted, because one broker that is down causes a problem for each of its partitions. */
 const PROBLEMS_SHOWN_MAX = 5
 
 /** @param untoldCount further problems that the broker only counted. */

@@ -1,4 +1,4 @@
-/** `stratalog dev`: a local cluster until a signal. */
+/** `stratalog dev`: runs a local cluster until it receives a signal. */
 
 import { goOnWithoutOutput } from '../output/closed-output.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -25,7 +25,7 @@ export async function runDev(options: DevOptions): Promise<void> {
   await waitForEnd(cluster, shutdown, options.output)
 }
 
-/** Restarts brokers that end until a signal comes. Errors: `BROKER_EXITED` if a broker ends again and again. */
+/** Restarts exited brokers until a signal arrives. Errors: `BROKER_EXITED` if a broker exits repeatedly. */
 export async function waitForEnd(cluster: DevCluster, shutdown: ShutdownSignal, output: OutputFormat): Promise<void> {
   const supervised = cluster.supervise((event) => {
     // The signal that stops this process may have stopped the brokers as well.

@@ -1,4 +1,4 @@
-/** `stratalog acl`: who may do what. */
+/** `stratalog acl`: manages ACLs. */
 import type { AclOperation } from '@stratalog/client'
 import { Command } from 'commander'
 import { actionsOf, choiceListArgument, listArgument, withClusterOptions } from './shared-options.ts'

@@ -1,4 +1,4 @@
-/** `stratalog backup` and `stratalog restore`: a cluster's records and state in a folder, and back. */
+/** `stratalog backup` and `stratalog restore`: save a cluster's records and state to a directory, and restore them. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import {
   actionsOf,

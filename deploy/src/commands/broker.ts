@@ -12,7 +12,7 @@ import {
 const BROKER_ID_MAX = 65_535
 const run = actionsOf(() => import('../cluster/broker-actions.ts'))
 const configure = actionsOf(() => import('../cluster/broker-settings.ts'))
-/** The settings for a small heap come before the broker's modules, which would make it grow. */
+/** The small-heap settings must be applied before the broker's modules load and grow the heap. */
 const runBroker = actionsOf(async () => {
   const { startSmall } = await import('../broker/small-start.ts')
   startSmall()

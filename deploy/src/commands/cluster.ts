@@ -1,4 +1,4 @@
-/** `stratalog cluster`: what the cluster consists of, and whether it is well. */
+/** `stratalog cluster`: cluster information, health, balancing and upgrades. */
 import { Command, Option } from 'commander'
 import { actionsOf, integerArgument, withClusterOptions } from './shared-options.ts'
 

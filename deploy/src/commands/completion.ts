@@ -1,4 +1,4 @@
-/** `stratalog completion`: Tab in shells. */
+/** `stratalog completion`: shell completion. */
 import { Argument, Command } from 'commander'
 import { SHELLS } from '../completion/shell-scripts.ts'
 import { actionsOf } from './shared-options.ts'

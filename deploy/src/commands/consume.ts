@@ -1,4 +1,4 @@
-/** `stratalog consume`: records of a topic, or of what a consumer group gives this member, to standard output. */
+/** `stratalog consume`: prints the records of a topic, or of the partitions that a group assigns to this member. */
 import { Command } from 'commander'
 import { actionsOf, integerArgument, integerListArgument, withClusterOptions } from './shared-options.ts'
 

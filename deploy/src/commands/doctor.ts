@@ -1,4 +1,4 @@
-/** `stratalog doctor`: what is wrong with a cluster and its hosts, and the command that mends it. */
+/** `stratalog doctor`: diagnoses a cluster and its hosts, and suggests fixes. */
 import { Command } from 'commander'
 import { actionsOf, withClusterOptions } from './shared-options.ts'
 

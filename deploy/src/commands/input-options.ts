@@ -4,7 +4,9 @@ import { choice, integerArgument, listArgument } from './shared-options.ts'
 
 const LINES_MAX = Number.MAX_SAFE_INTEGER
 
-/** @param noun what a line becomes. @param fields the fields of a line in the format `jsonl`. */
+/**
+ * @param noun the name of one input item, such as `record`. @param fields the fields of a line in the format `jsonl`.
+ */
 export function withInputOptions(command: Command, noun: string, fields: string): Command {
   return command
     .option('--file <path>', 'read this file instead of standard input (-) (repeatable)', listArgument)

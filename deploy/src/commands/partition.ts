@@ -1,4 +1,4 @@
-/** `stratalog partition`: where partitions are, how their replicas are, and moving them. */
+/** `stratalog partition`: shows partitions and replicas, and moves them. */
 import { Command, InvalidArgumentError } from 'commander'
 import { actionsOf, integerArgument, withClusterOptions } from './shared-options.ts'
 

@@ -1,4 +1,4 @@
-/** `stratalog profile`: remembers clusters by name. */
+/** `stratalog profile`: manages named connection profiles. */
 import { Command } from 'commander'
 import { actionsOf, withClusterOptions, withOutputOption } from './shared-options.ts'
 

@@ -1,4 +1,4 @@
-/** `stratalog quota`: how much clients may do. */
+/** `stratalog quota`: manages client quotas. */
 import { Command } from 'commander'
 import {
   actionsOf,

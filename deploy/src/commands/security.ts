@@ -1,4 +1,4 @@
-/** `stratalog security`: makes the certificates and settings of a secured cluster, and checks them. */
+/** `stratalog security`: generates and checks the certificates and settings of a secured cluster. */
 import { Command } from 'commander'
 import { addRevocationCommands } from './security-revoke.ts'
 import { actionsOf, integerArgument, listArgument, withClusterOptions, withOutputOption } from './shared-options.ts'

@@ -26,7 +26,7 @@ export function withClusterOptions(command: Command): Command {
   )
 }
 
-/** Passwords are never options: everybody on the host can read those. */
+/** There is no password option, because every user on the host can read a process's arguments. */
 function withSecurityOptions(command: Command): Command {
   const options: readonly (readonly [string, string])[] = [
     ['--profile <file>', 'profile name, or a connection file as written by `security init` (or STRATALOG_PROFILE)'],
@@ -63,8 +63,7 @@ export function integerArgument(min: number, max: number): (text: string) => num
   }
 }
 
-/** Above 0, also with a fraction. */
-/** In ms. */
+/** Parses a duration into ms. */
 export function durationArgument(text: string): number {
   const durationMs = parseDuration(text)
   if (durationMs === null) throw new InvalidArgumentError('It must be a duration such as 500ms, 90s, 15m, 2h or 1d.')
@@ -106,7 +105,7 @@ export function listArgument(text: string, previous: string[] = []): string[] {
   return [...previous, text]
 }
 
-/** One of the choices; repeated for more. */
+/** Parses a repeatable option whose values must be among `choices`. */
 export function choiceListArgument<Choice extends string>(
   choices: readonly Choice[],
 ): (text: string, previous?: Choice[]) => Choice[] {

@@ -1,4 +1,4 @@
-/** `stratalog transaction`: transactions that are not decided yet. */
+/** `stratalog transaction`: lists and aborts open transactions. */
 import { Command, InvalidArgumentError } from 'commander'
 import { actionsOf, withClusterOptions } from './shared-options.ts'
 

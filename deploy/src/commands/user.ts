@@ -1,4 +1,4 @@
-/** `stratalog user`: who can log in with a password. */
+/** `stratalog user`: manages users that authenticate with a password. */
 import { Command, Option } from 'commander'
 import { actionsOf, choice, integerArgument, withClusterOptions } from './shared-options.ts'
 

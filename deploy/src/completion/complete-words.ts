@@ -1,20 +1,20 @@
 /**
- * What may come next in a command line, from the description of the commands themselves.
+ * Computes completion candidates from the command definitions.
  *
- * Pure but for `namesOf`, which asks a cluster for its topics and groups.
+ * Pure except for `namesOf`, which queries a cluster for its topics and groups.
  */
 import type { Argument, Command, Option } from 'commander'
 
-/** What the user's cluster or disk has names of. */
+/** Kinds of names that are looked up in the cluster or on disk. */
 export type Named = 'topics' | 'groups' | 'queues' | 'profiles'
 
 /** Options given so far, by commander's names for them. */
 export type GivenOptions = Readonly<Record<string, string>>
 
-/** In the answer: the shell is to complete names of files. */
+/** A special candidate that makes the shell complete file names. */
 export const FILES = ':files'
 
-/** Others could be commands to a shell, and group ids are any text. */
+/** Other characters could be interpreted by the shell, and a group id can be any text. */
 const PLAIN = /^[\w.:@%+,/=-]+$/
 
 interface Position {
@@ -22,11 +22,11 @@ interface Position {
   /** Options and arguments so far. */
   readonly options: GivenOptions
   readonly argumentCount: number
-  /** Whose value comes next; null for none. */
+  /** The option whose value comes next, or null. */
   readonly pending: Option | null
 }
 
-/** @param words of the command line after the program's name; the last one is being typed and may be empty. */
+/** @param words the command line after the program name; the last word is being typed and may be empty. */
 export async function completeWords(
   program: Command,
   words: readonly string[],
@@ -77,7 +77,7 @@ function positionAfter(program: Command, words: readonly string[]): Position {
   return { command, options, argumentCount, pending }
 }
 
-/** Commander knows it, and has no public way to ask. */
+/** Commander has no public API for this. */
 function isHidden(command: Command): boolean {
   return (command as unknown as { _hidden?: boolean })._hidden === true
 }

@@ -1,4 +1,4 @@
-/** `stratalog completion`: scripts for shells, and what they ask for at each Tab. */
+/** `stratalog completion`: prints the shell scripts, and the candidates that they request on each Tab. */
 
 import type { Command } from 'commander'
 import { writeOutput } from '../output/standard-streams.ts'
@@ -6,14 +6,14 @@ import { ProfileStore } from '../profile/profile-store.ts'
 import { completeWords, type GivenOptions, type Named } from './complete-words.ts'
 import { SHELL_SCRIPTS, type Shell } from './shell-scripts.ts'
 
-/** Nobody waits longer for a list of names. */
+/** Completion must stay responsive. */
 const NAMES_TIMEOUT_MS = 1500
 
 export function printScript(shell: Shell): void {
   writeOutput(SHELL_SCRIPTS[shell])
 }
 
-/** Prints one candidate a line. Without an answer from the cluster there are none of its names. */
+/** Prints one candidate per line. If the cluster does not respond, its names are omitted. */
 export async function printCandidates(words: readonly string[], _: object, command: Command): Promise<void> {
   let program = command
   while (program.parent !== null) program = program.parent
@@ -23,7 +23,7 @@ export async function printCandidates(words: readonly string[], _: object, comma
 
 async function namesOf(kind: Named, options: GivenOptions): Promise<readonly string[]> {
   if (kind === 'profiles') return new ProfileStore(process.env).names()
-  // Loaded for names only: the rest must not wait for it.
+  // Imported lazily, so that other completions stay fast.
   const { withClient } = await import('../cluster/connect.ts')
   return await withClient({ ...options, output: 'json', timeout: NAMES_TIMEOUT_MS }, async (client) => {
     const { admin } = client

@@ -1,4 +1,4 @@
-/** For each shell: a function that asks the command itself what may come next. */
+/** Completion scripts. Each defines a shell function that calls the CLI for candidates. */
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 

@@ -2,7 +2,7 @@
 import type { StratalogError } from '@stratalog/client'
 import type { GroupSubscription, Subscription } from '@stratalog/consumer'
 
-/** @param onStalled called when no broker has answered for the consumer's `stallTimeoutMs`. */
+/** @param onStalled called when no broker has responded for the consumer's `stallTimeoutMs`. */
 export function printConnectionEvents(
   subscription: Pick<Subscription, 'on'> | Pick<GroupSubscription, 'on'>,
   say: (line: string) => void,

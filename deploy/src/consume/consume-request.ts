@@ -35,12 +35,12 @@ export interface TopicConsumeRequest {
   readonly topic: string
 }
 
-/** Which records of transactions are read. */
+/** Returns the isolation level. */
 export function isolationOf({ uncommitted }: Pick<ConsumeOptions, 'uncommitted'>): Isolation {
   return uncommitted === true ? 'uncommitted' : 'committed'
 }
 
-/** Errors: `USAGE` for options that exclude each other. */
+/** Errors: `USAGE` for conflicting options. */
 export function planConsume(
   topics: readonly string[],
   options: ConsumeOptions,

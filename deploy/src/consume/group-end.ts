@@ -1,8 +1,8 @@
 /**
- * Decides when `consume --group` without `--follow` is done: this member has read each of its partitions up to where it ended when
- * it was assigned, and the group will assign no more to it.
+ * Decides when `consume --group` without `--follow` is done: this member has read each partition up to its end offset
+ * at assignment time, and the group will assign no more partitions to it.
  *
- * Partitions of a member that has stopped sending heartbeats are waited for: it returns, or its session ends and others get them.
+ * If another member has stopped sending heartbeats, this one waits until that member returns or its session expires.
  */
 import type { AdminClient } from '@stratalog/client'
 import type { AssignedPartition, GroupSubscription } from '@stratalog/consumer'
@@ -12,7 +12,7 @@ import { formatDuration } from '../output/quantity.ts'
 import { ownersOfUnread, type UnreadOwner } from './unread-owners.ts'
 
 const INTERVAL_MS = 100
-/** While a silent member's session runs, which takes seconds. */
+/** Poll interval while waiting for a silent member's session to expire, which takes seconds. */
 const WAITING_INTERVAL_MS = 500
 /** Members send heartbeats every few seconds. */
 const SILENCE_MS = 4_000
@@ -27,13 +27,13 @@ export class GroupEnd {
   readonly #reported = new Set<string>()
   #startedAtMs = 0
   #nextCheckAtMs = 0
-  /** Ends by partition when it was assigned (exclusive). */
+  /** Each partition's end offset (exclusive) at assignment time. */
   readonly #ends = new Map<string, number>()
   #subscription: GroupSubscription | null = null
   #timer: NodeJS.Timeout | null = null
   #isChecking = false
 
-  /** @param onReached called once. @param say prints what is waited for. */
+  /** @param onReached called once. @param say prints the reason for waiting. */
   constructor(admin: AdminClient, onReached: () => void, say: (line: string) => void) {
     this.#admin = admin
     this.#onReached = onReached

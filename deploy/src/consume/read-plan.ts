@@ -26,7 +26,7 @@ export function choosePartitions(topic: string, existing: readonly number[], cho
   return [...new Set(chosen)]
 }
 
-/** Two queries per partition: its start, then its end. Errors: `USAGE` for options that exclude each other. */
+/** Returns two queries per partition: its start, then its end. Errors: `USAGE` for conflicting options. */
 export function planQueries(request: ReadRequest, partitions: readonly number[]): OffsetQuery[] {
   const { topic, from, until, follow } = request
   if (follow && until !== null && until.kind !== 'offset') {
@@ -39,8 +39,8 @@ export function planQueries(request: ReadRequest, partitions: readonly number[])
 }
 
 /**
- * @param answers to the queries of `planQueries`, in its order.
- * Errors: those of the answers; `OFFSET_OUT_OF_RANGE` for an offset that does not exist.
+ * @param answers the results of the queries of `planQueries`, in order.
+ * Errors: the queries' errors; `OFFSET_OUT_OF_RANGE` for an offset that does not exist.
  */
 export function planRanges(request: ReadRequest, answers: readonly OffsetAnswer[]): ReadRange[] {
   const ranges: ReadRange[] = []

@@ -1,7 +1,7 @@
 /**
- * `stratalog consume`: finds the offsets to read, then copies their records to standard output.
+ * `stratalog consume`: resolves the offsets to read, then copies the records to standard output.
  *
- * Memory: what the consumer prefetches and one output chunk; the reader of the output limits the speed.
+ * Memory is bounded by the consumer's prefetch and one output chunk. A slow reader of the output applies backpressure.
  */
 
 import type { Client } from '@stratalog/client'
@@ -115,7 +115,7 @@ async function copyRecords(
     if (options.quiet !== true) writeDiagnostic(line)
   }
   printConnectionEvents(subscription, say, (error) => {
-    // With --follow it waits until a broker answers; without, the command fails.
+    // With --follow the command waits until a broker responds; otherwise it fails.
     if (options.follow === true) say(`${error.message}\n`)
     else stalled.abort(error)
   })

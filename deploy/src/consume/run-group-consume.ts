@@ -25,7 +25,7 @@ import { type ConsumeOptions, type GroupConsumeRequest, isolationOf } from './co
 import { GroupEnd, memberName } from './group-end.ts'
 import type { UnreadOwner } from './unread-owners.ts'
 
-/** Records of this time may be printed again after a crash. */
+/** After a crash, the records of up to one interval may be printed again. */
 const COMMIT_INTERVAL_MS = 1000
 const ASSIGNMENT_DELAY_MS = 50
 /** The reader of the output may have stopped reading. */
@@ -40,7 +40,7 @@ interface GroupProgress {
   leftToOthers: readonly UnreadOwner[]
 }
 
-/** Reasons to end the command, each a signal that is aborted. */
+/** Abort signals, one for each reason to exit. */
 interface Ends {
   /** The user pressed Ctrl-C. */
   readonly interrupted: AbortSignal
@@ -48,7 +48,7 @@ interface Ends {
   readonly closed: AbortController
   /** The ends of the partitions are reached. */
   readonly reached: AbortController
-  /** No broker answers. */
+  /** No broker responds. */
   readonly stalled: AbortController
 }
 
@@ -96,7 +96,7 @@ interface MemberContext {
 async function readAsMember(client: Client, context: MemberContext): Promise<void> {
   const { request, options, progress, ends } = context
   const { group, topics, topicPattern, instanceId, from } = request
-  // The group would wait for ever for a topic whose name was mistyped.
+  // The group would wait indefinitely for a mistyped topic.
   if (topics.length > 0) await client.admin.describeTopics(topics, { signal: ends.interrupted })
   const say = (line: string): void => {
     if (options.quiet !== true) writeDiagnostic(line)
@@ -178,7 +178,7 @@ function printGroupEvents(
   { committed }: GroupProgress,
 ): void {
   const { group } = subscription
-  // Each partition is reported when its leader has answered: those of a moment share a line.
+  // Each partition is reported when its leader responds. Reports that arrive together share a line.
   let given: TopicPartition[] = []
   subscription.on('assigned', (places) => {
     if (given.length === 0) setTimeout(printGiven, ASSIGNMENT_DELAY_MS).unref()

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { GroupDescription } from '@stratalog/client'
 import { ownersOfUnread } from './unread-owners.ts'
 
-/** What matters of a group here. */
+/** Builds a group description with only the relevant fields. */
 function group(members: Record<string, number>, lags: readonly [string | null, number | null][]): GroupDescription {
   return {
     members: Object.entries(members).map(([memberId, silentMs]) => ({
@@ -22,7 +22,7 @@ function group(members: Record<string, number>, lags: readonly [string | null, n
   } as unknown as GroupDescription
 }
 
-test('others count who hold partitions with records left, and silence counts from when this member came', () => {
+test('reports other members that own unread partitions; silence counts from when this member joined', () => {
   const described = group({ own: 0, idle: 100, dead: 5_000, busy: 100 }, [
     ['own', 5],
     ['idle', 0],

@@ -1,6 +1,6 @@
 /**
- * The demo's consumer group: two members, each with its own client, that share the partitions of the flights and stay.
- * Dispose of it to let the members leave.
+ * The demo's consumer group: two long-running members, each with its own client, that share the flights topic.
+ * Disposing of it makes the members leave the group.
  */
 import { type Client, createClient, delay, type GroupDescription, isStratalogError } from '@stratalog/client'
 import { type Consumer, createConsumer, type GroupSubscription } from '@stratalog/consumer'
@@ -11,7 +11,7 @@ import { ReadLedger } from './read-ledger.ts'
 export const FLIGHTS_GROUP = 'flight-readers'
 
 const MEMBER_NAMES = ['reader-1', 'reader-2'] as const
-/** The next demo waits for the sessions of members whose demo was killed. */
+/** Short, because the next demo must wait for the sessions of a killed demo to expire. */
 const SESSION_TIMEOUT_MS = 6_000
 const COMMIT_INTERVAL_MS = 1_000
 const POLL_INTERVAL_MS = 20
@@ -42,7 +42,7 @@ interface Member {
 export class FlightReaders implements AsyncDisposable {
   readonly #members: readonly Member[]
   readonly #ledger = new ReadLedger()
-  /** Rejects when a member cannot go on; never resolves. */
+  /** Rejects when a member fails; never resolves. */
   readonly failed: Promise<never>
   #fail: (error: unknown) => void = () => {}
   #isLeaving = false
@@ -88,7 +88,7 @@ export class FlightReaders implements AsyncDisposable {
         await client.close()
       }),
     )
-    // If the brokers are stopping too, nobody answers, and the members' sessions end by themselves.
+    // If the brokers are stopping too, there is no response, and the members' sessions expire.
     const timeout = new AbortController()
     await Promise.race([left, delay(LEAVE_TIMEOUT_MS, timeout.signal).catch(() => {})])
     timeout.abort()

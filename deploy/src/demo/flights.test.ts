@@ -9,7 +9,7 @@ test('the dataset is there and every flight has a key', async () => {
   assert.ok(flights.every(({ key, value }) => /^[A-Z0-9]{3}$/.test(key) && JSON.parse(value).origin === key))
 })
 
-test('a load that was cut short goes on where each partition ended', async () => {
+test('an interrupted load resumes at the end of each partition', async () => {
   const flights = (await readFlights()).slice(0, 500)
   const counts = [0, 0, 0]
   for (const { key } of flights.slice(0, 200)) counts[partitionForKey(Buffer.from(key), 3)]! += 1

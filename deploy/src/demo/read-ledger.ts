@@ -1,6 +1,6 @@
 /**
- * Counts what the members of the demo's group read, and records that came twice: a partition is read in order, so an offset that is
- * not above the last one of its partition has come before.
+ * Counts the records that the demo's group reads, and duplicates. A partition is read in order, so an offset that is
+ * not above the partition's previous one is a duplicate.
  */
 import type { PrintableRecord } from '../output/record-format.ts'
 

@@ -23,7 +23,9 @@ interface DemoOptions {
   readonly port: number
 }
 
-/** Errors: those of the brokers' start (`PORT_IN_USE`, `DATA_DIRECTORY_IN_USE`, ...); `UNHEALTHY` for a wrong count. */
+/**
+ * Errors: broker startup errors (`PORT_IN_USE`, `DATA_DIRECTORY_IN_USE`, ...); `UNHEALTHY` for a wrong record count.
+ */
 export async function runDemo(options: DemoOptions): Promise<void> {
   goOnWithoutOutput()
   const shutdown = new ShutdownSignal()

@@ -1,6 +1,6 @@
 /**
- * A support archive: what the brokers tell about themselves and the cluster. It has neither records nor secrets: values of secret
- * settings are hidden by the broker that has them, and nothing is read from disks.
+ * Writes a support bundle with the brokers' reports on themselves and the cluster. It contains no records or secrets:
+ * brokers redact secret settings, and nothing is read from their disks.
  */
 import { writeFile } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
@@ -39,7 +39,7 @@ export async function writeBundle(path: string, admin: AdminClient, facts: Bundl
     file('command', { node: process.version, platform: `${process.platform} ${process.arch}`, atMs: nowMs }),
   ]
   try {
-    // Topics and addresses are nobody else's business.
+    // Owner-only, because topic names and addresses may be confidential.
     await writeFile(path, gzipSync(tarOf(files, nowMs)), { flag: 'wx', mode: 0o600 })
   } catch (cause) {
     const { code = 'unknown' } = cause as NodeJS.ErrnoException
@@ -52,7 +52,7 @@ export async function writeBundle(path: string, admin: AdminClient, facts: Bundl
   }
 }
 
-/** An archive without a part is better than none: the error stands in its place. */
+/** Substitutes the error for a part that cannot be fetched, because a partial bundle is better than none. */
 async function unlessRefused<Answer>(answer: Promise<Answer>): Promise<Answer | { readonly error: string }> {
   try {
     return await answer

@@ -1,4 +1,4 @@
-/** Checks of the cluster as it describes itself: causes of problems, disks, versions, notices. */
+/** Checks based on the cluster's own description: causes of problems, disks, versions and notices. */
 import type { BrokerDescription, ClusterDescription } from '@stratalog/client'
 import { isOfReaders } from '../cluster/health-text.ts'
 import { problemText } from '../cluster/problem-text.ts'
@@ -15,7 +15,7 @@ function ofCauses({ causes, problems, untoldProblemCount, brokers, partitions }:
     if (isOfReaders(cause)) return finding('warning', 'consumers', text, cause.command)
     return finding('problem', cause.kind.startsWith('disk-') ? 'disks' : 'cluster', text, cause.command)
   })
-  // Brokers of release 0.1.0 tell no causes.
+  // Brokers of release 0.1.0 do not report causes.
   if (causes.length === 0 && problems.length > 0) {
     found.push(finding('problem', 'cluster', problemText(problems, untoldProblemCount), 'stratalog cluster health'))
   }

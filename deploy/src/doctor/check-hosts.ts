@@ -1,25 +1,25 @@
-/** Checks of what the brokers run on: clocks, limits of the operating system, certificates. */
+/** Checks of the brokers' hosts: clocks, operating system limits and certificates. */
 import type { BrokerHost, ClusterDescription } from '@stratalog/client'
 import { formatDuration } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
 
 export interface HostsSeen {
   readonly hosts: readonly BrokerHost[]
-  /** The clock of the broker that answered, compared with that of this host; may be wrong by half of the round trip. */
+  /** Clock offset of the responding broker from this host; accurate to half the round-trip time. */
   readonly clockAheadMs: number
   readonly roundTripMs: number
 }
 
-/** Tokens, retention and the times of records suffer from more. */
+/** More skew affects tokens, retention and record timestamps. */
 const SKEW_MS_MAX = 1000
-/** A broker needs two for each partition that is written to. */
+/** A broker needs two file descriptors for each partition that is written to. */
 const OPEN_FILES_MIN = 4096
 const OPEN_FILES_SHARE_MAX = 0.8
 const THREAD_POOL_MIN = 24
 const DAY_MS = 86_400_000
 const EXPIRY_DAYS = 30
 
-/** @param seen null if a broker answered that does not tell. @param nowMs ms since 1970. */
+/** @param seen null if the responding broker does not report host details. @param nowMs ms since 1970. */
 export function checkHosts(seen: HostsSeen | null, cluster: ClusterDescription, nowMs: number): Finding[] {
   if (seen === null) {
     const text = `clocks, limits and certificates: broker ${cluster.brokerId}, which handled the request, runs ${cluster.version}`
@@ -93,7 +93,7 @@ function ofLimits(hosts: readonly BrokerHost[]): Finding[] {
 function ofCertificates(hosts: readonly BrokerHost[], nowMs: number): Finding[] {
   const all = hosts.flatMap(({ brokerId, certificates }) => certificates.map((each) => ({ brokerId, ...each })))
   if (all.length === 0) return [finding('ok', 'certificates', 'no broker uses any')]
-  // The cluster's own problems name those that end soon.
+  // Certificates that expire soon are already among the cluster's problems.
   if (all.some(({ expiresAtMs }) => expiresAtMs - nowMs < EXPIRY_DAYS * DAY_MS)) return []
   const next = new Date(Math.min(...all.map(({ expiresAtMs }) => expiresAtMs))).toISOString().slice(0, 10)
   return [finding('ok', 'certificates', `the next expires on ${next}`)]

@@ -1,4 +1,4 @@
-/** Whether this host reaches the address at which each broker is advertised, as clients must. */
+/** Checks that this host can reach each broker's advertised address, as clients must. */
 import { connect } from 'node:net'
 import { type BrokerDescription, formatAddress } from '@stratalog/client'
 import { counted } from '../output/quantity.ts'
@@ -23,7 +23,7 @@ export async function checkPorts(brokers: readonly BrokerDescription[]): Promise
     : [finding('ok', 'ports', `this host reaches ${counted(places.length, 'broker')} at the advertised address`)]
 }
 
-/** Null when a connection was made. */
+/** Returns the reason why connecting failed, or null on success. */
 function faultOf(host: string, port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: TIMEOUT_MS })

@@ -59,7 +59,7 @@ export function unmetSettings(topics: readonly Topic[], defaults: ReadonlyMap<st
   })
 }
 
-/** Those of one broker; empty if none reports them. */
+/** Reads the topic defaults from one broker; empty if none reports them. */
 async function topicDefaults(admin: AdminClient, brokers: readonly BrokerDescription[]): Promise<Map<string, string>> {
   const broker = brokers.find(({ state }) => state !== 'unreachable')
   try {

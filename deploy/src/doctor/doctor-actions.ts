@@ -1,4 +1,4 @@
-/** `stratalog doctor`: checks the cluster, its hosts and how this host reaches them, and says what mends what is wrong. */
+/** `stratalog doctor`: checks the cluster, its hosts and their reachability from this host, and suggests fixes. */
 
 import { type AdminClient, isStratalogError } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
@@ -51,13 +51,13 @@ export function renderFindings(findings: readonly Finding[]): string {
     .join('')
 }
 
-/** Null if the broker that answers does not tell: it runs release 0.1.0. */
+/** Returns null if the responding broker runs release 0.1.0, which lacks this call. */
 async function describeHosts(admin: AdminClient): Promise<HostsSeen | null> {
   const startedMs = performance.now()
   try {
     const { nowMs, hosts } = await admin.describeHosts()
     const roundTripMs = performance.now() - startedMs
-    // The broker tells its time after it has heard from the others, so the way back is what lies in between.
+    // The broker reads its clock after it has queried the others, so only the return trip lies in between.
     return { hosts, roundTripMs, clockAheadMs: nowMs - (Date.now() - roundTripMs / 2) }
   } catch (error) {
     if (!isStratalogError(error, 'INVALID_REQUEST')) throw error

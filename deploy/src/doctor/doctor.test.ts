@@ -1,4 +1,4 @@
-/** `stratalog doctor`: what it makes of clusters and hosts that tests describe, and of a real broker. */
+/** Tests `stratalog doctor` with synthetic cluster and host descriptions, and with a real broker. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -59,7 +59,7 @@ test('clocks that differ are a problem of the brokers, or of this host', () => {
   assert.match(here!.text, /^the clock of this host is 5\.0 s behind/)
 })
 
-test('limits and certificates are told with what mends them', () => {
+test('limit and certificate findings include a fix', () => {
   const few = hostFindings([hostOf(1, { openFiles: 900, openFilesMax: 1024 }), hostOf(2, { openFilesMax: 1024 })])
   assert.deepEqual(statesOf(few), ['clocks ok', 'limits problem', 'limits warning', 'certificates ok'])
   assert.deepEqual(statesOf(hostFindings([hostOf(1, { threadPoolSize: 4 })])).slice(1, 2), ['limits warning'])

@@ -1,4 +1,4 @@
-/** What `stratalog doctor` has found out about one thing, good or bad. */
+/** The result of one `stratalog doctor` check. */
 
 /** The worst first. */
 export const FINDING_STATES = ['problem', 'warning', 'unknown', 'note', 'ok'] as const
@@ -18,7 +18,7 @@ export interface Finding {
     | 'ports'
     | 'settings'
   readonly text: string
-  /** That mends it or shows more. */
+  /** A command that fixes the problem or shows details. */
   readonly command: string | null
 }
 

@@ -1,4 +1,4 @@
-/** Files as a tar archive in the format `ustar`, as POSIX has it: a header of 512 bytes, then the file, filled up to a whole block. */
+/** Writes a POSIX `ustar` archive: for each file a 512-byte header, then the content padded to a whole block. */
 const BLOCK_BYTES = 512
 
 export interface ArchivedFile {
@@ -7,7 +7,7 @@ export interface ArchivedFile {
   readonly content: string
 }
 
-/** @param atMs ms since 1970, as the time of all files. */
+/** @param atMs modification time of all files, in ms since 1970. */
 export function tarOf(files: readonly ArchivedFile[], atMs: number): Buffer {
   const blocks = files.flatMap(({ name, content }) => {
     const bytes = Buffer.from(content)

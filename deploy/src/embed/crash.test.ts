@@ -31,7 +31,7 @@ const PROGRAM = `
   const orders = await createConsumer(broker).subscribe({ ...member, group: 'billing', instanceId: 'only' })
   await orders.records().next()
   void producer.transaction(async (tx) => {
-    // More than the producer holds back, so that it is written before the commit.
+    // More than the producer buffers, so that the records are written before the commit.
     for (let count = 0; count < 8; count++) await tx.send({ topic: 'invoices', value: Buffer.alloc(8192) })
     await new Promise(() => {})
   }, { timeoutMs: ${NEVER_MS} })

@@ -1,18 +1,18 @@
-/** What `embed` takes, and the configuration of a broker that follows. */
+/** Options of `embed`, and their translation into a broker configuration. */
 import { type BrokerConfig, checkInitialTopics, type Embedding, type InitialTopic, loadConfig } from '@stratalog/broker'
 import { checkedInteger, invalidOption } from '@stratalog/client'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 
 export interface EmbedOptions {
-  /** Keeps records there, on the disk; made if it is missing. One process at a time can have it. Default: memory. */
+  /** Data directory; created if missing. Only one process can use it at a time. Default: data is kept in memory. */
   readonly folder?: string
-  /** Of all that is kept in memory; 16 MiB..64 GiB, default 256 MiB. When it is full, sending fails with DISK_FULL. */
+  /** Limit of the in-memory data; 16 MiB..64 GiB, default 256 MiB. When it is reached, sending fails with DISK_FULL. */
   readonly memoryBytesMax?: number
   /** Names, or names with options: created unless they exist. */
   readonly topics?: readonly (string | InitialTopic)[]
-  /** Serves other programs on this host, too, at 127.0.0.1; 0..65535, 0 = any free port. Default: nobody else. */
+  /** Also accepts local clients on 127.0.0.1 at this port; 0..65535, 0 picks a free port. Default: no listener. */
   readonly port?: number
-  /** Of the broker, by name, such as `{ 'log.level': 'info' }`; the log is silent unless set. */
+  /** Broker settings by name, such as `{ 'log.level': 'info' }`. Logging is off by default. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
 }
 
@@ -35,7 +35,7 @@ const ADVICE = {
   path: 'did you mean folder?',
   listen: `it is a setting: settings: { listen: 'HOST:PORT' }`,
 }
-/** Settings that an option replaces, or that are for brokers with others. */
+/** Settings that an option replaces, or that apply only to multi-broker clusters. */
 const REFUSED_SETTINGS: Readonly<Record<string, string>> = {
   'data.dir': 'use the option folder',
   controllers: 'an embedded broker is standalone',
@@ -46,10 +46,10 @@ const REFUSED_SETTINGS: Readonly<Record<string, string>> = {
 const MIB = 1024 * 1024
 const MEMORY_BYTES = { default: 256 * MIB, min: 16 * MIB, max: 64 * 1024 * MIB }
 const PORT = { default: 0, min: 0, max: 65_535 }
-/** Of the memory: what a topic need not keep goes in whole segments. */
+/** Segment size as a fraction of the memory limit. Retention frees memory in whole segments. */
 const SEGMENT_PART = 1 / 64
 const SEGMENT_BYTES_MIN = MIB
-/** A cache of what is in memory anyway. */
+/** Small, because the cached data is in memory anyway. */
 const MEMORY_CACHE_BYTES = 4 * MIB
 
 /** Errors: INVALID_CONFIG naming the option; ConfigError for settings. */

@@ -18,7 +18,7 @@ async function valuesOf(broker: EmbeddedBroker, topic: string): Promise<string[]
   return values
 }
 
-/** In a process of its own. @returns what it writes. */
+/** Runs a program in a separate process. @returns its output. */
 function runProgram(text: string): Promise<string> {
   const program = `import { createQueue } from '@stratalog/consumer'
     import { embed } from ${JSON.stringify(fileURLToPath(new URL('./embed.ts', import.meta.url)))}
@@ -102,7 +102,7 @@ test('what producers had not sent yet is in the folder when it is opened again',
   assert.deepEqual(await valuesOf(again, 'orders'), ['one', 'two'])
 })
 
-test('a second process on the same folder is told who has it', async () => {
+test('opening a directory that is in use reports the process that holds it', async () => {
   using folder = new TemporaryFolder()
   await using broker = await embed({ folder: folder.path })
   await assert.rejects(embed({ folder: folder.path }), { code: 'DATA_DIRECTORY_IN_USE', message: /this one/ })
@@ -114,7 +114,7 @@ test('a second process on the same folder is told who has it', async () => {
   assert.equal(broker.address, null)
 })
 
-test('a program that waits for a job goes on, and ends by itself once all is closed', async () => {
+test('a program that waits for a job stays alive, and exits once everything is closed', async () => {
   const output = await runProgram(`
     const broker = await embed()
     const jobs = createQueue(broker, 'emails')
@@ -148,7 +148,7 @@ test('memory is bounded: done jobs make room, and a full broker takes no more re
   await assert.rejects(fill(), { code: 'DELIVERY_TIMED_OUT', message: /DISK_FULL/ })
 })
 
-test('who must log in from outside need not in here, and may do everything', async () => {
+test('in-process clients bypass authentication and authorization', async () => {
   await using broker = await embed({ topics: ['orders'], settings: { rights: 'on', 'super.users': 'User:admin' } })
   await using producer = createProducer(broker)
   await producer.send({ topic: 'orders', value: 'mine' })

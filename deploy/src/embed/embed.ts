@@ -1,14 +1,17 @@
-/** A broker within the program that uses it: the one that `stratalog broker` runs, but alone, and reached without a socket. */
+/**
+ * An in-process broker. It is the same broker that `stratalog broker` runs, but standalone and reached without a
+ * socket.
+ */
 import { Broker } from '@stratalog/broker'
 import { type CloseOptions, closeTimeoutOf, formatAddress } from '@stratalog/client'
 import { type EmbedOptions, resolveEmbedOptions } from './embed-options.ts'
 import { ProgramTransport } from './program-transport.ts'
 
 /**
- * Takes the place of a client's options in `createClient`, `createProducer`, `createConsumer` and `createQueue`; to give more of them
- * write `{ ...broker, clientId: 'mails' }`.
+ * An embedded broker. Pass it as the client options of `createClient`, `createProducer`, `createConsumer` or
+ * `createQueue`. To add options, write `{ ...broker, clientId: 'mails' }`.
  *
- * Invariant: of a client's options it has `transport` only, and no enumerable property beside it.
+ * Invariant: `transport` is its only client option and its only enumerable property.
  */
 export class EmbeddedBroker implements AsyncDisposable {
   readonly transport: ProgramTransport
@@ -24,10 +27,10 @@ export class EmbeddedBroker implements AsyncDisposable {
   }
 
   /**
-   * Closes its clients, whose producers deliver what they have, and then the broker: what is acknowledged is on the disk, and the
-   * folder is free.
+   * Closes the clients, whose producers flush their buffers, and then the broker. Afterwards all acknowledged records
+   * are on disk and the data directory is unlocked.
    *
-   * @param options `timeoutMs` for each of both; default: as for clients.
+   * @param options `timeoutMs` applies to each of the two steps; the default is the same as for clients.
    */
   async close(options: CloseOptions = {}): Promise<void> {
     await this.transport.close(closeTimeoutOf(options))
@@ -39,10 +42,10 @@ export class EmbeddedBroker implements AsyncDisposable {
 }
 
 /**
- * Starts a broker in this program; resolves when it serves.
+ * Starts a broker in this process and resolves when it is ready.
  *
- * Errors: INVALID_CONFIG naming the option; StartupError, such as DATA_DIRECTORY_IN_USE with the process that has the folder, or
- * PORT_IN_USE; those of the topics.
+ * Errors: INVALID_CONFIG naming the option; StartupError, such as PORT_IN_USE, or DATA_DIRECTORY_IN_USE naming the
+ * process that holds the directory; topic creation errors.
  */
 export async function embed(options: EmbedOptions = {}): Promise<EmbeddedBroker> {
   const { config, embedding, topics } = resolveEmbedOptions(options)

@@ -1,4 +1,4 @@
-/** Connects the clients of a program with the broker in it, and ends them before it. */
+/** Connects in-process clients to the embedded broker, and closes them before the broker. */
 import type { Broker } from '@stratalog/broker'
 import type { BrokerAddress, CallChannel, CloseOptions, LocalTransport } from '@stratalog/client'
 import { messageOf, StratalogError } from '@stratalog/proto'
@@ -11,7 +11,7 @@ export class ProgramTransport implements LocalTransport {
   readonly #broker: Broker
   readonly #clients = new Set<CloseClient>()
   #failure: unknown = null
-  /** From then on the clients are closed, which need the broker until they are. */
+  /** Set when closing begins. The clients need the broker until they are closed. */
   #isStopping = false
   #closing: Promise<void> | null = null
 
@@ -35,7 +35,10 @@ export class ProgramTransport implements LocalTransport {
     return () => this.#clients.delete(close)
   }
 
-  /** The broker can no longer vouch for its data: it stops, and every call of its clients says why. The program goes on. */
+  /**
+   * Stops a broker that can no longer guarantee its data. All client calls then fail with the reason; the process keeps
+   * running.
+   */
   fail(error: unknown): void {
     if (this.#failure !== null) return
     this.#failure = error

@@ -1,2 +1,2 @@
-/** `stratalog/broker`: a broker inside this process, as `@stratalog/broker` has it. */
+/** `stratalog/broker`: re-exports `@stratalog/broker`, to run a broker in this process. */
 export * from '@stratalog/broker'

@@ -1,2 +1,2 @@
-/** `stratalog/client`: topics, groups and brokers, as `@stratalog/client` has them. */
+/** `stratalog/client`: re-exports `@stratalog/client`, to manage topics, groups and brokers. */
 export * from '@stratalog/client'

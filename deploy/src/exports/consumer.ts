@@ -1,2 +1,2 @@
-/** `stratalog/consumer`: reads records, as `@stratalog/consumer` does. */
+/** `stratalog/consumer`: re-exports `@stratalog/consumer`. */
 export * from '@stratalog/consumer'

@@ -1,2 +1,2 @@
-/** `stratalog/kafka/records`: what Kafka keeps in records, as `@stratalog/kafka/records` has it. */
+/** `stratalog/kafka/records`: re-exports `@stratalog/kafka/records`, the structures that Kafka stores in records. */
 export * from '@stratalog/kafka/records'

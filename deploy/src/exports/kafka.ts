@@ -1,2 +1,2 @@
-/** `stratalog/kafka`: messages of the Kafka protocol, as `@stratalog/kafka` has them. */
+/** `stratalog/kafka`: re-exports `@stratalog/kafka`, the Kafka protocol messages. */
 export * from '@stratalog/kafka'

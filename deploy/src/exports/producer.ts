@@ -1,2 +1,2 @@
-/** `stratalog/producer`: sends records, as `@stratalog/producer` does. */
+/** `stratalog/producer`: re-exports `@stratalog/producer`. */
 export * from '@stratalog/producer'

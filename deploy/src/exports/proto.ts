@@ -1,2 +1,2 @@
-/** `stratalog/proto`: messages, errors and ids, as `@stratalog/proto` has them. */
+/** `stratalog/proto`: re-exports `@stratalog/proto`: messages, errors and ids. */
 export * from '@stratalog/proto'

@@ -1,4 +1,4 @@
-/** `stratalog/fuzzing`: input of the command, for `npm run fuzz`. */
+/** `stratalog/fuzzing`: fuzz targets for the CLI's input parsers, used by `npm run fuzz`. */
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { CommandError } from '../command-error.ts'
 import { InputLines } from '../input/input-lines.ts'

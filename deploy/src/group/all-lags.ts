@@ -24,7 +24,7 @@ export interface GroupLag extends Pick<GroupListing, 'groupId' | 'state' | 'memb
 
 interface AllLags {
   readonly lags: readonly GroupLag[]
-  /** Errors of coordinators and groups that did not answer. */
+  /** Errors of coordinators and groups that did not respond. */
   readonly errors: readonly StratalogError[]
 }
 
@@ -50,7 +50,7 @@ export async function showAllLags(options: GroupLagOptions): Promise<void> {
   throwIncomplete(errors)
 }
 
-/** After the groups that are known were printed. @param errors of coordinators and groups that did not answer. */
+/** Call this after printing the known groups. @param errors from coordinators and groups that did not respond. */
 export function throwIncomplete(errors: readonly StratalogError[]): void {
   const [first] = errors
   if (first === undefined) return
@@ -80,7 +80,7 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
         lags.push({ groupId, state, memberCount: workerCount ?? members.length, total: totalLag(chosen) })
       } catch (error) {
         if (!isStratalogError(error)) throw error
-        // It was deleted since the list was made.
+        // The group was deleted after it was listed.
         if (error.code !== 'GROUP_ID_NOT_FOUND') errors.push(error)
       }
     }

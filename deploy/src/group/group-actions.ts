@@ -1,4 +1,4 @@
-/** The subcommands of `stratalog group` but for `seek`. */
+/** The subcommands of `stratalog group`, except `seek`. */
 
 import {
   type AdminClient,
@@ -24,7 +24,7 @@ import { lagText, partitionColumns, renderGroup, typeOf } from './group-text.ts'
 import { byTopic, formatPlaces, isSelected, parseTopicSelections, type TopicSelection } from './partition-selection.ts'
 import { watchGroup } from './watch-group.ts'
 
-/** Prints the groups that are known, then throws the errors of coordinators that did not answer. */
+/** Prints the known groups, then throws the errors of coordinators that did not respond. */
 export async function listGroups(options: ClusterOptions & { readonly state?: readonly GroupState[] }): Promise<void> {
   const { state: states, output } = options
   const { groups, errors } = await withClient(options, ({ admin }) =>

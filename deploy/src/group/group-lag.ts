@@ -30,9 +30,9 @@ export function totalLag(partitions: readonly GroupPartitionDescription[]): LagT
 
 export interface GroupLagOptions extends ClusterOptions {
   readonly topic?: readonly string[]
-  /** Most records that the group may be behind; `undefined` = any number. */
+  /** Maximum total lag in records; `undefined` = no limit. */
   readonly maxRecords?: number
-  /** Longest that a partition may be behind, ms; `undefined` = any time. */
+  /** Maximum lag of any partition in ms; `undefined` = no limit. */
   readonly maxTime?: number
 }
 

@@ -41,7 +41,7 @@ const QUEUE_COLUMNS: readonly Column<GroupPartitionDescription>[] = [
   right('BEHIND', ({ lagMs }) => (lagMs === null ? '?' : formatDuration(lagMs))),
 ]
 
-/** @param nowMs wall time, for how long ago offsets were committed. */
+/** @param nowMs wall time, used for the age of commits. */
 export function partitionColumns(
   { members, workerCount }: Pick<GroupDescription, 'members' | 'workerCount'>,
   nowMs: number,
@@ -61,7 +61,7 @@ export function partitionColumns(
   ]
 }
 
-/** @param nowMs wall time. @param extra further lines for its head. */
+/** @param nowMs wall time. @param extra additional header lines. */
 export function renderGroup(
   group: GroupDescription,
   nowMs: number,

@@ -1,4 +1,4 @@
-/** `group seek`: shows the new committed offsets, asks, and sets all of them or none. */
+/** `group seek`: shows the new committed offsets, asks for confirmation, and sets all of them or none. */
 
 import { type AdminClient, type OffsetReset, type OffsetResetResult, StratalogError } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'

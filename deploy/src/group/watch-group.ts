@@ -1,4 +1,4 @@
-/** `group describe --watch`: shows the group again and again, also after errors that are retriable. */
+/** `group describe --watch`: refreshes the description periodically, and continues after retriable errors. */
 
 import { type Client, delay, type GroupDescription, isStratalogError, type StratalogError } from '@stratalog/client'
 import type { OutputFormat } from '../output/failure.ts'

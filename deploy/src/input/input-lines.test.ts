@@ -1,4 +1,4 @@
-/** A text gives the same lines however it was saved; what would be garbled is refused or told. */
+/** A text yields the same lines in any encoding; input that would be garbled causes an error or a warning. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Warning } from '../output/warning.ts'
@@ -57,7 +57,7 @@ test('a marked text, and one whose encoding is named, gives the same lines in ev
   }
 })
 
-test('without a mark every byte stays, and what looks like a text from elsewhere is told once, with its line', () => {
+test('without a byte order mark all bytes are kept, and a likely foreign encoding causes one warning', () => {
   const { lines, warnings } = read('a\nb\r\nc\r\n')
   assert.deepEqual(lines, ['a', 'b\r', 'c\r'])
   assert.deepEqual(

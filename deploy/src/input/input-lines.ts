@@ -1,8 +1,9 @@
 /**
  * Splits one input into lines.
  *
- * With a byte order mark, `--encoding` or a text format the input is text: lines end at `\n`, `\r\n` or `\r`, become UTF-8, and must be
- * valid. Otherwise lines end at `\n`, keep their bytes, and one warning tells of what is probably text in another encoding.
+ * With a byte order mark, `--encoding` or a text format, the input is text: lines end at `\n`, `\r\n` or `\r`, are
+ * converted to UTF-8, and must be valid. Otherwise lines end at `\n` and keep their bytes, and one warning is printed
+ * if they look like text in another encoding.
  */
 import { isUtf8 } from 'node:buffer'
 import type { Warning } from '../output/warning.ts'

@@ -50,7 +50,7 @@ export function readHeader(text: string): InputHeader {
   return { key: text.slice(0, at), value: Buffer.from(text.slice(at + 1)) }
 }
 
-/** `--skip-lines` beyond the end of the input means that it is another input than before. */
+/** Rejects `--skip-lines` beyond the end of the input, which indicates a different input than in the previous run. */
 export function checkSkipped(skipLines: number, { lineNumber, source }: LinePlace): void {
   if (lineNumber >= skipLines) return
   const message = `--skip-lines is ${skipLines}, and ${source ?? 'the input'} has ${lineNumber} lines`

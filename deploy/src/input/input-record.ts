@@ -21,7 +21,7 @@ export interface InputRecord {
   readonly partition: number | undefined
 }
 
-/** How lines become records. */
+/** Rules for converting lines to records. */
 export interface InputShape {
   readonly format: 'lines' | 'jsonl'
   /** Between key and value, for format `lines`; `null` = lines have no key. */
@@ -47,7 +47,7 @@ export interface LinePlace {
 type Fields = ReadonlyMap<string, string>
 
 const RECORD_FIELDS = ['key', 'keyBase64', 'value', 'valueBase64', 'headers', 'timestamp', 'partition']
-/** With those that `consume` prints and `produce` ignores. */
+/** Includes the fields that `consume` prints and `produce` ignores. */
 const JSONL_FIELDS: readonly string[] = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch']
 
 const LONE_SURROGATE = /\p{Surrogate}/u
@@ -135,7 +135,7 @@ function readBase64(text: string, name: string, place: LinePlace): Buffer {
   return Buffer.from(encoded, 'base64')
 }
 
-/** `{"name": "text"}`, where a name may come again, or `[{"key": "name", "value": "text"}]`. */
+/** Parses `{"name": "text"}`, where names may repeat, or `[{"key": "name", "value": "text"}]`. */
 function readHeaders(text: string, place: LinePlace): InputHeader[] {
   if (text === 'null') return []
   if (!text.startsWith('[')) {

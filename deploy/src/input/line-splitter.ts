@@ -16,8 +16,8 @@ export class LineSplitter {
   #half: Buffer | null = null
 
   /**
-   * @param refuse makes the error for a line above `lineBytesMax`.
-   * @param newline in the input's encoding; two bytes where every character has at least two.
+   * @param refuse creates the error for a line longer than `lineBytesMax`.
+   * @param newline in the input's encoding, so two bytes for UTF-16.
    */
   constructor(lineBytesMax: number, refuse: () => Error, newline: Buffer = NEWLINE) {
     this.#lineBytesMax = lineBytesMax
@@ -50,7 +50,7 @@ export class LineSplitter {
   #find(chunk: Buffer, from: number): number {
     const width = this.#newline.length
     let at = chunk.indexOf(this.#newline, from)
-    // Its bytes may be the end of one character and the beginning of the next.
+    // A misaligned match spans two characters.
     while (at % width > 0) at = chunk.indexOf(this.#newline, at + 1)
     return at
   }

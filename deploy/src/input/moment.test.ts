@@ -8,7 +8,7 @@ after(() => {
   else process.env['TZ'] = zoneBefore
 })
 
-test('without a zone a day and a time are both local, and are told with their zone', () => {
+test('a date and a time without a zone are both local, and are printed with their zone', () => {
   for (const [zone, offset] of [
     ['Asia/Tokyo', '+09:00'],
     ['America/St_Johns', '-03:30'],

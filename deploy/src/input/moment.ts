@@ -1,4 +1,7 @@
-/** Parses and prints times. Without a zone they are local, also a day alone, so that both ways to write midnight mean the same. */
+/**
+ * Parses and formats times. A time without a zone is local, and so is a bare date, so that both notations of midnight
+ * agree.
+ */
 const ISO_TIME =
   /^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?\s?(Z|[+-]\d{2}(?::?\d{2})?)?)?$/i
 const MINUTE_MS = 60_000

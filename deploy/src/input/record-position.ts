@@ -1,4 +1,7 @@
-/** Positions in a topic as options name them: `earliest`, `latest`, an offset, or a time after `@`, which a date may leave out. */
+/**
+ * Parses position options: `earliest`, `latest`, an offset, or a time prefixed with `@`. The prefix is optional for
+ * dates.
+ */
 import { usageError } from '../command-error.ts'
 import { momentText, parseMoment } from './moment.ts'
 
@@ -10,7 +13,10 @@ export type RecordPosition =
   /** The first record at or after this time (ms since 1970). */
   | { readonly kind: 'timestamp'; readonly timestampMs: number }
 
-/** First offset that stays when older records are deleted: itself, the end of what is committed, or the first record at or after a time. */
+/**
+ * The first offset to keep when deleting records: an offset, the end of the committed records, or the first record at
+ * or after a time.
+ */
 export type DeletionEnd = number | 'end' | Extract<RecordPosition, { kind: 'timestamp' }>
 
 /** A time is a day, ISO 8601 (local without a zone) or ms since 1970. Errors: `USAGE` naming the option and the valid forms. */

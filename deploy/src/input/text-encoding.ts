@@ -17,7 +17,7 @@ interface Mark {
 }
 
 const NO_DECODER = 'utf-32'
-/** Longer marks first: the one of UTF-32 begins as that of UTF-16. */
+/** Longer marks come first, because the UTF-32 mark starts with the UTF-16 mark. */
 const MARKS: readonly Mark[] = [
   { name: NO_DECODER, bytes: Buffer.of(0xff, 0xfe, 0, 0) },
   { name: NO_DECODER, bytes: Buffer.of(0, 0, 0xfe, 0xff) },

@@ -59,9 +59,9 @@ export class ChunkWriter {
     this.#write(chunk)
   }
 
-  /** Resolves when the stream has room. Rejects with the stream's error. */
+  /** Resolves when the stream accepts more data. Rejects with the stream's error. */
   async drain(signal?: AbortSignal): Promise<void> {
-    // The event may have come while nobody listened, as during `written`.
+    // The drain event may have fired while there was no listener, for example during `written`.
     if (this.#full && this.#stream.writableNeedDrain) {
       await once(this.#stream, 'drain', signal === undefined ? {} : { signal })
     }

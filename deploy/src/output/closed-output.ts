@@ -1,23 +1,24 @@
 /**
- * What a command does when its standard output cannot be written any more.
+ * Handles write errors on standard output.
  *
- * If the reader has closed it (`| head`), the command ends without an error. A full disk is an error. Servers go on in either case.
+ * If the reader closes the pipe (`| head`), the command exits without an error. A full disk is an error. Servers keep
+ * running in both cases.
  */
 let end: () => void = () => process.exit()
 let isServer = false
 
-/** For the command's entry. @param fail reports that the output cannot be written, and ends the process. */
+/** Called by the CLI's entry point. @param fail reports the write error and exits. */
 export function endWithOutput(fail: (error: NodeJS.ErrnoException) => void): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (isServer) return
     if (error.code === 'EPIPE') end()
     else fail(error)
   })
-  // Nobody reads progress, warnings and errors any more.
+  // Errors on standard error cannot be reported anywhere.
   process.stderr.on('error', () => {})
 }
 
-/** For commands that run a server: they go on although their output is lost. */
+/** Keeps the process running when its output is lost. Used by commands that run a server. */
 export function goOnWithoutOutput(): void {
   isServer = true
 }

@@ -28,7 +28,7 @@ export function describeFailure(thrown: unknown): Failure {
     const { code, message, hint, retriable, metadata } = thrown
     return { code, message, hint, retriable, metadata, exitStatus: exitStatusOf(code) }
   }
-  // Such as SendBatchError, whose message says how many records failed.
+  // For example SendBatchError, whose message has the number of failed records.
   if (thrown instanceof AggregateError && thrown.errors[0] instanceof StratalogError) {
     return { ...describeFailure(thrown.errors[0]), message: thrown.message }
   }

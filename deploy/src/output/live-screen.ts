@@ -1,4 +1,4 @@
-/** Shows a page again and again: on a terminal in place, cut to its size, elsewhere one after another with an empty line between. */
+/** Redraws a page: in place and cropped on a terminal, otherwise as consecutive pages separated by an empty line. */
 import { escapeControls } from '@stratalog/proto/terminal-text'
 
 const CLEAR_SCREEN = '\u001b[2J'

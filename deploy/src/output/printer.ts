@@ -27,7 +27,7 @@ export function printDocument(data: unknown, render: () => string, format: Outpu
   writeOutput(text)
 }
 
-/** Prints a sentence that says what was done; scripts get `data` on one line. */
+/** Prints a confirmation message, or `data` as one line of JSON. */
 export function printDone(sentence: string, data: unknown, format: OutputFormat): void {
   writeOutput(`${format === 'table' ? escapeLine(sentence) : JSON.stringify(data)}\n`)
 }

@@ -1,4 +1,7 @@
-/** Tables for people: columns as wide as their widest cell, two spaces between and no lines, so that a chat or `awk` can take them. */
+/**
+ * Formats tables. Columns are as wide as their widest cell and separated by two spaces, without borders, so that they
+ * suit `awk` and chat messages.
+ */
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import stringWidth from 'string-width'
 

@@ -9,7 +9,7 @@ const TIMES = { pollMs: 1, explainMs: 5, patienceMs: 60 }
 const PATIENT = { ...TIMES, patienceMs: 60_000 }
 const DONE = { done: true }
 
-/** Complete after so many polls. */
+/** Returns a change that completes after `polls` polls. */
 function after(polls: number, explain: () => Promise<Obstacle>): PendingChange<typeof DONE> {
   let count = 0
   return { poll: async () => (count++ < polls ? null : DONE), explain }
@@ -27,7 +27,7 @@ test('a wait says what it waits for, once as long as that is the same', async ()
   assert.deepEqual(said, ['waiting: 2 partitions to be moved'])
 })
 
-test('what only a person can end is told as the outcome, when it lasts', async () => {
+test('a lasting obstacle that needs an operator fails the wait', async () => {
   const obstacle = { reason: 'broker 3 has the only replica of t-0', hint: 'start it' }
   const wait = waitUntilDone(
     after(Number.POSITIVE_INFINITY, async () => obstacle),

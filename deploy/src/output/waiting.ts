@@ -1,7 +1,7 @@
 /**
- * `--wait`: waits until the cluster has completed a change, and says on standard error what is missing.
+ * `--wait`: waits until the cluster has completed a change, and reports what is pending on standard error.
  *
- * The cluster completes the change with or without this command, so a broker that does not answer for a moment is no failure.
+ * The cluster completes the change independently of this command, so a briefly unresponsive broker is not a failure.
  */
 
 import { delay, isStratalogError, type StratalogError } from '@stratalog/client'
@@ -13,7 +13,7 @@ import { writeDiagnostic } from './standard-streams.ts'
 export interface Obstacle {
   /** A clause without a full stop. */
   readonly reason: string
-  /** What a person can do; `null` if the cluster completes the change by itself. */
+  /** The action that an operator must take; `null` if the cluster completes the change automatically. */
   readonly hint: string | null
 }
 
@@ -29,13 +29,19 @@ export interface WaitTimes {
   readonly pollMs: number
   /** Before the first explanation and between two of them. */
   readonly explainMs: number
-  /** The command fails when an obstacle that only a person can remove, or silence, lasts this long, ms. An election takes less. */
+  /**
+   * The command fails after this long without a response, or with an obstacle that needs an operator. Longer than an
+   * election.
+   */
   readonly patienceMs: number
 }
 
 const TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, patienceMs: 15_000 }
 
-/** Errors: `BLOCKED` if only a person can remove an obstacle; those of `poll` and `explain`, retriable ones only if they last. */
+/**
+ * Errors: `BLOCKED` if an obstacle needs an operator; errors of `poll` and `explain`, retriable ones only if they
+ * persist.
+ */
 export async function waitUntilDone<Result extends object>(
   change: PendingChange<Result>,
   say: (line: string) => void = (line) => writeDiagnostic(`${line}\n`),
@@ -63,7 +69,7 @@ export async function waitUntilDone<Result extends object>(
   }
 }
 
-/** No broker answers. */
+/** No broker responds. */
 class NoAnswer implements Obstacle {
   readonly reason: string
   readonly hint = 'check that a broker is up; the change continues without this command'

@@ -1,4 +1,4 @@
-/** Remarks on standard error; the command goes on. */
+/** Prints warnings on standard error. The command continues. */
 
 import type { OutputFormat } from './failure.ts'
 import { writeDiagnostic } from './standard-streams.ts'
@@ -6,19 +6,22 @@ import { writeDiagnostic } from './standard-streams.ts'
 export interface Warning {
   readonly code: string
   readonly message: string
-  /** What the user can do. */
+  /** The suggested action. */
   readonly hint: string
 }
 
 /** `warning: CODE: message` and `hint: ...`, or a line of JSON. */
 export function printWarning({ code, message, hint }: Warning, format: OutputFormat): void {
-  // A progress line may stand there.
+  // Clear any progress line.
   if (process.stderr.isTTY && format === 'table') process.stderr.write('\r\u001b[K')
   const text = `warning: ${code}: ${message}\nhint: ${hint}\n`
   writeDiagnostic(format === 'table' ? text : `${JSON.stringify({ warning: { code, message, hint } })}\n`)
 }
 
-/** Prints how times were understood: one without a zone is local. @param times such as `--from is 2026-01-31T00:00:00+09:00`; `null` for a position that is not a time. */
+/**
+ * Prints the resolved times, because a time without a zone is local.
+ * @param times such as `--from is 2026-01-31T00:00:00+09:00`; `null` for a position that is not a time.
+ */
 export function printTimes(
   times: readonly (string | null)[],
   { quiet, output }: { readonly quiet?: true; readonly output: OutputFormat },

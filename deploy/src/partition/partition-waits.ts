@@ -1,4 +1,4 @@
-/** What `partition move --wait` waits for. */
+/** The wait condition of `partition move --wait`. */
 import type { AdminClient, PartitionDescription } from '@stratalog/client'
 import type { Obstacle, PendingChange } from '../output/waiting.ts'
 import { noSuchPartition } from './no-such-partition.ts'

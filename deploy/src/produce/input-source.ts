@@ -16,7 +16,10 @@ export interface InputSource {
   readonly totalBytes: number | null
 }
 
-/** Checks all paths before any is read; none = standard input. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `USAGE` for a folder. */
+/**
+ * Checks all paths before any is read. No paths means standard input. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`,
+ * `USAGE` for a directory.
+ */
 export async function findInputs(paths: readonly string[]): Promise<InputSource[]> {
   const named = paths.length === 0 ? [STANDARD_INPUT] : paths
   if (named.filter((path) => path === STANDARD_INPUT).length > 1) {

@@ -1,7 +1,7 @@
 /**
  * `stratalog produce`: sends the lines of its inputs as records.
  *
- * The first error ends it. The message says up to which line all records are acknowledged and how to continue after it.
+ * It exits on the first error, and reports the line up to which all records are acknowledged and how to resume.
  */
 
 import type { Client } from '@stratalog/client'

@@ -1,7 +1,9 @@
 /**
- * Sends the lines of inputs as records. The producer's buffer is the only memory: acknowledgements limit the speed of reading.
+ * Sends input lines as records. Memory is bounded by the producer's buffer, so acknowledgements apply backpressure to
+ * reading.
  *
- * After an error or Ctrl-C outstanding records have a few seconds to be acknowledged, so that the line to continue after is exact.
+ * After an error or Ctrl-C, in-flight records get a few seconds to be acknowledged, so that the line to resume from is
+ * exact.
  */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { createProducer, type Producer, type ProducerRecord } from '@stratalog/producer'
@@ -120,7 +122,7 @@ export class InputSender {
         continue
       }
       const record = { topic, ...content }
-      // A promise for every line would take longer than the line itself.
+      // Avoids a promise per line, which would cost more than processing the line.
       if (!this.#enqueue(record, lines)) await this.#enqueueLater(record, lines)
       this.#ledger.add(inputIndex, lines.lineNumber)
     }

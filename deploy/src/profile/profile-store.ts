@@ -1,10 +1,10 @@
 /**
- * Named profiles: where clusters are and how to log in, in files of the variables that `--profile` reads.
+ * Named profiles: cluster addresses and credentials, stored in the variable format that `--profile` reads.
  *
  * ```
  * ~/.config/stratalog/  profiles/NAME.env  in-use
  * ```
- * Only their owner can read them, as they may hold a password.
+ * Only their owner can read them, because they may contain a password.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -23,14 +23,14 @@ export class ProfileStore {
     this.#environment = environment
   }
 
-  /** Errors: `USAGE` for a user without a home, as in containers, who has no profiles. */
+  /** Errors: `USAGE` if the user has no home directory, as is common in containers. */
   get #folder(): string {
     const { XDG_CONFIG_HOME, APPDATA, HOME } = this.#environment
     const usual = process.platform === 'win32' && APPDATA ? APPDATA : join(HOME || homeFolder(), '.config')
     return join(XDG_CONFIG_HOME || usual, 'stratalog')
   }
 
-  /** By name. */
+  /** Returns the profile names, sorted. */
   names(): readonly string[] {
     try {
       return readdirSync(join(this.#folder, 'profiles'))
@@ -54,7 +54,7 @@ export class ProfileStore {
     return join(this.#folder, 'profiles', name + EXTENSION)
   }
 
-  /** The profile of commands that name no cluster; null for none. */
+  /** The default profile, or null. */
   get inUse(): string | null {
     try {
       const name = readFileSync(join(this.#folder, 'in-use'), 'utf8').trim()
@@ -82,13 +82,13 @@ export class ProfileStore {
 
   #write(path: string, text: string): void {
     mkdirSync(join(this.#folder, 'profiles'), { recursive: true, mode: 0o700 })
-    // A file that is there would keep its mode.
+    // An existing file would keep its mode.
     rmSync(path, { force: true })
     writeFileSync(path, text, { mode: 0o600, flag: 'wx' })
   }
 }
 
-/** As Node reads such files: without escapes, up to the next quote of the same kind. */
+/** Quotes a value for Node's env file parser, which has no escapes and reads up to the next matching quote. */
 function quoted(value: string): string {
   const quote = ['"', "'", '`'].find((each) => !value.includes(each)) ?? '"'
   return quote + value + quote

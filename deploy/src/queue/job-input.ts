@@ -88,7 +88,7 @@ export class JobInput {
     if (batch.length > 0) yield batch
   }
 
-  /** Rejects what a record can have and a job cannot. */
+  /** Rejects content that is valid for a record but not for a job. */
   #contentOf({ key, value, headers, timestamp, partition }: InputRecord, place: LinePlace): Omit<InputJob, 'place'> {
     if (value === null) throw invalidLine(place, 'has the value null', 'a job needs a value, which may be empty')
     if (key !== null && !isUtf8(key))

@@ -29,7 +29,7 @@ export class ProgramError extends Error {
   constructor(summary: string, stderrTail: string) {
     super(stderrTail === '' ? summary : `${summary}: ${stderrTail}`)
     this.summary = summary
-    // The CLI's own stack says nothing about the program.
+    // The CLI's stack trace is irrelevant to the program's failure.
     this.stack = ''
   }
 }

@@ -1,7 +1,8 @@
 /**
- * `stratalog replay`: makes or loads a plan, then prints or runs it.
+ * `stratalog replay`: creates or loads a plan, then prints or runs it.
  *
- * Memory: what the engine's threads prefetch, and a few MiB for standard output, whose reader limits the speed.
+ * Memory is bounded by the prefetch of the engine's threads and a few MiB for standard output, whose reader applies
+ * backpressure.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -34,7 +35,7 @@ import { absentFieldWarnings, barLine, misfitWarnings, renderPlan, renderSummary
 import { planReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
 import { unreadTailWarning } from './unread-tail.ts'
 
-/** Errors: `INTERRUPTED` (status 130) after Ctrl-C; those of planning and reading. */
+/** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
   const request = planReplayRequest(topics, options)
   printTimes(momentsMeant(request), options)
@@ -95,7 +96,7 @@ async function run(
   }
 }
 
-/** Prints how times were understood: one without a zone is local. */
+/** Formats the resolved times, because a time without a zone is local. */
 function momentsMeant({ from, to, filter }: ReplayRequest): (string | null)[] {
   const text = (option: string, timestamp: number | Date | undefined): string | null =>
     timestamp === undefined ? null : `${option} is ${momentText(Number(timestamp))}`
@@ -136,7 +137,7 @@ async function findPlan(
   if (plan !== undefined) return { manifest: await readPlan(plan), asked: begun?.request ?? {} }
   if (begun !== null) {
     checkTopics(dir ?? '', request.topics, begun.manifest)
-    // Options that are left out stay as they were.
+    // Omitted options keep their previous values.
     const said = { from, to, partition }
     const given = Object.entries(said).filter(([, value]) => value !== undefined)
     const [unknown] = given.filter(([name]) => !(name in begun.request))
@@ -214,7 +215,7 @@ function incomplete({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRe
   return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, where, EXIT_STATUS.unhealthy)
 }
 
-/** Records of unfinished pieces are read again by `--resume`. */
+/** `--resume` rereads the records of unfinished splits. */
 function interrupted(progress: ReplayProgress | null, request: ReplayRequest): CommandError {
   const hint =
     checkpointDirOf(request) === null
@@ -226,7 +227,7 @@ function interrupted(progress: ReplayProgress | null, request: ReplayRequest): C
   return interruptedError(message, hint)
 }
 
-/** Errors of the replay library name options of its functions; the command names its own. */
+/** Maps library option names in error messages to CLI flags. */
 const OPTIONS: readonly (readonly [RegExp, string])[] = [
   [/\bonDeleted "skip"/g, '--skip-deleted'],
   [/\bonOutOfRange 'clamp'/g, '--clamp'],

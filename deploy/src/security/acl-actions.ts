@@ -38,7 +38,7 @@ export async function listAcls(options: ClusterOptions & FilterOptions): Promise
   printListing([...acls.values()], COLUMNS, options.output)
 }
 
-/** Exactly the ACLs that were shown are removed, even if others have come since. */
+/** Removes exactly the ACLs that were shown, even if others have been added since. */
 export async function removeAcls(options: ClusterOptions & FilterOptions & { readonly yes?: true }): Promise<void> {
   const filters = aclFilters(options, 'literal')
   if (filters.some((filter) => Object.keys(filter).length === 0)) {

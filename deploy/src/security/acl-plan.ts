@@ -1,4 +1,4 @@
-/** What the options of `stratalog acl` mean, as ACLs and filters. Pure. */
+/** Converts the options of `stratalog acl` into ACLs and filters. Pure. */
 import type { AclFilter, AclOperation, NewAcl, ResourceType } from '@stratalog/client'
 import { usageError } from '../command-error.ts'
 
@@ -31,12 +31,12 @@ interface Resource {
 
 type Shortcut = Readonly<Partial<Record<ResourceType, readonly AclOperation[]>>>
 
-/** As `kafka-acls` has them. */
+/** The same operations as in `kafka-acls`. */
 const PRODUCER: Shortcut = { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] }
 const CONSUMER: Shortcut = { topic: ['read', 'describe'], group: ['read'] }
 const CLUSTER = 'kafka-cluster'
 
-/** Errors: USAGE for options that leave open who, what or where. */
+/** Errors: USAGE if the options lack a user, a resource or an operation. */
 export function newAcls(options: NewAclOptions): NewAcl[] {
   const { allow = [], deny = [], operation = [], producer, consumer, host = ['*'] } = options
   const users = [
@@ -56,7 +56,7 @@ export function newAcls(options: NewAclOptions): NewAcl[] {
   const pattern = options.prefix ? 'prefixed' : 'literal'
   return resources.flatMap(({ resourceType, name }) => {
     const operations = new Set([...operation, ...shortcuts.flatMap((shortcut) => shortcut[resourceType] ?? [])])
-    // The cluster has one name, whatever the others begin with.
+    // The cluster resource has a fixed name, so `--prefix` does not apply to it.
     const where = { resourceType, name, pattern: resourceType === 'cluster' ? 'literal' : pattern } as const
     return users.flatMap((user) =>
       host.flatMap((address) =>
@@ -66,7 +66,7 @@ export function newAcls(options: NewAclOptions): NewAcl[] {
   })
 }
 
-/** A shortcut says what is needed of several resources, and is of no use without them. */
+/** Checks that `--producer` and `--consumer` come with the resources that they apply to. */
 function checkShortcuts({ producer, consumer, deny, operation }: NewAclOptions, resources: readonly Resource[]): void {
   const has = (type: ResourceType): boolean => resources.some(({ resourceType }) => resourceType === type)
   if ((producer || consumer) && deny !== undefined) {
@@ -86,7 +86,10 @@ function checkShortcuts({ producer, consumer, deny, operation }: NewAclOptions, 
   }
 }
 
-/** One for each combination; without any option it finds all. @param pattern for names without `--prefix`. */
+/**
+ * Returns one filter per combination of options; without options, one that matches all ACLs.
+ * @param pattern applies to names without `--prefix`.
+ */
 export function aclFilters(options: FilterOptions, pattern: 'match' | 'literal'): AclFilter[] {
   const resources: readonly Partial<Resource>[] = resourcesOf(options)
   const { user, operation, prefix } = options

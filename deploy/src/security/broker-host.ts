@@ -4,7 +4,7 @@ import { usageError } from '../command-error.ts'
 
 export interface BrokerHost {
   readonly brokerId: number
-  /** What clients and other brokers are told; IPv6 without brackets. */
+  /** The advertised host for clients and peers; IPv6 without brackets. */
   readonly host: string
   readonly port: number
   /** DNS names and IP addresses by which it is reached, `host` first. */
@@ -13,11 +13,11 @@ export interface BrokerHost {
 
 const BROKER_ID_MAX = 65_535
 const PORT_MAX = 65_535
-/** From a broker's port for clients to the one for other brokers, as in the defaults of both. */
+/** Peer port minus client port, as in the default settings. */
 const PEER_PORT_OFFSET = 100
 const HINT = 'give --broker 1=broker-1.example.com:9400, with further names after commas'
 
-/** In the order of their numbers. Errors: `USAGE`. */
+/** Returns the brokers sorted by id. Errors: `USAGE`. */
 export function parseBrokerHosts(texts: readonly string[]): BrokerHost[] {
   const brokers = texts.map(parseBrokerHost).sort((a, b) => a.brokerId - b.brokerId)
   brokers.forEach(({ brokerId, host, port }, index) => {
@@ -34,7 +34,7 @@ export function parseBrokerHosts(texts: readonly string[]): BrokerHost[] {
   return brokers
 }
 
-/** Port for other brokers. @param port that for clients. */
+/** Returns the peer port for a client port. */
 export function peerPort(port: number): number {
   return port + PEER_PORT_OFFSET <= PORT_MAX ? port + PEER_PORT_OFFSET : port - PEER_PORT_OFFSET
 }

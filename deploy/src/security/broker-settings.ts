@@ -3,7 +3,9 @@ import { isIPv6 } from 'node:net'
 import { type BrokerHost, peerPort } from './broker-host.ts'
 import type { ClusterRecord } from './security-folder.ts'
 
-/** How many brokers hold the metadata, the most first: an even number would need one more to be up. */
+/**
+ * Controller quorum sizes, largest first. An even size would need one more broker up without tolerating more failures.
+ */
 const CONTROLLER_COUNTS = [5, 3, 1]
 
 /** TOML. The files that it names are in the same directory. */
@@ -47,12 +49,12 @@ export function addressSettings(broker: BrokerHost, { founders }: ClusterRecord)
   }
 }
 
-/** Where other brokers reach it. */
+/** The broker's peer address. */
 function peerAddress({ host, port }: BrokerHost): string {
   return address(host, peerPort(port))
 }
 
-/** A broker that others reach by a loopback address needs no other. */
+/** A broker that is advertised at a loopback address listens only there. */
 function listenAddress(host: string, port: number): string {
   if (host === 'localhost' || host.startsWith('127.') || host === '::1') return address(host, port)
   return isIPv6(host) ? `[::]:${port}` : `0.0.0.0:${port}`
@@ -62,7 +64,7 @@ function address(host: string, port: number): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`
 }
 
-/** JSON's texts are texts of TOML, too. */
+/** JSON strings are valid TOML strings. */
 function settings(values: Readonly<Record<string, string | number>>): string[] {
   return Object.entries(values).map(([name, value]) => `${name} = ${JSON.stringify(value)}`)
 }

@@ -1,16 +1,16 @@
 /**
- * Files that tell clients how to reach a secured cluster: a profile for `stratalog` and services in Node, and properties for Kafka's
- * Java clients and tools. Each holds its certificates itself, so that it works wherever it is copied to.
+ * Client configuration files for a secured cluster: a profile for the CLI and Node services, and properties for Kafka's
+ * Java clients and tools. Certificates are inlined, so that a file works wherever it is copied.
  */
 import type { KeyedCertificate } from '@stratalog/broker'
 
-/** How a client proves who it is. */
+/** A client's credentials. */
 export type ClientProof = { readonly user: string; readonly password: string } | KeyedCertificate
 
 export interface ClientFile {
   /** `HOST:PORT[,...]` */
   readonly bootstrap: string
-  /** Certificate of the authority, PEM. */
+  /** The CA certificate, PEM. */
   readonly ca: string
   readonly proof: ClientProof
 }
@@ -52,12 +52,12 @@ export function renderJavaProperties({ bootstrap, ca, proof }: ClientFile): stri
   return `# For Kafka's Java clients and tools: --command-config FILE. Java clients before 2.7 cannot read PEM.\n${lines.join('')}`
 }
 
-/** A text of JAAS. */
+/** Quotes a JAAS string. */
 function quoted(text: string): string {
   return `"${text.replaceAll(/["\\]/g, '\\$&')}"`
 }
 
-/** A value of a properties file, which Java may read as ISO 8859-1. */
+/** Escapes a value for a properties file, which Java may read as ISO 8859-1. */
 function escaped(value: string): string {
   return value
     .trimEnd()

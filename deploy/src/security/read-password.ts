@@ -1,4 +1,4 @@
-/** Reads a password: twice on a terminal, which does not show it, else once from standard input. */
+/** Reads a password: twice without echo on a terminal, otherwise once from standard input. */
 
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
@@ -33,7 +33,7 @@ async function askTwice(user: string): Promise<string> {
   throw usageError('the two passwords differ', 'nothing was changed; run the command again')
 }
 
-/** Files of other systems may have a byte order mark, another encoding or several lines, of which a person would see nothing. */
+/** Guards against a byte order mark, another encoding or extra lines, which the user would not notice in a file. */
 function decode(bytes: Buffer): string {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes).replace(/\r?\n$/, '')

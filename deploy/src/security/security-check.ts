@@ -1,6 +1,6 @@
 /**
- * `stratalog security check`: connects to every broker by the address that clients are told, once as this command does and
- * then as a stranger would, without TLS and without a login.
+ * `stratalog security check`: connects to every broker at its advertised address, first with the CLI's own options and
+ * then without TLS and without credentials.
  */
 import { isIP } from 'node:net'
 import { connect } from 'node:tls'
@@ -16,11 +16,11 @@ import { type Column, left, right } from '../output/table.ts'
 
 interface BrokerCheck {
   readonly brokerId: number
-  /** `HOST:PORT` as clients are told. */
+  /** The advertised `HOST:PORT`. */
   readonly address: string
   readonly tls: 'required' | 'optional' | 'off' | 'unknown'
   readonly login: 'required' | 'not needed' | 'unknown'
-  /** End of its certificate's validity; null without one. */
+  /** Expiry of the broker's certificate; null without one. */
   readonly validUntil: Date | null
   /** Sentences. */
   readonly problems: readonly string[]
@@ -36,7 +36,7 @@ const COLUMNS: readonly Column<BrokerCheck>[] = [
 ]
 const TIMEOUT_MS = 5_000
 const DAY_MS = 86_400_000
-/** As `cluster health` warns. */
+/** The same threshold as in `cluster health`. */
 const RENEWAL_DAYS = 30
 
 /** Errors: `NOT_SECURED` (status 6). */
@@ -97,7 +97,7 @@ async function checkBroker(
   }
 }
 
-/** Makes a call that needs no rights. @returns why it failed, or null. */
+/** Makes a call that needs no permissions. @returns the error, or null. */
 async function tryToCall(
   address: BrokerAddress,
   security: Omit<ClusterAccess, 'bootstrap'>,
@@ -113,11 +113,11 @@ async function tryToCall(
   }
 }
 
-/** Null if the broker speaks no TLS. */
+/** Returns the certificate's expiry, or null if the broker does not use TLS. */
 function certificateEnd({ host, port }: BrokerAddress, timeoutMs: number): Promise<Date | null> {
   const servername = isIP(host) === 0 ? { servername: host } : {}
   return new Promise((resolve) => {
-    // Whether the certificate is trusted is told by the attempt with the command's own options.
+    // Trust is checked by the connection attempt with the CLI's own options.
     const socket = connect({ host, port, ...servername, ALPNProtocols: ['h2'], rejectUnauthorized: false })
     const finish = (end: Date | null): void => {
       clearTimeout(timer)

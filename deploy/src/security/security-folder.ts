@@ -1,5 +1,6 @@
 /**
- * The folder that `stratalog security` keeps: the authority, and a folder for each broker and client with all that its host needs.
+ * The directory that `stratalog security` maintains: the CA, and a subdirectory for each broker and client with the
+ * files for its host.
  *
  * ```
  * ca.pem  ca.key  cluster.json
@@ -15,10 +16,10 @@ import { CommandError, fileError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import type { BrokerHost } from './broker-host.ts'
 
-/** What `cluster.json` has. */
+/** The content of `cluster.json`. */
 export interface ClusterRecord {
   readonly clusterId: string
-  /** In the order of their numbers. */
+  /** Sorted by id. */
   readonly founders: readonly BrokerHost[]
   /** Brokers that joined later. */
   readonly joined: readonly BrokerHost[]
@@ -33,7 +34,7 @@ export class SecurityFolder {
     this.path = path
   }
 
-  /** Errors: `OUTPUT_EXISTS` if there is an authority already: with another its certificates would be worth nothing. */
+  /** Errors: `OUTPUT_EXISTS` if there is already a CA, because replacing it would invalidate its certificates. */
   async mustBeNew(): Promise<void> {
     if (!(await this.has('ca.key'))) return
     const hint = 'add brokers and clients with `stratalog security issue`, or give another directory with --dir'
@@ -56,8 +57,8 @@ export class SecurityFolder {
   }
 
   /**
-   * Writes files of one broker or client; each replaces its predecessor as a whole, as a broker may be reading it. All but
-   * certificates are for their owner's eyes only.
+   * Writes the files of one broker or client. Each is replaced atomically, because a broker may be reading it. All
+   * except certificates are readable only by their owner.
    */
   async write(owner: string, files: Readonly<Record<string, string>>): Promise<void> {
     const folder = join(this.path, owner)

@@ -58,7 +58,7 @@ function stateOf({ problems, incompleteBytes }: SegmentVerdict): string {
   return incompleteBytes === 0 ? 'sound' : `sound, then ${formatBytes(incompleteBytes)} of an unfinished batch`
 }
 
-/** Turns errors that the path is not a segment, or cannot be read, into those of the command. */
+/** Converts errors for an unreadable path, or one that is not a segment, into CommandErrors. */
 async function readingFiles<Result>(path: string, action: () => Promise<Result>): Promise<Result> {
   try {
     return await action()

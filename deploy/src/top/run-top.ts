@@ -1,4 +1,6 @@
-/** `stratalog top`: shows the cluster again and again, on a terminal in place, elsewhere one JSON object a line. */
+/**
+ * `stratalog top`: shows cluster activity periodically, in place on a terminal, otherwise as one JSON object per line.
+ */
 
 import { type AdminClient, delay, isStratalogError } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
@@ -9,11 +11,11 @@ import { type Look, snapshotOf } from './snapshot.ts'
 import { renderTop } from './top-page.ts'
 
 interface TopOptions extends ClusterOptions {
-  /** ms between two looks. */
+  /** Refresh interval in ms. */
   readonly interval: number
-  /** Of topics, and of groups. */
+  /** Maximum number of topics, and of groups. */
   readonly rows: number
-  /** Ends after so many pages; `undefined` = at Ctrl-C. */
+  /** Number of refreshes before exiting; `undefined` = until Ctrl-C. */
   readonly count?: number
 }
 
@@ -26,7 +28,7 @@ export async function runTop(options: TopOptions): Promise<void> {
   }
 }
 
-/** Goes on after errors that may pass, and says so on the page. Errors: those that do not. */
+/** Shows retriable errors on the page and continues. Throws other errors. */
 async function showAgainAndAgain(admin: AdminClient, options: TopOptions, signal: AbortSignal): Promise<void> {
   const { interval, rows, count = Number.POSITIVE_INFINITY, output } = options
   const isForPeople = output === 'table' && process.stdout.isTTY === true

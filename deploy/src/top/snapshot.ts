@@ -1,4 +1,4 @@
-/** What `stratalog top` shows, from two looks at the cluster. */
+/** Computes the data of `stratalog top` from two consecutive samples of the cluster. */
 import type { ClusterDescription, GroupListing, PartitionDescription } from '@stratalog/client'
 
 export interface Look {
@@ -13,7 +13,7 @@ export interface BrokerActivity {
   readonly brokerId: number
   readonly state: string
   readonly leaderCount: number
-  /** To partitions that it leads; `null` at the first look. */
+  /** Write rate of the partitions that the broker leads; `null` for the first sample. */
   readonly recordsPerSecond: number | null
   readonly logBytes: number
   readonly diskFreeBytes: number
@@ -24,7 +24,7 @@ export interface TopicActivity {
   readonly topic: string
   readonly partitionCount: number
   readonly recordsPerSecond: number | null
-  /** Of the leaders' replicas. */
+  /** Total size of the leader replicas. */
   readonly logBytes: number
 }
 
@@ -41,16 +41,16 @@ export interface GroupActivity {
 export interface Snapshot {
   readonly clusterId: string
   readonly problems: readonly string[]
-  /** All of them. */
+  /** Write rate of the whole cluster. */
   readonly recordsPerSecond: number | null
   readonly brokers: readonly BrokerActivity[]
-  /** The busiest first; of equally busy ones the largest. */
+  /** Sorted by write rate, then by size, descending. */
   readonly topics: readonly TopicActivity[]
-  /** Those that are furthest behind first. */
+  /** Sorted by lag, descending. */
   readonly groups: readonly GroupActivity[]
 }
 
-/** @param before null at the first look. @param rowsMax of topics, and of groups. */
+/** @param before null for the first sample. @param rowsMax maximum number of topics, and of groups. */
 export function snapshotOf(look: Look, before: Look | null, rowsMax: number): Snapshot {
   const { cluster, partitions } = look
   const rateOf = rates(look, before)
@@ -69,7 +69,7 @@ export function snapshotOf(look: Look, before: Look | null, rowsMax: number): Sn
   }
 }
 
-/** Records per second of a partition; one that is new, or whose leader did not answer twice, counts as 0. */
+/** Computes a partition's records per second: 0 if it is new or its leader did not respond in both samples. */
 function rates({ atMs }: Look, before: Look | null): (partition: PartitionDescription) => number {
   const ends = new Map(before?.partitions.map((each) => [`${each.topic}-${each.partition}`, each.visibleEnd]))
   const seconds = Math.max(1, atMs - (before?.atMs ?? 0)) / 1000

@@ -31,7 +31,7 @@ const GROUPS = [
   left<GroupActivity>('STUCK ON', ({ stuckOn }) => stuckOn ?? ''),
 ]
 
-/** @param remark such as an error of the last look. */
+/** @param remark for example the error of the last refresh. */
 export function renderTop(snapshot: Snapshot, at: Date, remark: string | null): string {
   const { clusterId, problems, recordsPerSecond, brokers, topics, groups } = snapshot
   const time = at.toISOString().slice(11, 19)

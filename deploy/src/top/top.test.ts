@@ -1,4 +1,4 @@
-/** `stratalog top` on a real broker, without a terminal, and its page for one. */
+/** Tests `stratalog top` on a real broker without a terminal, and the page that it renders for a terminal. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'

@@ -3,7 +3,10 @@ import type { AdminClient, TopicMetadata } from '@stratalog/client'
 import { counted } from '../output/quantity.ts'
 import { type Obstacle, type PendingChange, waitUntilDone } from '../output/waiting.ts'
 
-/** However long that takes, and with a word every two seconds. Errors: as of waitUntilDone, once no further partition gets a leader. */
+/**
+ * Waits for leaders without a time limit, and reports progress every two seconds. Errors: those of waitUntilDone, once
+ * elections stop making progress.
+ */
 export async function whenLed(admin: AdminClient, topic: TopicMetadata): Promise<TopicMetadata> {
   return isLed(topic) ? topic : await waitUntilDone(new FirstLeaders(admin, topic))
 }

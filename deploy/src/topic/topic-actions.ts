@@ -56,7 +56,7 @@ export async function listTopics(options: ClusterOptions & { readonly internal?:
     Promise.all([admin.listTopics({ includeInternal }), admin.describePartitions({ includeInternal })]),
   )
   printListing<TopicMetadata>(
-    // With the ends that the leaders report: a broker knows those of its own replicas only.
+    // Uses the end offsets that the leaders report, because a broker knows only those of its own replicas.
     topics.map((topic) => withStatus(topic, statuses)),
     [
       left('NAME', ({ name }) => name),

@@ -8,7 +8,7 @@ import { printDone, printListing } from '../output/printer.ts'
 import { formatDuration } from '../output/quantity.ts'
 import { left, right } from '../output/table.ts'
 
-/** Prints the transactions that are known, then throws the errors of coordinators that did not answer. */
+/** Prints the known transactions, then throws the errors of coordinators that did not respond. */
 export async function listTransactions(options: ClusterOptions): Promise<void> {
   const { transactions, errors } = await withClient(options, ({ admin }) => admin.transactions.list())
   printListing<TransactionDescription>(

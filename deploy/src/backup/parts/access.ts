@@ -8,7 +8,7 @@ import { listed } from '../backup-summary.ts'
 import { type BackupCredential, usersFileName } from '../manifest.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
-/** ACLs of one request. */
+/** Maximum number of ACLs per request. */
 const ACLS_AT_ONCE = 1_000
 
 /** Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST from a broker of release 0.1.0. */

@@ -18,10 +18,10 @@ import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
 import { isOriginal, newTopicOf, type RestoreProgress, type RestoreRun, skipTopic } from '../restore-run.ts'
 import { TopicConfigRestore } from './topic-configs.ts'
 
-/** New topics are led by the first of their replicas soon; see {@link settled}. */
+/** Time allowed for the preferred replicas of new topics to take leadership; see {@link settled}. */
 const SETTLE_MS = 10_000
 const SETTLE_INTERVAL_MS = 200
-/** How often a topic is begun whose partitions change their leaders meanwhile. */
+/** Maximum attempts to restore a topic whose partitions change leaders during the restore. */
 const ATTEMPTS_MAX = 5
 
 /** Errors: TOPIC_ALREADY_EXISTS; those of the cluster. */
@@ -35,7 +35,7 @@ export async function restoreRecords(run: RestoreRun, folder: BackupFolder): Pro
     for (const topic of topics.filter(({ name }) => !run.presentEnds.has(name))) {
       targets.set(topic.name, await createTopic(run, topic))
     }
-    // Before the records, which the cluster's defaults might delete.
+    // Applied before the records are written, because the cluster's default retention might delete them.
     await eachOf(
       topics.filter((topic) => !isOriginal(run, topic)),
       REQUESTS_IN_FLIGHT,
@@ -99,7 +99,7 @@ function partitionsOf({ targets, presentEnds }: RestoreRun, context: RestoreCont
   })
 }
 
-/** @returns the topics that have something else than the backup where a record belongs, with the error. */
+/** @returns the topics that have conflicting data at an offset that the backup needs, with the error. */
 async function restoreAll(run: RestoreRun, work: readonly Work[]): Promise<Map<PlannedTopic, StratalogError>> {
   const conflicts = new Map<PlannedTopic, StratalogError>()
   await eachOf(work, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
@@ -116,7 +116,7 @@ async function restoreAll(run: RestoreRun, work: readonly Work[]): Promise<Map<P
   return conflicts
 }
 
-/** Whether only entries of the log itself are in the way: then nothing is lost with the topic. */
+/** Whether the only conflicts are the log's own control entries, so that deleting the topic loses nothing. */
 async function haveNothingElse(work: readonly Work[]): Promise<boolean> {
   for (const { restore } of work) if (!(await restore.hasNothingElse())) return false
   return true
@@ -139,8 +139,9 @@ async function createTopic(run: RestoreRun, topic: PlannedTopic): Promise<TopicM
 }
 
 /**
- * Waits, for a limited time, until each partition is led by the first of its replicas: the cluster moves leadership there by itself, and
- * each new leader of a log that is not empty writes an entry of its own, at an offset that the backup needs.
+ * Waits, with a timeout, until each partition is led by its preferred replica. The cluster moves leadership there
+ * automatically, and each new leader of a non-empty log writes a control entry, which would take an offset that the
+ * backup needs.
  */
 async function settled(client: Client, names: readonly string[], signal: AbortSignal): Promise<void> {
   const deadlineMs = performance.now() + SETTLE_MS

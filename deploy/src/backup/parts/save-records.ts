@@ -25,7 +25,7 @@ import type { CopyContext } from '../partition-copy.ts'
 import { resumesAtStart } from '../resumed-offsets.ts'
 import { saveTopicConfigs } from './topic-configs.ts'
 
-/** A manifest may have megabytes: it is not written more often than this while records are copied. */
+/** Minimum interval between manifest writes while records are copied, because a manifest can be megabytes in size. */
 const SAVE_INTERVAL_MS = 5_000
 const TRANSACTION_POLL_MS = 50
 
@@ -40,7 +40,7 @@ interface Work extends SavedPartition {
   readonly formerStartOffset: number
 }
 
-/** What was read before an error is kept. Errors: those that end the run. */
+/** Keeps the records read before an error. Throws only fatal errors. */
 export async function saveRecords(run: BackupRun, pass: BackupPass, folder: BackupFolder): Promise<void> {
   const chosen = await listChosenTopics(run)
   for (const { topicId } of chosen) pass.topicIds.add(topicId.toString('hex'))
@@ -151,7 +151,10 @@ async function copyPartition(context: CopyContext, pass: BackupPass, work: Work)
   }
 }
 
-/** Whether the queue has deleted jobs that were not done when its progress was read. What they led to may lie beyond the saved ends. */
+/**
+ * Whether the queue has deleted jobs that were unfinished when its progress was read. Their results may lie beyond the
+ * saved ends.
+ */
 function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStartOffset }: Work): boolean {
   if (groups === null || partition.logStartOffset <= formerStartOffset) return false
   const firstOpenOffsets = [...groups.values()]
@@ -162,8 +165,9 @@ function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStart
 }
 
 /**
- * Asks for each saved topic that the listing lacks, because a listing also omits topics that the user may not see and that the broker
- * has not heard of yet. A topic that counted as deleted would not be restored, and `--prune` would remove it.
+ * Queries each saved topic that the listing lacks, because a listing also omits topics that the user may not see or
+ * that the broker does not know yet. A topic wrongly marked as deleted would not be restored, and `--prune` would
+ * remove it.
  */
 async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: readonly TopicMetadata[]): Promise<void> {
   const { topics: named, signal } = run.options
@@ -194,7 +198,10 @@ async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: reado
   })
 }
 
-/** The entries of the last run with today's topics and partitions. A topic that was deleted and re-created has two. */
+/**
+ * Merges the previous run's entries with the current topics and partitions. A deleted and re-created topic has two
+ * entries.
+ */
 function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetadata[]): BackupTopic[] {
   const topics = new Map(saved.map((topic) => [topic.topicId, topic]))
   for (const { name, topicId: idBytes, configs, replicationFactor, partitions } of chosen) {

@@ -60,7 +60,10 @@ export async function restoreSettings(run: RestoreRun): Promise<void> {
   })
 }
 
-/** One entry at a time would rewrite the list for each, and all at once could exceed the length of a value. */
+/**
+ * Adds entries in chunks: one at a time would rewrite the list for each, and all together could exceed the value length
+ * limit.
+ */
 async function addRevocations(client: Client, list: string, signal: AbortSignal): Promise<void> {
   const additions = list.split(',').map((entry) => `+${entry}`)
   while (additions.length > 0) {
