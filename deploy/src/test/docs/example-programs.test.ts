@@ -1,0 +1,45 @@
+/** The TypeScript programs in examples/ compile and run in a project of their own. */
+import assert from 'node:assert/strict'
+import { cpSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { startTestBroker } from '@stratalog/broker/testing'
+import { TemporaryFolder } from '../temporary-folder.ts'
+import { ExampleProgram, typeErrorsIn } from './example-program.ts'
+import { installInto, ROOT } from './examples.ts'
+
+const DIRECTORY = join(ROOT, 'examples')
+
+const PROGRAMS: Readonly<Record<string, { readonly output: string; readonly runsUntilStopped: boolean }>> = {
+  'embedded-test.ts': { output: 'a reminder is delivered', runsUntilStopped: false },
+  'exactly-once.ts': { output: 'invoiced order-1', runsUntilStopped: true },
+  'produce-consume.ts': { output: 'read hello, Edsger', runsUntilStopped: false },
+  'queue-worker.ts': { output: 'sent to sales@example.org on attempt 2', runsUntilStopped: true },
+}
+
+test('every example is listed here, and compiles under strict', async () => {
+  const names = readdirSync(DIRECTORY).filter((name) => name.endsWith('.ts'))
+  assert.deepEqual(names.sort(), Object.keys(PROGRAMS))
+  using project = new TemporaryFolder()
+  cpSync(DIRECTORY, project.path, { recursive: true })
+  installInto(project.path)
+  assert.equal(await typeErrorsIn(project.path, names), '')
+})
+
+for (const [name, { output, runsUntilStopped }] of Object.entries(PROGRAMS)) {
+  test(`${name} runs`, async () => {
+    await using broker = await startTestBroker()
+    using project = new TemporaryFolder()
+    installInto(project.path)
+    const setup = `process.env.STRATALOG_BOOTSTRAP = '${broker.bootstrap}'`
+    const program = new ExampleProgram(
+      project.path,
+      readFileSync(join(DIRECTORY, name), 'utf8'),
+      broker.bootstrap,
+      setup,
+    )
+    await program.says(output)
+    if (runsUntilStopped) program.stop()
+    await program.succeeds()
+  })
+}
