@@ -1,0 +1,35 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    # The scripts expect root on Debian 12. Some tests mount small disks and create network namespaces.
+    container:
+      image: node:24-bookworm
+      options: --init --privileged
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: npm test
+            command: .ci/run
+          - name: installed package on every supported Node version
+            command: .ci/nightly platforms
+    steps:
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$PWD"
+      - run: ${{ matrix.command }}
