@@ -1,0 +1,30 @@
+/** `npm run set-version X.Y.Z`: sets the version in every manifest, in the lockfile and in proto/src/version.ts. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
+const read = (path) => readFileSync(join(root, path), 'utf8')
+
+function replaceIn(path, pattern, version) {
+  writeFileSync(join(root, path), read(path).replace(pattern, `$<prefix>${version}`))
+}
+
+function setVersion(version) {
+  const [, list] = /^packages:\n((?: {2}- .*\n)+)/m.exec(read('pnpm-workspace.yaml'))
+  const manifests = ['.', ...list.match(/(?<=- ).*/g)].map((directory) => join(directory, 'package.json'))
+  // Matched by name, because a third-party package may have the same version.
+  const names = manifests.map((path) => JSON.parse(read(path)).name).join('|')
+  for (const path of manifests)
+    replaceIn(path, new RegExp(`(?<prefix>"(?:version|${names})": ")\\d[^"]*`, 'g'), version)
+  replaceIn('pnpm-lock.yaml', new RegExp(`(?<prefix> '?(?:${names})'?:\\n +specifier: )\\d.*`, 'g'), version)
+  replaceIn('proto/src/version.ts', /(?<prefix>VERSION = ')[^']*/, version)
+}
+
+const [version = '', ...rest] = process.argv.slice(2)
+if (/^\d+\.\d+\.\d+(-[\dA-Za-z.-]+)?$/.test(version) && rest.length === 0) {
+  setVersion(version)
+} else {
+  console.error('error: expected one version, such as 0.4.0 or 0.4.0-rc.1\nusage: npm run set-version X.Y.Z')
+  process.exitCode = 2
+}
