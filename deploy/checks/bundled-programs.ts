@@ -1,4 +1,4 @@
-/** Joins the sources of programs that tests start often, so that they start faster; see quick-imports.mjs. */
+/** Bundles the programs that tests start often, so that they start faster; see quick-imports.mjs. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'

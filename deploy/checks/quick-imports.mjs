@@ -1,19 +1,20 @@
 /**
- * Lets processes start faster: `npm test` has this loaded into all of them. Older versions of Node go on without it.
+ * Speeds up process startup. `npm test` preloads it into every process; it has no effect on older Node versions.
  *
- * Programs that tests start often are joined to a few files (see bundled-programs.ts), which load in half the processor time. Other sources of ours
- * are found by the text of an import alone, where Node would look for the file and for package.json files above it.
+ * Programs that tests start often are bundled (see bundled-programs.ts), which halves the CPU time of loading them. Our
+ * other sources are resolved from the import specifier alone, without Node's lookups of the file and of package.json
+ * files.
  */
 import { readFileSync } from 'node:fs'
 import * as module from 'node:module'
 
 const manifest = process.env['TEST_PROGRAMS']
-/** Where the joined program is, by the address of its source. */
+/** Location of each bundled program, by its source URL. */
 const programs = manifest === undefined ? {} : JSON.parse(readFileSync(manifest, 'utf8'))
 
 module.registerHooks?.({
   resolve(specifier, context, next) {
-    // Only what a process or thread begins with has no parent.
+    // Only the entry point of a process or thread has no parent.
     const program = context.parentURL === undefined ? programs[next(specifier, context).url] : undefined
     if (program !== undefined) return { url: program, format: 'module', shortCircuit: true }
     const isSource = specifier.startsWith('.') && specifier.endsWith('.ts') && context.conditions.includes('import')

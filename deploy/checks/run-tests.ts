@@ -27,7 +27,7 @@ const FILE_TIMEOUT_MS = Math.min(scaled(900_000), 2 ** 31 - 1)
 const SLOWEST_COUNT = 10
 /** Files of unit tests that share a process, and the modules that it loads: as many as leave each core two batches. */
 const BATCH_COUNT = 70
-/** Folders and files whose tests simulate or start whole clusters. */
+/** Directories and files whose tests simulate or start whole clusters. */
 const LONG =
   /\/(test|sim|mutants|scenarios|load|change-over)\/|run-workload|broker-lines|stratalog-system|idle-memory|checks\/packages\/installation|[/-](property|crash|burst)\b/
 

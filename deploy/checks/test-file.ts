@@ -29,7 +29,7 @@ const EXEC_ARGV = [
   '--conditions=typescript-source',
   `--import=${new URL('./untracked-promises.mjs', import.meta.url).href}`,
 ]
-/** What `node:test` says of an error that it cannot name the test of. */
+/** The message of `node:test` for an error that it cannot attribute to a test. */
 const CAUGHT_NOWHERE = /created the error "(.*)" which triggered an (?:uncaughtException|unhandledRejection) event/s
 
 export function runTestFile(path: string, timeoutMs: number): Promise<TestFileResult> {

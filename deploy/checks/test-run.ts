@@ -1,4 +1,6 @@
-/** What `npm test` and `npm run test:long` share: the environment of test processes, the job queue, and the report. */
+/**
+ * Code shared by `npm test` and `npm run test:long`: the environment of test processes, the job queue, and the report.
+ */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { bundlePrograms } from './bundled-programs.ts'

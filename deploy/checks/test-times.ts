@@ -1,4 +1,7 @@
-/** Keeps how long each test file took on this machine, so that the longest begin first and none of them runs alone at the end. */
+/**
+ * Records the duration of each test file on this machine, so that the longest start first and none runs alone at the
+ * end.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { ROOT, type SourceFile } from './tidy/source-tree.ts'

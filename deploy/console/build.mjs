@@ -1,7 +1,7 @@
 /**
- * Builds the console into a folder that brokers serve: `index.html` and, under `assets/`, scripts and styles with a hash in their names, each also
- * compressed. Without a folder as its argument it builds `dist/`, if the sources have changed. Plain JavaScript, as the Node of who installs the
- * package runs it.
+ * Builds the console into a directory that brokers serve: `index.html`, and under `assets/` scripts and styles with
+ * hashed names, each also compressed. Without a directory argument it builds `dist/` if the sources have changed. Plain
+ * JavaScript, because the installing user's Node runs it.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'

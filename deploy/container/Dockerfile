@@ -2,7 +2,7 @@
 #
 #   docker build --file deploy/container/Dockerfile --tag stratalog .
 #
-# docs/deployment.md says how to run it. BASE is any image with Node 22.18 or later and npm.
+# See docs/deployment.md for how to run it. BASE is any image with Node 22.18 or later and npm.
 ARG BASE=node:24-bookworm-slim
 
 FROM ${BASE} AS build

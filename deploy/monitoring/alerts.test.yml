@@ -35,7 +35,7 @@ tests:
         eval_time: 10h
         exp_samples: []
 
-  - name: "a broker is down: its replicas and its silence raise nothing of their own"
+  - name: "a broker is down: no additional replica or scrape alerts"
     interval: 1m
     input_series:
       - { series: 'up{job="stratalog", instance="a"}', values: 1x600 }
@@ -61,7 +61,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogBrokerDown"}', value: 1 }
 
-  - name: "a broker that the others reach gives no metrics"
+  - name: "a reachable broker cannot be scraped"
     interval: 1m
     input_series:
       - { series: 'up{job="stratalog", instance="a"}', values: 1x60 }
@@ -76,7 +76,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogNotScraped"}', value: 1 }
 
-  - name: "no broker answers"
+  - name: "no broker responds"
     interval: 1m
     input_series:
       - { series: 'up{job="stratalog", instance="a"}', values: 0+0x60 }
@@ -87,7 +87,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogClusterDown"}', value: 1 }
 
-  - name: "a broker that is cut off takes all partitions for leaderless, and all others for down"
+  - name: "an isolated broker sees all partitions as leaderless and all others as down"
     interval: 1m
     input_series:
       - { series: 'stratalog_cluster_partitions_leaderless{job="stratalog", instance="a"}', values: 0+0x60 }
@@ -252,7 +252,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogCertificateExpires"}', value: 1 }
 
-  - name: "a group that is stuck: that it is behind, too, is no alert of its own"
+  - name: "a stuck group raises no additional lag alert"
     interval: 1m
     input_series:
       - {

@@ -1,7 +1,7 @@
 # Alert rules for Prometheus: add this file to `rule_files`. docs/runbook.md has a section for each alert.
 #
-# Each cluster is a job of its own (`job_name`), so that the rules keep clusters apart. One cause raises one alert: what merely follows from another
-# alert is left out by `unless`. Times in expressions are written as minutes times 60.
+# Each cluster is a job of its own (`job_name`), so that the rules keep clusters apart. One cause raises one alert: `unless` suppresses alerts that
+# follow from another one. Times in expressions are written as minutes times 60.
 groups:
   - name: stratalog-cluster
     rules:
@@ -11,7 +11,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Broker {{ $labels.peer }} of {{ $labels.job }} is down"
-          description: No other broker reaches it. Its partitions go on with the remaining replicas.
+          description: No other broker can reach it. Its partitions continue with the remaining replicas.
           runbook: docs/runbook.md#stratalogbrokerdown
 
       - alert: StratalogClusterDown
@@ -19,8 +19,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "No broker of {{ $labels.job }} answers"
-          description: Either all of them are down, or Prometheus cannot reach them or lacks the rights.
+          summary: "No broker of {{ $labels.job }} responds"
+          description: Either all of them are down, or Prometheus cannot reach them or is not authorized.
           runbook: docs/runbook.md#stratalogclusterdown
 
       - alert: StratalogNotScraped
@@ -31,8 +31,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} gives no metrics"
-          description: The other brokers of {{ $labels.job }} reach theirs, so it may serve clients all the same.
+          summary: "{{ $labels.instance }} cannot be scraped"
+          description: The other brokers of {{ $labels.job }} report no broker as down, so it may still be serving clients.
           runbook: docs/runbook.md#stratalognotscraped
 
       - alert: StratalogControllerMissing
@@ -41,7 +41,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has no active controller"
-          description: Records are written and read, but nothing can be changed, and failed replicas are not replaced.
+          description: Records can be produced and consumed, but metadata cannot be changed, and failed replicas are not replaced.
           runbook: docs/runbook.md#stratalogcontrollermissing
 
       - alert: StratalogMetadataStale
@@ -54,13 +54,13 @@ groups:
           runbook: docs/runbook.md#stratalogmetadatastale
 
       - alert: StratalogPartitionsLeaderless
-        # Half of the brokers: one that is cut off from the others takes all partitions for leaderless.
+        # Requires half of the brokers to agree, because an isolated broker sees all partitions as leaderless.
         expr: quantile by (job) (0.5, stratalog_cluster_partitions_leaderless) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} have no leader"
-          description: They can be neither written nor read. More than half of their replicas are away.
+          description: They can be neither written nor read. More than half of their replicas are unavailable.
           runbook: docs/runbook.md#stratalogpartitionsleaderless
 
       - alert: StratalogUnderReplicated
@@ -72,7 +72,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.job }} lack a replica"
+          summary: "{{ $value }} partitions of {{ $labels.job }} are under-replicated"
           description: All brokers are up, but replicas do not catch up. A further failure may make these partitions unavailable.
           runbook: docs/runbook.md#stratalogunderreplicated
 
@@ -82,7 +82,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} replicas on {{ $labels.instance }} cannot be served"
-          description: They are damaged, or their disk fails. They are rebuilt from the other replicas, if there are any.
+          description: They are corrupt, or their disk is failing. They are rebuilt from the other replicas, if there are any.
           runbook: docs/runbook.md#stratalogreplicafailed
 
       - alert: StratalogCompactionOverdue
@@ -102,11 +102,11 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The disk of {{ $labels.instance }} is full"
-          description: Only the reserve of {{ $value | humanize1024 }}B is left. The broker takes no records.
+          description: Only the reserve of {{ $value | humanize1024 }}B is left. The broker rejects writes.
           runbook: docs/runbook.md#stratalogdiskfull
 
       - alert: StratalogDiskFilling
-        # In a day at the pace of the last six hours, which must have been watched for at least one.
+        # Extrapolates the last six hours by one day. Needs at least one hour of samples.
         expr: |
           (
             predict_linear(stratalog_disk_free_bytes[360m], 1440 * 60) < stratalog_disk_reserve_bytes
@@ -118,7 +118,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within a day"
-          description: The broker takes no records then.
+          description: The broker will then reject writes.
           runbook: docs/runbook.md#stratalogdiskfilling
 
       - alert: StratalogFsyncSlow
@@ -127,8 +127,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a sync"
-          description: So long does one in a hundred take. Each write of a producer waits for the disks of a majority.
+          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} per fsync"
+          description: This is the 99th percentile. Each produce request waits for the disks of a majority of the replicas.
           runbook: docs/runbook.md#stratalogfsyncslow
 
       - alert: StratalogClockOff
@@ -143,7 +143,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}"
-          description: Timestamps, retention by time and the expiry of logins depend on it.
+          description: Timestamps, time-based retention and the expiry of credentials depend on it.
           runbook: docs/runbook.md#stratalogclockoff
 
       - alert: StratalogCertificateExpires
@@ -152,7 +152,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: It is the one of the setting {{ $labels.setting }}. Once it has expired, others refuse connections with the broker.
+          description: It is configured in {{ $labels.setting }}. Once it expires, TLS connections with this broker fail.
           runbook: docs/runbook.md#stratalogcertificateexpires
 
   - name: stratalog-groups
@@ -174,7 +174,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in topic {{ $labels.topic }}"
-          description: It has no members, or they read more slowly than others write.
+          description: It has no members, or they consume more slowly than producers write.
           runbook: docs/runbook.md#strataloggrouplags
 
   # `max by` keeps an alert pending or firing when another broker becomes the group's coordinator.

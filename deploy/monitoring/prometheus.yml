@@ -1,4 +1,4 @@
-# What Prometheus needs to watch a cluster; docs/metrics.md says more.
+# Prometheus configuration for monitoring a cluster; see docs/metrics.md.
 rule_files:
   - alerts.yml
 
@@ -6,11 +6,11 @@ scrape_configs:
   # One job for each cluster. Its name must contain "stratalog".
   - job_name: stratalog
     scrape_interval: 15s
-    # Every broker, at its address for clients. Each tells of itself only.
+    # Every broker, at its client address. Each reports only its own metrics.
     static_configs:
       - targets: ["a.example:9400", "b.example:9400", "c.example:9400"]
-    # Where clients use TLS:
+    # If the cluster uses TLS:
     # scheme: https
     # tls_config: { ca_file: /etc/prometheus/stratalog-ca.pem }
-    # Where they log in, unless metrics.open is true: a user with the right to describe the cluster. Passwords are taken over TLS only.
+    # If it requires authentication and metrics.open is false: a user with Describe on the cluster. Passwords require TLS.
     # basic_auth: { username: prometheus, password_file: /etc/prometheus/stratalog-password }

@@ -15,15 +15,15 @@ import { fileURLToPath } from 'node:url'
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const out = join(root, 'dist')
 const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
-/** Names the state of the sources that `dist/` was built from. npm runs `prepare` twice for a git URL. */
+/** Identifies the sources that `dist/` was built from, because npm runs `prepare` twice for a git URL. */
 const stamp = join(out, '.built-from')
-/** Folders of the packages that make it up. */
+/** Directories of the included packages. */
 const PACKAGES = ['proto', 'proto/client', 'proto/kafka', 'broker/raft-ts', 'broker', 'producer', 'consumer', 'deploy']
-/** Not code of the package, but files that brokers serve, built by a program of its own. */
+/** Static files that brokers serve, built by a separate script. */
 const CONSOLE = 'deploy/console'
 
 const packages = PACKAGES.map((folder) => ({ folder, manifest: readJson(join(root, folder, 'package.json')) }))
-/** What a package offers, such as `@stratalog/proto/records`, to its source below the root. */
+/** Maps each export, such as `@stratalog/proto/records`, to its source path. */
 const sources = new Map(packages.flatMap(sourcesOf))
 
 if (!isNpxInBuiltCheckout()) await buildIfOutdated()
@@ -52,7 +52,7 @@ async function buildIfOutdated() {
   writeFileSync(stamp, state)
 }
 
-/** The command starts in half the time from a few files: its entry leads to these. The modules stay, for who imports the package. */
+/** Bundles the CLI, which halves its startup time. The individual modules stay for library users. */
 async function joinCommand() {
   // Installed above where it was missing.
   const { bundle } = await import('./bundle.mjs')
@@ -67,7 +67,7 @@ function sourcesOf({ folder, manifest }) {
     .map(([entry, target]) => [manifest.name + entry.slice(1), posix.join(folder, target['typescript-source'])])
 }
 
-/** What each package ships beside its code, such as the schema. */
+/** Lists a package's non-code files, such as the schema. */
 function assetsOf({ folder, manifest }) {
   return manifest.files.filter((each) => !/^!|^dist$|^bin$/.test(each)).map((name) => posix.join(folder, name))
 }
@@ -119,7 +119,7 @@ function linkImports(path) {
   if (linked !== text) writeFileSync(join(out, path), linked)
 }
 
-/** The file below `dist/` that a name stands for; `null` for packages of others and relative names. */
+/** Resolves a module name to a file below `dist/`; `null` for third-party packages and relative names. */
 function targetOf(name) {
   const source = sources.get(name)
   if (source !== undefined) return source.replace(/\.ts$/, '.js')
@@ -127,7 +127,7 @@ function targetOf(name) {
   return owner === undefined ? null : posix.join(owner.folder, name.slice(owner.manifest.name.length))
 }
 
-/** Files below a folder, relative to it, with `/` in their paths, in a fixed order. */
+/** Lists the files below a directory in a fixed order, as relative paths with `/`. */
 function filesBelow(folder, prefix = '') {
   return readdirSync(join(folder, prefix), { withFileTypes: true })
     .sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -1,8 +1,8 @@
 /**
- * Joins our modules to a few files: a process that loads hundreds of them spends most of its start on that.
+ * Bundles our modules into a few files, because loading hundreds of modules dominates a process's startup time.
  *
- * Packages of others stay outside, with their licences and versions. A module goes on finding the files beside it: what `import.meta` says is that
- * of its own place.
+ * Third-party packages stay external, with their licences and versions. `import.meta` keeps referring to each module's
+ * original location, so that it still finds adjacent files.
  */
 import { readFile } from 'node:fs/promises'
 import { relative, sep } from 'node:path'
@@ -44,7 +44,7 @@ function ownModules(outdir) {
   }
 }
 
-/** All files of a bundle are in one folder, so that the way from there to the module's own place is known. */
+/** All files of a bundle are in one directory, so the relative path to the module's original location is known. */
 function withOwnPlace(text, path, outdir) {
   const way = encodeURI(relative(outdir, path).split(sep).join('/'))
   const lines = [

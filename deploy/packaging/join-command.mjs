@@ -1,4 +1,4 @@
-/** Joins the command that was built in this checkout to a few files in a folder, as the installed package has it. */
+/** Bundles this checkout's built CLI into a directory, in the same form as in the published package. */
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.mjs'

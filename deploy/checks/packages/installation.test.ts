@@ -72,7 +72,7 @@ test('files that the installed code names are there', async (t) => {
       continue
     }
     assert.doesNotMatch(text, /(from |import\(|resolve\()'(@stratalog\/|raft-ts)/, file)
-    // The joined command takes files from beside the modules that it was joined from.
+    // The bundled CLI loads files relative to its original modules.
     if (file.includes('joined')) continue
     for (const [, thread] of text.matchAll(/`\.\/([\w-]+)\$\{extension\}`/gi)) {
       assert.ok(files.has(join(file, '..', `${thread}.js`)), `${file} starts ${thread}`)

@@ -1,4 +1,7 @@
-/** The root is the package that users install, all packages of the workspace in one: what it depends on and offers follows theirs. */
+/**
+ * The root package, which users install, combines all workspace packages. Its dependencies and exports must match
+ * theirs.
+ */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'

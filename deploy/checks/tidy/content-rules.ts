@@ -27,7 +27,7 @@ export function missingCores(cores: Layers['cores']): string[] {
     .map((path) => `layers.json: ${path} does not exist`)
 }
 
-/** `===` and `equals` take longer the more of a secret is right. */
+/** The running time of `===` and `equals` reveals how much of a secret matches. */
 const SECRET = String.raw`\b\w*(?:[pP]assword|[sS]ecret|[sS]toredKey|[sS]erverKey|[cC]lientKey|[pP]roof|[sS]ignature)`
 const QUICK_COMPARISONS: readonly RegExp[] = [
   new RegExp(String.raw`${SECRET}\s*[!=]==(?!\s*(?:''|null\b|undefined\b))`),
@@ -102,7 +102,7 @@ export function brokenLinks(files: readonly SourceFile[]): string[] {
 
 const SHORT_FILE_LINES = 5
 
-/** Source files without an opening sentence; the name of a very short file says enough. */
+/** Reports source files without an opening comment. Very short files are exempt. */
 export function headerless(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path, text }) => !isTestFile(path) && text.split('\n').length > SHORT_FILE_LINES)

@@ -1,4 +1,4 @@
-/** Rules on imports between packages, between folders and in circles. */
+/** Rules on imports between packages and between directories, and on import cycles. */
 import { posix } from 'node:path'
 import { type Layers, packageOf, type WorkspacePackage } from './layers.ts'
 import { isTestFile, type SourceFile } from './source-tree.ts'
@@ -59,7 +59,7 @@ export function packageViolations(
   return problems
 }
 
-/** Imports that point up in a column of folders; tests may import anything of their package. */
+/** Reports imports from a higher layer. Tests may import anything in their package. */
 export function columnViolations(imports: readonly FileImports[], columns: Layers['columns']): string[] {
   return Object.entries(columns).flatMap(([base, column]) =>
     imports
@@ -77,7 +77,7 @@ export function columnViolations(imports: readonly FileImports[], columns: Layer
   )
 }
 
-/** Imports beyond the few folders that a folder may know. */
+/** Reports imports outside a directory's allowlist. */
 export function reachViolations(imports: readonly FileImports[], reaches: Layers['reaches']): string[] {
   return Object.entries(reaches).flatMap(([folder, allowed]) =>
     imports
@@ -108,7 +108,7 @@ export function protobufViolations(files: readonly SourceFile[], places: Layers[
   )
 }
 
-/** Every file that imports itself through others, types included, with its shortest way back: `a -> b -> a`. */
+/** Reports every file in an import cycle, type imports included, with its shortest cycle: `a -> b -> a`. */
 export function importCircles(imports: readonly FileImports[]): string[] {
   const filesOf = new Map(imports.map(({ path, files }) => [path, files]))
   return imports.flatMap(({ path: start }) => {

@@ -7,11 +7,11 @@ export interface Layers {
   readonly packages: Readonly<
     Record<string, { readonly imports: readonly string[]; readonly testOnly: readonly string[] }>
   >
-  /** Folders of each `src`, from top to bottom. */
+  /** The directories of each `src`, from the top layer to the bottom. */
   readonly columns: Readonly<Record<string, readonly string[]>>
-  /** For some folders, the only ones that they may import. */
+  /** For some directories, the only ones that they may import. */
   readonly reaches: Readonly<Record<string, readonly string[]>>
-  /** Files and folders of each `src` that may use protobuf messages. */
+  /** Files and directories of each `src` that may use protobuf messages. */
   readonly protobuf: Readonly<Record<string, readonly string[]>>
   readonly cores: {
     readonly paths: readonly string[]

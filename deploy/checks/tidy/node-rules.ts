@@ -9,7 +9,10 @@ import { join } from 'node:path'
 import { isTestFile, type SourceFile } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
 
-/** What the checkout's Node has and the oldest one lacks. `packages/platforms.long.test.ts` verifies it, and writes it with `UPDATE=1`. */
+/**
+ * APIs that the checkout's Node has and the oldest supported one lacks. `packages/platforms.long.test.ts` verifies the
+ * list, and writes it with `UPDATE=1`.
+ */
 export const NEWER_APIS_PATH: string = join(import.meta.dirname, 'testdata', 'newer-node-apis.txt')
 
 /** All that the package's entries load, except the CLI, which requires a newer Node. */
@@ -50,7 +53,7 @@ function apisOf(file: SourceFile): string[] {
   return [...importSpecifiers(file.text), ...bindings.values(), ...read]
 }
 
-/** What each imported name stands for: a module, or `module.export`. */
+/** Maps each imported name to a module or `module.export`. */
 function importedBindings(text: string): Map<string, string> {
   const bindings = new Map<string, string>()
   for (const [, clause = '', module = ''] of text.matchAll(IMPORT)) {

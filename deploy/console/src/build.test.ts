@@ -1,4 +1,4 @@
-/** Holds the size budget of the built console, and that it asks no other host for anything. */
+/** Checks the size budget of the built console, and that it makes no requests to other hosts. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { after, test } from 'node:test'
 
-/** Of the files that index.html names, which every visit loads. */
+/** Budget for the files that index.html references, which every visit loads. */
 const INITIAL = { bytesMax: 150_000, zippedBytesMax: 50_000 }
-/** Of the pages that are loaded on first use. */
+/** Budget for the lazily loaded pages. */
 const LAZY = { bytesMax: 40_000, zippedBytesMax: 14_000 }
-/** Names of markup languages, which browsers never load. */
+/** XML namespace URIs, which browsers never fetch. */
 const NAMESPACES = /http:\/\/www\.w3\.org\/[\w/]+/g
 
 const out = mkdtempSync(join(tmpdir(), 'stratalog-console-'))

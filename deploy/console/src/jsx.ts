@@ -1,2 +1,5 @@
-/** What the build makes elements with: shorter code than the JSX runtime that the compiler checks types against. */
+/**
+ * The element factory for the build. It yields smaller code than the JSX runtime that the compiler uses for type
+ * checks.
+ */
 export { Fragment, h } from 'preact'

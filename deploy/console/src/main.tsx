@@ -1,4 +1,4 @@
-/** The console: a page for each question about the cluster, drawn from the JSON API of the broker that served it. */
+/** Entry point of the web console, which renders pages from the JSON API of the broker that served it. */
 import { effect } from '@preact/signals'
 import { render } from 'preact'
 import { ask, RefusedError } from './api/client.ts'

@@ -11,7 +11,7 @@ import { rootSeenBy, spawnOnSmallDisk } from '@stratalog/broker/testing'
 const MAIN = join(import.meta.dirname, '..', '..', 'src', 'main.ts')
 const HOST = '127.0.0.1'
 const DISK_BYTES = 256 * 1024 * 1024
-/** Share of a disk that is left when it is filled: the broker keeps more than this, and its own store needs some. */
+/** Fraction of a disk left free when it is filled: less than the broker's reserve, but enough for its own store. */
 const LEFT_SHARE = 0.03
 
 interface BrokerProcess {
@@ -57,7 +57,7 @@ export class BrokerProcesses implements AsyncDisposable {
     return this.#brokers[brokerId - 1]!.address
   }
 
-  /** Fills the small disk of a broker. @returns a function that makes room again. */
+  /** Fills the small disk of a broker. @returns a function that frees the space. */
   fillDisk(brokerId: number): () => void {
     const { child } = this.#brokers[brokerId - 1]!
     const disk = join(rootSeenBy(child), this.#folder, String(brokerId))
@@ -81,7 +81,10 @@ export class BrokerProcesses implements AsyncDisposable {
   }
 }
 
-/** Resolves when it serves. Rejects with its log when it ends before. @param disk folder for a small disk; null for none. */
+/**
+ * Resolves when the broker is ready, and rejects with its log if it exits first. @param disk directory for a small
+ * disk, or null.
+ */
 async function startBroker(settings: Readonly<Record<string, string>>, disk: string | null): Promise<BrokerProcess> {
   const flags = Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`])
   const args = ['--conditions=typescript-source', MAIN, 'broker', '--output', 'json', ...flags]

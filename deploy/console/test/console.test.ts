@@ -67,7 +67,7 @@ async function send(method: string, path: string, body?: object): Promise<unknow
   return JSON.parse(answer)
 }
 
-/** Waits for what the brokers do by themselves, such as to elect leaders. */
+/** Waits for a background change in the brokers, such as a leader election. */
 async function waitFor<Answer>(path: string, isSettled: (answer: Answer) => boolean): Promise<void> {
   const untilMs = performance.now() + SETTLED_WITHIN_MS
   while (!isSettled((await send('GET', path)) as Answer)) {
@@ -176,7 +176,7 @@ test('a topic is created and deleted after a preview, and its name must be typed
   await button.click()
   await page.getByRole('heading', { name: 'Topics' }).waitFor()
   await page.getByText('2 topics').waitFor()
-  // The last questions for the topic come when it is gone.
+  // The last requests for the topic arrive after it is deleted.
   visitor.assertNoFaults('deletion', /short\.lived/)
 })
 
@@ -212,6 +212,6 @@ test('a killed broker is one problem, and the console says when it is cut off it
   await visitor.open('/brokers/3', 'Check its process')
   await visitor.check('lost-broker-panel')
   await brokers.kill(1)
-  await page.getByText('This broker does not answer').waitFor()
+  await page.getByText('This broker does not respond').waitFor()
   await visitor.check('cut-off', /ERR_CONNECTION/)
 })

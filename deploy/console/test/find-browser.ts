@@ -1,4 +1,4 @@
-/** Where the browser of this machine is: tests bring none of their own. */
+/** Finds an installed browser; the tests do not download one. */
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { missingTool } from '@stratalog/test-support'

@@ -1,6 +1,6 @@
 /**
- * Looks at pages in a real browser, in both themes and on two widths: no error in the console, no request to another origin, nothing wider than
- * the page, and no violation of axe-core's rules. Leaves pictures of them for people to look at.
+ * Checks pages in a real browser, in both themes and at two widths: no console errors, no cross-origin requests, no
+ * horizontal overflow, and no axe-core violations. Saves screenshots for manual review.
  */
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import axe, { type AxeResults } from 'axe-core'
 import { type Browser, chromium, type Page } from 'playwright-core'
 
-/** Not committed: it is among what is built. */
+/** In the build output, so not committed. */
 export const PICTURES: string = join(import.meta.dirname, '..', 'dist', 'screenshots')
 
 const VARIANTS = [
@@ -24,7 +24,7 @@ const FLAGS = [
   '--disable-component-update',
   '--disable-sync',
 ]
-/** Generous, as other tests run beside this one. */
+/** Generous, because other tests run concurrently. */
 const TIMEOUT_MS = 60_000
 
 export function launchBrowser(executablePath: string, flags: readonly string[] = []): Promise<Browser> {
@@ -75,7 +75,7 @@ export class PageVisitor implements AsyncDisposable {
     await this.page.waitForFunction(() => document.activeElement?.tagName === 'INPUT')
   }
 
-  /** Looks at what is shown now. @param expected errors in the console that belong to it. */
+  /** Checks the current page. @param expected console errors to ignore. */
   async check(name: string, expected?: RegExp): Promise<void> {
     const { page } = this
     mkdirSync(PICTURES, { recursive: true })

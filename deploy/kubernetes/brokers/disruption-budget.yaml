@@ -1,4 +1,4 @@
-# Drains of nodes take one broker at a time, so that partitions keep their majority.
+# Node drains evict one broker at a time, so that partitions keep their majority.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

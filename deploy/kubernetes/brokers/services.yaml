@@ -1,4 +1,4 @@
-# Gives each broker a name of its own, under which the others and all clients reach it: stratalog-0.stratalog-brokers, ...
+# Gives each broker a DNS name at which peers and clients reach it: stratalog-0.stratalog-brokers, ...
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ spec:
     - { name: client, port: 9400, targetPort: client }
     - { name: peer, port: 9500, targetPort: peer }
 ---
-# What clients name as their bootstrap address. They are told the addresses of all brokers, and connect to those.
+# The bootstrap address for clients. They then connect to each broker at its advertised address.
 apiVersion: v1
 kind: Service
 metadata:

@@ -7,9 +7,9 @@ spec:
   serviceName: stratalog-brokers
   # The first three are the controllers. More may be added at any time; before removing some, decommission them.
   replicas: 3
-  # A broker serves once a majority of the controllers is up, so that they have to start together.
+  # A broker becomes ready only when a majority of the controllers is up, so the pods must start in parallel.
   podManagementPolicy: Parallel
-  # The next broker is restarted when the last one has been ready for so long: its replicas catch up meanwhile.
+  # Gives a restarted broker's replicas time to catch up before a rolling update restarts the next broker.
   minReadySeconds: 30
   selector:
     matchLabels: { app.kubernetes.io/name: stratalog }
@@ -65,7 +65,7 @@ spec:
           ports:
             - { name: client, containerPort: 9400 }
             - { name: peer, containerPort: 9500 }
-          # A broker that waits for the others, or recovers a large log, is not up yet, and must not be restarted for that.
+          # A broker that waits for the others, or recovers a large log, is still starting, and must not be restarted.
           startupProbe:
             httpGet: { path: /readyz, port: client }
             periodSeconds: 5

@@ -1,4 +1,4 @@
-/** A backup that the first release with this command has written is restored by every later one. */
+/** Every release can restore a backup written by the first release that had the command. */
 import assert from 'node:assert/strict'
 import { cpSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
@@ -75,7 +75,7 @@ test('a folder that is no backup, or of another cluster, is left as it is', asyn
   await run('backup', 'verify', folder.join('other'))
 })
 
-test('who may only read a topic saves it and its offsets; users take the right to alter the cluster', async () => {
+test('read permission suffices to back up a topic and its offsets; users need Alter on the cluster', async () => {
   using folder = new TemporaryFolder()
   writeFileSync(folder.join('admin'), 'the word of the admin')
   writeFileSync(folder.join('alice'), 'secret-of-alice')

@@ -1,6 +1,4 @@
-/**
- * The `stratalog` command as tests run it: a real process from source, its input given, its output kept as bytes.
- */
+/** Runs the CLI from source as a child process, with the given input, and captures its output as bytes. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -8,7 +6,7 @@ import type { CommandInput, CommandResult } from './run-command.ts'
 
 const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url))
 
-/** Longest that a command run to its end may take; one that hangs must not hold the test's process. */
+/** Timeout for a command, so that one that hangs does not keep the test process alive. */
 const RUN_TIMEOUT_MS = 120_000
 
 /** Starts the command and leaves it running. */

@@ -25,7 +25,7 @@ async function json(...args: string[]): Promise<ReturnType<typeof JSON.parse>> {
   return JSON.parse(String(stdout))
 }
 
-/** A topic with records `<partition>:<number>`, so many in each partition. */
+/** Creates a topic with `count` records `<partition>:<number>` in each partition. */
 async function fill(topic: string, partitions: number, count: number): Promise<void> {
   const created = await command('topic', 'create', topic, '--partitions', String(partitions))
   assert.equal(created.status, 0, created.stderr)
@@ -42,7 +42,7 @@ async function produce(topic: string, partitions: number, from: number, count: n
   assert.equal(status, 0, stderr)
 }
 
-/** A member that goes on until it is stopped, and what it has written. */
+/** A member that runs until it is stopped, and its output. */
 class Member {
   readonly child: ChildProcess
   stdout = ''
@@ -62,7 +62,7 @@ class Member {
     return this.stdout.split('\n').slice(0, -1)
   }
 
-  /** Whatever a test has found: a child that runs on would keep this process alive. */
+  /** Runs even if the test failed, because a running child would keep this process alive. */
   [Symbol.dispose](): void {
     this.child.kill('SIGKILL')
   }
@@ -88,7 +88,7 @@ async function read(...args: string[]): Promise<string[]> {
   return String(stdout).split('\n').slice(0, -1)
 }
 
-test('a group goes on where it stopped, whether it ended at a count, at the end, or with its reader', async () => {
+test('a group resumes where it stopped, after a count, the end of the log, or a closed output', async () => {
   await fill('resumed', 3, 10)
   const first = await read('resumed', '--group', 'resume', '--count', '7')
   assert.equal(first.length, 7)
@@ -246,7 +246,7 @@ test('a seek shows first, asks, and moves all or nothing', async () => {
   assert.equal((await read('sought', '--group', 'copy')).length, 30)
 })
 
-test('lag is told in records and time, and limits have a status', async () => {
+test('lag is reported in records and time, and limits set the exit status', async () => {
   await fill('late', 2, 10)
   await read('late', '--group', 'late', '--count', '1')
   const { total, partitions } = await json('group', 'lag', 'late')
@@ -268,7 +268,7 @@ test('lag is told in records and time, and limits have a status', async () => {
   assert.equal((await command('group', 'lag', 'late', '--topic', 'late:7')).status, 2)
 })
 
-test('the lag of all groups is told at once, the worst first, and limits hold for each', async () => {
+test('the lag of all groups is reported, highest first, and limits apply to each', async () => {
   await fill('every', 1, 10)
   for (const [group, count] of [
     ['every-a', '9'],
@@ -295,7 +295,7 @@ test('the lag of all groups is told at once, the worst first, and limits hold fo
   assert.equal((await command('group', 'lag', '--topic', 'every', '--max-records', '8')).status, 0)
 })
 
-test('after a crash the next member says who holds the partitions, and waits', async () => {
+test('after a crash the next member names the owner of the partitions, and waits', async () => {
   await fill('crashed', 1, 1)
   using first = new Member('crashed', '--group', 'crash')
   await until(
@@ -323,7 +323,7 @@ test('after a crash the next member says who holds the partitions, and waits', a
   assert.deepEqual(await once(next, 'close'), [130, null])
 })
 
-test('what a living member reads is left to it, and told', async () => {
+test('partitions of a live member are reported and left to it', async () => {
   await fill('held', 1, 1)
   using first = new Member('held', '--group', 'hold')
   await until(

@@ -1,4 +1,4 @@
-/** A broker below the shells that package managers put in its place: it ends when they are stopped, and only then. */
+/** A broker started through package manager shims exits when they are stopped, and only then. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -44,7 +44,7 @@ async function start(folder: TemporaryFolder, name: string, script: string): Pro
   }
 }
 
-/** One that a failed test has left behind. */
+/** Kills a process that a failed test has left behind. */
 function end(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')

@@ -190,7 +190,7 @@ test('what cannot be sent is said with its line, and what came before was sent',
   assert.match(large.stderr, /error: (MESSAGE|RECORD)_TOO_LARGE: /)
 })
 
-test('timestamps in another unit are stored as sent, and told of once', async () => {
+test('timestamps in another unit are stored as sent, with one warning', async () => {
   await createTopic('units')
   const seconds = Math.floor(Date.now() / 1000)
   const input = [seconds, seconds + 1, Date.now()].map((timestamp) => `${JSON.stringify({ value: 'x', timestamp })}\n`)

@@ -37,7 +37,7 @@ async function succeed(...args: string[]): Promise<string> {
   return stdout.toString()
 }
 
-/** What may follow these words. */
+/** Returns the completions for these words. */
 async function completed(...words: string[]): Promise<readonly string[]> {
   return (await succeed('completion', 'words', '--', ...words)).split('\n').slice(0, -1)
 }

@@ -1,6 +1,6 @@
 /**
- * `stratalog replay` as a process beside a real broker: plans, files, standard output, another topic; killed and resumed; from the
- * cluster and from the broker's folder; and every refusal that its user may meet.
+ * `stratalog replay` as a process against a real broker: plans, all destinations, kill and resume, reading from the
+ * cluster and from a data directory, and user errors.
  */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -74,7 +74,7 @@ describe('stratalog replay', () => {
     assert.equal(result.status, status, result.stderr)
   }
 
-  /** Output that is written, and not whole. */
+  /** Runs a replay whose output is written but incomplete. */
   async function incomplete(args: readonly string[]): Promise<string> {
     const { status, stdout, stderr } = await run(args)
     assert.match(stderr, /INCOMPLETE/)
@@ -172,7 +172,7 @@ describe('stratalog replay', () => {
     assert.deepEqual(filesOf(cluster), before)
   })
 
-  it('killed again and again, it goes on where it was, and every record is there once', async () => {
+  it('resumes after repeated kills, and writes every record once', async () => {
     const [dir, whole] = [out(), out()]
     const args = ['replay', 'orders', '--format', 'csv', '--columns', 'json', '--splits', '30', '--quiet']
     await ok([...args, '--out', whole])
@@ -237,7 +237,7 @@ describe('stratalog replay', () => {
     await fails(['replay', 'orders', '--into', 'orders'], 2, /orders is a source of this replay/)
   })
 
-  it('chosen fields are columns of every record; what does not fit one is kept and told', async () => {
+  it('selected fields become columns; values that do not fit are kept and reported', async () => {
     await ok(['topic', 'create', 'mixed', '--partitions', '1'])
     const lines = ['{"n":1}', '{"n":"two"}', 'no json', '{"n":3,"more":true}', '{"more":4}']
     await ok(['produce', 'mixed', '--quiet'], `${lines.join('\n')}\n`)
@@ -251,7 +251,7 @@ describe('stratalog replay', () => {
       rows.map((row) => row.split(',').slice(5).join()),
       [',1', '"{""n"":""two""}",', '"""no json""",', ',3', ','],
     )
-    // Without a column for it, it is in a file beside the table, which is not whole then.
+    // Without a column for it, the record goes to a separate file, and the table is incomplete.
     const bare = out()
     await incomplete([...args, '--no-place', '--out', bare])
     assert.equal([...filesOf(bare).values()].join(''), 'n\n1\n""\n""\n3\n""\n')
@@ -382,7 +382,7 @@ function damage(dataDir: string, topic: string): string {
   return path
 }
 
-/** Lines of the checkpoint behind the first. */
+/** Counts the checkpoint's lines after the first. */
 function doneSplits(dir: string): number {
   const path = join(dir, '_checkpoint.ndjson')
   return existsSync(path) ? readFileSync(path, 'utf8').split('\n').length - 2 : 0

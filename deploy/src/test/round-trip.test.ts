@@ -121,7 +121,7 @@ test('a running total of what was acknowledged survives kill -9 in the middle of
   }
 })
 
-test('a follower says that it lost the broker, and goes on when it is back', async () => {
+test('consume --follow reports a lost broker, and resumes when it is back', async () => {
   using folder = new TemporaryFolder()
   let broker = await startBroker(folder)
   try {
@@ -141,7 +141,7 @@ test('a follower says that it lost the broker, and goes on when it is back', asy
     await output(broker.address, ['produce', 'news', '--key-separator', '='], 'a=second\n')
     assert.equal(await read, 'first\nsecond\n')
     await closed
-    // Told as well when the broker takes seconds to start.
+    // This warning also appears if the broker takes seconds to start.
     const news = stderr.replace(/^warning: BROKERS_UNREACHABLE: .*\nhint: .*\n/m, '')
     assert.match(news, /^lost 127\.0\.0\.1:\d+.*; trying again\nreading from 127\.0\.0\.1:\d+ again\nread 2 records/m)
   } finally {

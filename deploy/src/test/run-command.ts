@@ -1,20 +1,21 @@
 /**
- * Runs the `stratalog` command inside the test's own process, which takes a tenth of what a process of its own does.
+ * Runs the CLI inside the test process, which takes a tenth of the time of a child process.
  *
- * Each run has its own standard streams and environment, also while others run. Signals, closed pipes and exit are for command-process.ts.
+ * Each run has its own standard streams and environment, even concurrently. Use command-process.ts for signals, closed
+ * pipes and exit.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { Readable, Writable } from 'node:stream'
 import { CommandRun } from '../command-run.ts'
 
-/** How a run ended and what it wrote. */
+/** The exit status and output of a run. */
 export interface CommandResult {
   readonly status: number | null
   readonly stdout: Buffer
   readonly stderr: string
 }
 
-/** What a run gets. */
+/** The input of a run. */
 export interface CommandInput {
   readonly bootstrap?: string
   readonly input?: Buffer | string

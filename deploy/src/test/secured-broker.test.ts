@@ -1,6 +1,6 @@
 /**
- * A broker with everything on: TLS, logins, rights. Streams lose their rights while they are open, certificates change under load, and
- * after all that no secret is found in what the broker says.
+ * A broker with TLS, authentication and authorization. Open streams lose their permissions, certificates rotate under
+ * load, and no secret appears in the broker's output.
  */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -121,7 +121,7 @@ function openStreams(client: Client) {
   return { fetching, produce, ends, errorsOf, countOf }
 }
 
-test('open streams lose and gain rights with the ACLs, and end with their user', async () => {
+test('open streams follow ACL changes, and are closed when their user is removed', async () => {
   const { security } = admin.admin
   await security.createAcls([...rightsTo('orders'), ...rightsTo('payments')])
   const { fetching, produce, ends, errorsOf, countOf } = openStreams(connect(ALICE))
@@ -154,7 +154,7 @@ test('open streams lose and gain rights with the ACLs, and end with their user',
   await security.setPassword(ALICE.user, ALICE.password)
 })
 
-/** Who the broker says it is to a new connection. @returns null if it refuses the client. */
+/** Returns the name in the certificate that the broker presents to a new connection; null if it rejects the client. */
 async function nameFor(more: object = {}): Promise<string | null> {
   const { host, port } = broker.broker.address
   const socket = connectTls({ host, port, ca, ...more })

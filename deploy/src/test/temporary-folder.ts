@@ -1,11 +1,9 @@
-/**
- * A folder of a test's own, gone when the test is.
- */
+/** A temporary directory that is removed after a test. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** Disposable temporary folder. */
+/** A disposable temporary directory. */
 export class TemporaryFolder implements Disposable {
   readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-command-'))
 

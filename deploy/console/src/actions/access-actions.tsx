@@ -16,7 +16,7 @@ function SetPassword({ known }: { readonly known: string | null }) {
   const preview = async (): Promise<Preview> => {
     if (name === '' || password === '') return { text: 'Needs a name and a password.', isRefused: true }
     await ask('setPassword', { user: name, dryRun: true }, { password })
-    return { text: 'The brokers store only what checks the password. What the user can do is up to the ACLs.' }
+    return { text: 'The brokers store only a password verifier. ACLs control what the user can do.' }
   }
   return (
     <Action
@@ -85,10 +85,10 @@ function AddAcl() {
   const preview = async (): Promise<Preview> => {
     if (user === '' || resourceName === '') return { text: 'Needs a user and a name.', isRefused: true }
     const { warnings } = await ask('createAcls', { dryRun: true }, { acls })
-    const words = permission === 'allow' ? 'may' : 'may not, whatever else allows it,'
+    const words = permission === 'allow' ? 'may' : 'is denied, despite other ACLs:'
     return warnings.length > 0
       ? { text: warnings.join(' '), tone: 'warn' }
-      : { text: `${user === '*' ? 'Everybody' : user} ${words} ${operations.join(', ')}.` }
+      : { text: `${user === '*' ? 'Any user' : user} ${words} ${operations.join(', ')}.` }
   }
   const target = type === 'cluster' ? ['--cluster'] : [`--${type}`, resourceName || 'NAME', isPrefix && '--prefix']
   return (
@@ -100,7 +100,7 @@ function AddAcl() {
       act={() => ask('createAcls', {}, { acls })}
     >
       <div class="form">
-        <Field label="User" value={user} onInput={setUser} hint="As it logs in; * is everybody." />
+        <Field label="User" value={user} onInput={setUser} hint="User name; * matches all users." />
         <Field
           label="Permission"
           value={permission}
@@ -109,7 +109,7 @@ function AddAcl() {
         />
         <Field label="To" value={role} onInput={(value) => setRole(value as Role)} list={Object.keys(ROLES)} />
         {type !== 'cluster' && (
-          <Field label="Name" value={name} onInput={setName} hint="* at the end: all names that begin so." />
+          <Field label="Name" value={name} onInput={setName} hint="A trailing * matches by prefix." />
         )}
       </div>
     </Action>

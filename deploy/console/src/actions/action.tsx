@@ -1,6 +1,7 @@
 /**
- * The inside of every dialog that changes something: inputs, a preview that follows them (the broker's dry run), the same as a command, and a
- * button named after the change. What cannot be undone needs a name to be typed. The dialog closes once the broker has confirmed.
+ * The body of every dialog that changes something: inputs, a live preview (the broker's dry run), the equivalent CLI
+ * command, and a submit button. Irreversible changes require typing a name. The dialog closes when the broker has
+ * confirmed.
  */
 import type { ApiError } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
@@ -18,14 +19,14 @@ export interface Preview {
   readonly details?: ComponentChildren
   /** Nothing would change, or it is not possible now. */
   readonly isRefused?: boolean
-  /** What to type before it: for what cannot be undone. */
+  /** The text that the user must type to confirm an irreversible change. */
   readonly confirm?: string | null
 }
 
 export interface ActionProps {
-  /** Changes with the inputs: then the preview is made again. */
+  /** A key derived from the inputs; the preview is recomputed when it changes. */
   readonly state: string
-  /** Errors of the broker are shown as the reason why it is refused. */
+  /** Broker errors are shown as the reason for the rejection. */
   readonly preview: () => Promise<Preview>
   readonly words: readonly (string | number | false)[]
   readonly button: string
@@ -34,7 +35,7 @@ export interface ActionProps {
 }
 
 const TYPING_MS = 250
-/** What is refused now may be possible soon, such as when the members of a group have left. */
+/** Preview retry interval: a rejected change may become possible, for example when a group's members have left. */
 const AGAIN_MS = 3000
 
 export function Action({ state, preview, words, button, act, children }: ActionProps) {
@@ -56,7 +57,7 @@ export function Action({ state, preview, words, button, act, children }: ActionP
       await refreshAll()
     } catch (error) {
       if (error instanceof RefusedError) setFailure(error.error)
-      else if (error instanceof SilenceError) setFailure('No answer came: the change may have been made or not.')
+      else if (error instanceof SilenceError) setFailure('No response: the change may or may not be applied.')
       else throw error
     } finally {
       setIsActing(false)
@@ -93,7 +94,7 @@ export function Action({ state, preview, words, button, act, children }: ActionP
   )
 }
 
-/** The outcome of the latest inputs; the last one stays until there is another. */
+/** Returns the preview of the latest inputs, keeping the previous one until the new one arrives. */
 function usePreview(state: string, preview: () => Promise<Preview>): Preview | RefusedError | null {
   const [outcome, setOutcome] = useState<Preview | RefusedError | null>(null)
   const isFirst = useRef(true)
@@ -130,7 +131,7 @@ export function Field({
   readonly onInput: (value: string) => void
   readonly hint?: ComponentChildren
   readonly type?: 'text' | 'number' | 'password'
-  /** To choose from. */
+  /** The options of a select input. */
   readonly list?: readonly string[]
 }) {
   const id = `field-${label.toLowerCase().replace(/\W+/g, '-')}`

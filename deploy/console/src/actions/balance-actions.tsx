@@ -1,4 +1,4 @@
-/** The dialog that begins to spread replicas and leaders over the brokers. */
+/** The dialog that starts balancing replicas and leaders. */
 import type { BalancePlan } from '@stratalog/proto/http-api'
 import { ask } from '../api/client.ts'
 import { bytesText, counted } from '../format/numbers.ts'

@@ -45,7 +45,7 @@ export function openDecommission({ brokerId }: Broker): void {
     const { replicaCount, logBytes } = await ask('decommissionBroker', { brokerId, dryRun: true })
     const size = logBytes === null ? '' : ` (${bytesText(logBytes)})`
     return {
-      text: `Moves ${counted(replicaCount, 'replica')}${size} to other brokers; then the broker leaves the cluster for good. You can cancel until it is done.`,
+      text: `Moves ${counted(replicaCount, 'replica')}${size} to other brokers; then the broker is removed permanently. You can cancel until it is done.`,
       tone: 'warn',
       confirm: String(brokerId),
     }

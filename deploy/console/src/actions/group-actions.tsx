@@ -1,4 +1,4 @@
-/** Dialogs that change where a consumer group goes on, and delete one. */
+/** Dialogs that reset a consumer group's offsets and delete a group. */
 import type { GroupDetails, OffsetChange, ResetRequest, Stall } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { ask } from '../api/client.ts'
@@ -46,7 +46,7 @@ function ResetOffsets({ group: { group, stalls }, first }: { readonly group: Gro
   }
   const preview = async (): Promise<Preview> => {
     if (way === 'time' && atMs === null) {
-      return { text: 'A time is such as 2 h ago, 03:07 or 2027-01-14 03:07.', isRefused: true }
+      return { text: 'Enter a time like 2 h ago, 03:07 or 2027-01-14 03:07.', isRefused: true }
     }
     if (way === 'group' && other === '') return { text: 'Name the group whose offsets to take.', isRefused: true }
     const { offsets } = await ask('resetOffsets', { group, dryRun: true }, request)
@@ -83,7 +83,7 @@ function PositionForm({
   readonly position: Position
   readonly onChange: (position: Position) => void
   readonly stall: Stall | null
-  /** What the time was understood as. */
+  /** The parsed time. */
   readonly atMs: number | null
 }) {
   const { way, time, other } = position
@@ -134,7 +134,7 @@ function PositionForm({
   )
 }
 
-/** Says how many records are read again or never: the numbers of single partitions come second. */
+/** Summarizes how many records will be reread or skipped, followed by the offsets per partition. */
 function previewOf(offsets: readonly OffsetChange[], group: string): Preview {
   const failed = offsets.find(({ error }) => error !== undefined)?.error
   if (failed !== undefined)
@@ -179,11 +179,11 @@ function OffsetChanges({ offsets }: { readonly offsets: readonly OffsetChange[] 
 }
 
 export function openDeleteGroup({ group, members, queues }: GroupDetails): void {
-  const loss = queues.length > 0 ? 'which jobs the group has finished, and its controls' : 'what the group has read'
+  const loss = queues.length > 0 ? 'which jobs the group has finished, and its controls' : 'the committed offsets'
   const preview = async (): Promise<Preview> =>
     members.length > 0
       ? { text: `The group has ${counted(members.length, 'member')}. Stop them first.`, tone: 'warn', isRefused: true }
-      : { text: `Forgets ${loss}. This cannot be undone.`, tone: 'bad', confirm: group }
+      : { text: `Deletes ${loss}. This cannot be undone.`, tone: 'bad', confirm: group }
   openDialog(`Delete group ${group}`, () => (
     <Action
       state=""

@@ -55,7 +55,7 @@ function CreateTopic() {
           label="Retention"
           value={retention}
           onInput={setRetention}
-          hint="Such as 7 d or 12 h. Empty: as the brokers are set."
+          hint="Such as 7 d or 12 h. Empty: the broker default."
         />
       </div>
     </Action>
@@ -114,7 +114,7 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
         confirm: topic,
       }
     }
-    return { text: `Changes from ${readable(value)} to ${readable(after)}, at once and for all partitions.` }
+    return { text: `Changes from ${readable(value)} to ${readable(after)}, immediately, for all partitions.` }
   }
   const list = type === 'boolean' ? ['true', 'false'] : choices
   return (

@@ -9,7 +9,7 @@ const TIMEOUT_MS = 30_000
 /** Identifies the console to the broker; over plain HTTP, browsers send no header that does. */
 const CONSOLE_HEADERS = { 'x-requested-with': 'stratalog-console' }
 
-/** What the broker has refused, in its own words. */
+/** An error response from the broker. */
 export class RefusedError extends Error {
   readonly error: ApiError
 
@@ -19,7 +19,7 @@ export class RefusedError extends Error {
   }
 }
 
-/** No broker has answered. */
+/** No broker responded. */
 export class SilenceError extends Error {}
 
 export function addressOf<Id extends OperationId>(id: Id, parameters: Parameters<Id>): string {
@@ -49,7 +49,7 @@ export async function ask<Id extends OperationId>(
   } catch (cause) {
     if (signal?.aborted) throw cause
     noteSilence()
-    throw new SilenceError('No broker answers.', { cause })
+    throw new SilenceError('No broker responds.', { cause })
   }
   return readAnswer(id, response, text)
 }
@@ -62,9 +62,9 @@ function readAnswer<Id extends OperationId>(id: Id, response: Response, text: st
   }
   const error = (answer as Partial<ErrorAnswer> | null)?.error
   if (error === undefined) {
-    // Not from a broker: a proxy says that it reaches none.
+    // The response is from a proxy that cannot reach a broker.
     noteSilence()
-    throw new SilenceError(`The answer has the status ${response.status} and is not from a broker.`)
+    throw new SilenceError(`The response has status ${response.status} and is not from a broker.`)
   }
   noteAnswer(response.headers.get('date'))
   if (response.status === 401 && id !== 'logIn') needLogin()

@@ -1,4 +1,4 @@
-/** The state of the cluster, which most pages show a part of: one request for all of them. */
+/** The cluster state, fetched with one request and shared by most pages. */
 import type { Cluster } from '@stratalog/proto/http-api'
 import { ask } from './client.ts'
 import { type Source, useSource } from './source.ts'
@@ -7,7 +7,7 @@ export function useCluster(): Source<Cluster> {
   return useSource('cluster', () => ask('describeCluster', {}))
 }
 
-/** The address of the broker that answers, for commands; null if that is where the command looks anyway. */
+/** Returns the serving broker's address for CLI commands; null if it is the CLI's default. */
 export function bootstrapOf(cluster: Cluster | null): string | null {
   const broker = cluster?.brokers.find(({ brokerId }) => brokerId === cluster.brokerId)
   if (broker === undefined || broker.host === null) return null

@@ -1,7 +1,8 @@
 /**
- * Whether the broker answers. While it does not, nothing is polled, and one request after another asks whether it is back.
+ * Tracks whether the broker is reachable. While it is not, polling stops and sequential probes check whether it is
+ * back.
  *
- * Also the cluster's time: clocks of browsers may be wrong, and ages would be, too.
+ * Also tracks the cluster's time, because a wrong browser clock would give wrong ages.
  */
 import { type ReadonlySignal, signal } from '@preact/signals'
 import { retryDelayMs } from './retry-delay.ts'
@@ -14,10 +15,10 @@ export interface Silence {
 const lost = signal<Silence | null>(null)
 const skew = signal(0)
 const clock = signal(Date.now())
-/** `Date` headers have whole seconds: less than this is no difference. */
+/** `Date` headers have a resolution of one second, so smaller differences are ignored. */
 const SKEW_MIN_MS = 2000
 
-/** Null while the broker answers. */
+/** Null while the broker responds. */
 export const silence: ReadonlySignal<Silence | null> = lost
 
 let tryAgain: () => Promise<unknown> = () => Promise.resolve()
@@ -52,16 +53,16 @@ export function noteSilence(): void {
 export function retryNow(): void {
   const known = lost.peek()
   if (known !== null) lost.value = { ...known, nextTryAtMs: 0 }
-  // Whether it failed is noted by the request itself.
+  // The request records its own failure.
   tryAgain().catch(() => undefined)
 }
 
-/** The cluster's time, which changes once a second: what reads it is drawn again each time. */
+/** Returns the cluster's time. It ticks once per second and re-renders the components that read it. */
 export function now(): number {
   return clock.value + skew.value
 }
 
-/** The same, for what is not to be drawn again by it. */
+/** Like {@link now}, but does not cause re-rendering. */
 export function currentTime(): number {
   return Date.now() + skew.peek()
 }

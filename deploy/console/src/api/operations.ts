@@ -1,4 +1,4 @@
-/** The requests that the console sends, by the ids that the API's description gives them, with the types of their parameters and answers. */
+/** The console's API requests by OpenAPI operation id, with their parameter and response types. */
 import type {
   AccessOperations,
   BalanceOperations,
@@ -91,13 +91,13 @@ export type Body<Id extends OperationId> = AllOperations[Id]['body']
 
 type NamesIn<Path extends string> = Path extends `${string}{${infer Name}}${infer Rest}` ? Name | NamesIn<Rest> : never
 type All<Id extends OperationId> = AllOperations[Id]['parameters']
-/** Those of the path have to be given, the others have defaults or are asked for by the broker. */
+/** Path parameters are required here; the others have defaults or are validated by the broker. */
 export type Parameters<Id extends OperationId> = Pick<All<Id>, NamesIn<(typeof ROUTES)[Id]> & keyof All<Id>> &
   Partial<All<Id>>
 
 export interface RequestLine {
   readonly method: string
-  /** Without a slash at its beginning: relative to the console's address. */
+  /** Relative to the console's root, so without a leading slash. */
   readonly path: string
 }
 

@@ -1,4 +1,4 @@
-/** How long to wait before the next request to a broker that does not answer: 2 s at first, 15 s at most. */
+/** The backoff for an unresponsive broker: 2 s at first, 15 s at most. */
 
 const FIRST_MS = 2000
 const LONGEST_MS = 15_000

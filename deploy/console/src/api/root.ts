@@ -1,2 +1,4 @@
-/** Where the console is, which a proxy may have put below a path: found from the address of this script, `ROOT/assets/…`. */
+/**
+ * The console's root URL, which may be below a proxy's path prefix. Derived from this script's URL, `ROOT/assets/…`.
+ */
 export const ROOT: URL = new URL('../', import.meta.url)

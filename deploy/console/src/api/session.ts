@@ -1,10 +1,10 @@
-/** Who uses the console, and what they may do. */
+/** The current user and their permissions. */
 import { type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import type { ApiError, Session, Topic } from '@stratalog/proto/http-api'
 
 const current = signal<Session | null>(null)
 
-/** Why nobody can be told who they are, such as a proxy's name that the broker does not know. */
+/** The reason why the session could not be loaded, such as a proxy host name that the broker does not know. */
 export const sessionError: Signal<ApiError | null> = signal(null)
 
 export const session: ReadonlySignal<Session | null> = current
@@ -13,18 +13,18 @@ export function setSession(next: Session): void {
   current.value = next
 }
 
-/** A request was refused for want of a login: the session has ended, or there was none. */
+/** Called when a request fails for lack of authentication: the session has expired or never existed. */
 export function needLogin(): void {
   const known = current.peek()
   if (known !== null && !known.mustLogIn) current.value = { ...known, user: null, mustLogIn: true, rights: [] }
 }
 
-/** Whether changes are offered at all. What the user has no right to is refused by the broker. */
+/** Whether the console offers changes at all. The broker still authorizes each request. */
 export function mayChange(): boolean {
   return current.value !== null && !current.value.isReadOnly
 }
 
-/** Whether something that needs a right on a topic is offered. */
+/** Whether to offer an action that needs a permission on a topic. */
 export function mayDo(topic: Topic | null, right: NonNullable<Topic['rights']>[number]): boolean {
   return mayChange() && topic?.rights?.includes(right) === true
 }

@@ -1,7 +1,8 @@
 /**
- * What a section of a page shows: asked for when the section appears, again every few seconds while it is there, and kept for the way back.
+ * The data of a page section: fetched when the section appears, polled while it is shown, and cached for back
+ * navigation.
  *
- * Each section has its own source, so that one which fails leaves the others alone. Background tabs do not ask.
+ * Each section has its own source, so that one failure does not affect the others. Background tabs do not poll.
  */
 import { type ReadonlySignal, signal } from '@preact/signals'
 import type { ApiError } from '@stratalog/proto/http-api'
@@ -9,11 +10,11 @@ import { useEffect } from 'preact/hooks'
 import { RefusedError, SilenceError } from './client.ts'
 import { silence } from './connection.ts'
 
-/** Sources that no page shows any more, for those who go back. */
+/** Number of unused sources to cache for back navigation. */
 const UNUSED_MAX = 40
 const EVERY_MS = 5000
 
-/** How long until the next request, ms; 0 for none. What is long to read may be read less often. */
+/** Poll interval in ms; 0 disables polling. A function lets large responses be polled less often. */
 type Interval<Data> = number | ((data: Data) => number)
 
 export class Source<Data> {
@@ -30,12 +31,12 @@ export class Source<Data> {
     this.#interval = interval
   }
 
-  /** The last answer; null before the first. */
+  /** The last response; null before the first. */
   get data(): ReadonlySignal<Data | null> {
     return this.#data
   }
 
-  /** Of the last request, if it was refused. */
+  /** The error of the last request, if the broker rejected it. */
   get error(): ReadonlySignal<ApiError | null> {
     return this.#error
   }
@@ -51,7 +52,7 @@ export class Source<Data> {
     }
   }
 
-  /** Asks now, and goes on from there. */
+  /** Fetches immediately and restarts the poll interval. */
   refresh(): Promise<void> {
     this.#pending ??= this.#ask().finally(() => {
       this.#pending = null
@@ -65,7 +66,7 @@ export class Source<Data> {
       this.#data.value = await this.#load()
       this.#error.value = null
     } catch (error) {
-      // Without an answer what is known stays, and the whole page says so.
+      // Without a response the last data stays, and the page shows a notice.
       if (error instanceof RefusedError) this.#error.value = error.error
       else if (!(error instanceof SilenceError)) throw error
     }
@@ -86,14 +87,14 @@ export class Source<Data> {
 
 const sources = new Map<string, Pick<Source<unknown>, 'isUsed' | 'refresh'>>()
 
-/** @param key names what is asked for; the same key is the same source. */
+/** @param key identifies the request; equal keys share a source. */
 export function useSource<Data>(
   key: string,
   load: () => Promise<Data>,
   interval: Interval<Data> = EVERY_MS,
 ): Source<Data> {
   const source = (sources.get(key) as Source<Data> | undefined) ?? new Source(load, interval)
-  // The latest is the last: the first is the one to be dropped.
+  // The map is in LRU order: the first entry is evicted first.
   sources.delete(key)
   sources.set(key, source)
   useEffect(() => {
@@ -107,7 +108,7 @@ export function useSource<Data>(
   return source
 }
 
-/** After a change, or when the broker is back: asks again for all that is on the page. */
+/** Refreshes all sources on the page, after a change or when the broker is back. */
 export async function refreshAll(): Promise<void> {
   await Promise.all([...sources.values()].filter((source) => source.isUsed).map((source) => source.refresh()))
 }

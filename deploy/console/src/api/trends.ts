@@ -1,4 +1,4 @@
-/** The last hour of the topics or groups that a list shows just now, in one request. */
+/** Fetches the last hour of the visible topics or groups of a list in one request. */
 import type { TrendList, Values } from '@stratalog/proto/http-api'
 import { useRef, useState } from 'preact/hooks'
 import { ask } from './client.ts'
@@ -8,18 +8,18 @@ type Kind = 'topics' | 'groups'
 
 const NAMES_MAX = 200
 const EVERY_MS = 60_000
-/** While somebody types a filter or scrolls, the next rows are soon others. */
+/** Debounce delay, because the visible rows change quickly while the user types or scrolls. */
 const SETTLED_MS = 200
 
 export interface Trends {
   readonly of: (name: string) => Values
-  /** To be called when other names can be seen. */
+  /** Call this when the visible names change. */
   readonly show: (names: readonly string[]) => void
 }
 
 export function useTrends(kind: Kind): Trends {
   const [names, setNames] = useState('')
-  // Lines that were drawn stay while others are asked for.
+  // Lines already drawn stay while others are fetched.
   const known = useRef<TrendList[Kind]>({})
   const load = async (): Promise<TrendList[Kind]> =>
     names === '' ? {} : (await ask('listTrends', { [kind]: names }))[kind]

@@ -1,9 +1,9 @@
-/** The command that does the same as a page or a dialog, ready to be pasted into a shell. */
+/** Formats the CLI command that is equivalent to a page or dialog, quoted for a shell. */
 import { shellWord } from '@stratalog/proto/terminal-text'
 
 const OPTION = /^--?[a-z][a-z-]*$|^--$/
 
-/** @param words without `stratalog`; empty ones and `false` are left out, so that options can depend on something. */
+/** @param words without `stratalog`; empty strings and `false` are omitted, which allows conditional options. */
 export function commandLine(words: readonly (string | number | false)[], bootstrap: string | null): string {
   const all = ['stratalog', ...words, ...(bootstrap === null ? [] : ['--bootstrap', bootstrap])]
   return all

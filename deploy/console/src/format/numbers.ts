@@ -1,12 +1,12 @@
 /** Numbers as people read them: counts in full with separators, sizes and rates with three digits and a unit. */
 
-/** A number beside its unit, which is shown in grey. */
+/** A number and its unit, which is shown in grey. */
 export interface Quantity {
   readonly text: string
   readonly unit: string
 }
 
-/** Stands for what is unknown. None is `0`. */
+/** Placeholder for an unknown value, as opposed to `0`. */
 export const UNKNOWN = '–'
 
 const WHOLE = new Intl.NumberFormat('en')
@@ -70,7 +70,7 @@ export function bytesPerSecond(value: number): Quantity {
   return { text, unit: `${unit}/s` }
 }
 
-/** Records per second, in full; below ten with a digit after the point, so that a slow topic is not taken for an idle one. */
+/** Formats records per second. Rates below ten have one decimal, so that a slow topic does not look idle. */
 export function perSecond(value: number): Quantity {
   const isSmall = value > 0 && value < 9.95
   return { text: isSmall ? Math.max(0.1, value).toFixed(1) : whole(value), unit: '/s' }

@@ -1,4 +1,4 @@
-/** Values of settings that have a unit: `14 d` instead of 1209600000, and back from what people type. */
+/** Formats and parses setting values with units, such as `14 d` for 1209600000. */
 
 export type SettingUnit = 'ms' | 'bytes' | null
 
@@ -22,7 +22,7 @@ function unitsOf(unit: SettingUnit): readonly (readonly [number, string])[] {
   return unit === 'ms' ? TIMES : SIZES
 }
 
-/** In the largest unit without a rest; null if the value has no unit, or is none, as -1. */
+/** Uses the largest unit that divides the value; null if the value has no unit or is special, such as -1. */
 export function withUnit(value: string, unit: SettingUnit): string | null {
   const number = Number(value)
   const found = unitsOf(unit).find(([size]) => number % size === 0)
@@ -31,7 +31,7 @@ export function withUnit(value: string, unit: SettingUnit): string | null {
   return `${number / size} ${name}`
 }
 
-/** `3 d` as `259200000`. What has no unit stays as it is: the broker says what is wrong with it. */
+/** Converts `3 d` to `259200000`. Text without a unit is returned unchanged, and the broker validates it. */
 export function withoutUnit(text: string, unit: SettingUnit): string {
   const parts = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text.trim())
   const name = parts?.[2]?.toLowerCase()

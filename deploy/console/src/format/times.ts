@@ -6,7 +6,7 @@ export type Zone = 'UTC' | 'local'
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 const MINUTE_MS = 60_000
 
-/** The same time of day in UTC: its `getUTC…` methods give what a clock in the zone shows. */
+/** Returns a shifted Date whose `getUTC…` methods give the wall-clock time in the zone. */
 function shifted(ms: number, zone: Zone): Date {
   return new Date(zone === 'UTC' ? ms : ms - new Date(ms).getTimezoneOffset() * MINUTE_MS)
 }
@@ -50,7 +50,7 @@ export function longTime(ms: number, nowMs: number, zone: Zone): string {
   return isSameDay(ms, nowMs, zone) ? time : `${dayText(ms, nowMs, zone)} ${time}`
 }
 
-/** For the whole truth about a time: `2027-01-14 03:07:35.314`. */
+/** Formats a full timestamp: `2027-01-14 03:07:35.314`. */
 export function dateTime(ms: number, zone: Zone): string {
   return shifted(ms, zone).toISOString().slice(0, 23).replace('T', ' ')
 }

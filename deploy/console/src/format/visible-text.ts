@@ -1,4 +1,4 @@
-/** Makes characters visible that would hide something or turn the text around: values come from strangers. */
+/** Escapes invisible and bidirectional control characters, because values are untrusted. */
 
 /** Controls, marks that change the direction of writing, and characters without width. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what it looks for

@@ -68,7 +68,7 @@ function Dialog({ title, content: Content, className }: OpenDialog) {
     if (openedAt.current !== path) closeDialog()
   }, [path])
   return (
-    // A click beside the dialog is one on its backdrop; Escape does the same.
+    // A click outside the dialog hits its backdrop and closes it, as does Escape.
     // biome-ignore lint/a11y/useKeyWithClickEvents: the browser closes it with Escape
     <dialog
       ref={box}

@@ -1,4 +1,4 @@
-/** What is around every page: the bar, a notice while no broker answers, and the foot. */
+/** The layout around every page: the navigation bar, a notice while the broker is unreachable, and the footer. */
 import type { Cluster } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -32,7 +32,7 @@ export function Frame() {
   )
 }
 
-/** Before it is known who asks. */
+/** The layout before the user is known. */
 function Bare({ children }: { readonly children: ComponentChildren }) {
   return (
     <>
@@ -109,7 +109,7 @@ function Bar({ cluster }: { readonly cluster: Cluster | null }) {
   )
 }
 
-/** The whole page is out of date. Other brokers serve the console, too. */
+/** Warns that the page is stale, and links to the consoles of other brokers. */
 function Notice({ cluster }: { readonly cluster: Cluster | null }) {
   const lost = silence.value
   const others = (cluster?.brokers ?? []).filter(
@@ -120,7 +120,7 @@ function Notice({ cluster }: { readonly cluster: Cluster | null }) {
       {lost !== null && (
         <p>
           <Mark tone="warn" />
-          This broker does not answer
+          This broker does not respond
           {cluster !== null && `. You see the state of ${secondText(lost.sinceMs, zone.value)}`}
           {`. Next try ${lost.nextTryAtMs > now() ? `in ${durationText(Math.ceil((lost.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
           <button type="button" class="quiet" onClick={retryNow}>

@@ -1,4 +1,4 @@
-/** Asks for user and password where the cluster wants to know who uses it. */
+/** The login form, shown if the cluster requires authentication. */
 import type { ApiError } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { ask, RefusedError } from '../api/client.ts'
@@ -28,7 +28,7 @@ export function Login() {
       <PageHead title="Log in" />
       {session.value?.canLogIn === false ? (
         <Verdict tone="warn">
-          This broker wants a login, but takes passwords only over TLS and from its own host, and only if its setting{' '}
+          This broker requires a login, but accepts passwords only over TLS or from its own host, and only if{' '}
           <code>sasl.enabled.mechanisms</code> has PLAIN.
         </Verdict>
       ) : (
@@ -53,7 +53,7 @@ export async function logOut(): Promise<void> {
   begin()
 }
 
-/** Loads the page anew: nothing that one user has seen may be left for the next. */
+/** Reloads the page, so that no data of one user remains for the next. */
 function begin(): void {
   location.reload()
 }

@@ -1,4 +1,7 @@
-/** Finds topics, groups, queues and brokers by name, and records by their place, such as `payments.settled 7@48211907`. */
+/**
+ * The command palette: finds topics, groups, queues and brokers by name, and records by position, such as
+ * `payments.settled 7@48211907`.
+ */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask } from '../api/client.ts'
 import { whole } from '../format/numbers.ts'

@@ -1,4 +1,4 @@
-/** Addresses of the console's pages below its root, taken apart and put together. */
+/** Parses and builds the URLs of console pages, relative to the console's root. */
 
 export interface Place {
   /** Without the root, decoded: `['topics', 'payments.settled', 'records', '7@48211907']`; empty for the overview. */
@@ -8,7 +8,7 @@ export interface Place {
 
 export type Query = Readonly<Record<string, string | number | null | undefined>>
 
-/** Errors: none; an address that is not well encoded is that of no page. */
+/** Never throws: a malformed URL matches no page. */
 export function readPlace(url: URL, root: URL): Place {
   const path = url.pathname.slice(root.pathname.length).split('/')
   try {

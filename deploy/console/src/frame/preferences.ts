@@ -1,4 +1,4 @@
-/** What the user has chosen for this browser: theme, time zone, shortcuts of one letter. */
+/** Per-browser preferences: theme, time zone and single-letter shortcuts. */
 import { effect, type Signal, signal } from '@preact/signals'
 import type { Zone } from '../format/times.ts'
 

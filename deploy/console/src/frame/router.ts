@@ -1,4 +1,4 @@
-/** The page that is shown follows the address: links work as everywhere, and going back finds filters and order as they were. */
+/** URL-based routing. Links behave normally, and going back restores filters and sort order. */
 import { type ReadonlySignal, signal } from '@preact/signals'
 import { ROOT } from '../api/root.ts'
 import { addressAt, type Place, type Query, readPlace } from './place.ts'
@@ -29,7 +29,7 @@ export function go(address: string): void {
   focusHeading()
 }
 
-/** Changes a part of the query without a step back for it, as while somebody types. */
+/** Changes query parameters without adding a history entry, for example while the user types. */
 export function replaceQuery(changes: Query): void {
   const { path, query } = current.peek()
   const next = { ...Object.fromEntries(query), ...changes }
@@ -47,7 +47,7 @@ function focusHeading(): void {
   )
 }
 
-/** Links into the console open without loading it again, unless the user wants another tab. */
+/** Handles internal links without a page load, unless the user opens a new tab. */
 function onClick(event: MouseEvent): void {
   if (event.defaultPrevented || event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)
     return

@@ -51,7 +51,7 @@ const ACTIONS: Readonly<Record<string, () => void>> = {
   Escape: closeRecord,
 }
 
-/** To the page above this one: from a record to its topic, from a topic to all. */
+/** Navigates to the parent page: from a record to its topic, from a topic to the list. */
 function goUp(): void {
   const { path } = place.peek()
   if (path.length === 4) go(to(path.slice(0, path[2] === 'records' ? 2 : 3)))

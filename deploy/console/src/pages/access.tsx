@@ -1,4 +1,4 @@
-/** Who can do what? Can X write to Y? */
+/** The access page: ACLs, users, quotas, and a permission check. */
 import type { Acl, AclList, AclResourceType, Operation, Quota, User } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword } from '../actions/access-actions.tsx'
@@ -19,7 +19,7 @@ const ACL_COLUMNS = [
   { name: <span class="sr">Remove</span> },
 ]
 const USER_COLUMNS = [{ name: 'User' }, { name: 'Logs in with', kind: 'p2' }, { name: <span class="sr">Change</span> }]
-const QUOTA_COLUMNS = [{ name: 'For' }, { name: 'Limit' }, { name: 'A second, on each broker', kind: 'num' }]
+const QUOTA_COLUMNS = [{ name: 'For' }, { name: 'Limit' }, { name: 'Per second and broker', kind: 'num' }]
 
 export function AccessPage() {
   const acls = useSource('acls', () => ask('listAcls', {}), 15_000)
@@ -59,7 +59,7 @@ const CHECKS: readonly (readonly [text: string, operation: Operation, type: AclR
   ['change the cluster', 'alter', 'cluster'],
 ]
 
-/** One sentence with blanks, and its answer. */
+/** The permission check: a sentence with inputs, and its result. */
 function AccessCheck() {
   const [user, setUser] = useState('')
   const [check, setCheck] = useState(1)
@@ -128,7 +128,7 @@ function CheckAnswer(question: {
       <strong>{isAllowed ? 'Yes.' : 'No.'}</strong>{' '}
       <span class="dim">
         {by === 'default' ? (isAllowed ? 'Nothing forbids it.' : 'No ACL allows it.') : `Because of: ${by}.`}
-        {!isEnforced && ' But ACLs do not count here yet: the setting rights is off.'}
+        {!isEnforced && ' ACLs are not enforced: the setting rights is off.'}
       </span>
     </>
   )
@@ -238,7 +238,7 @@ function Quotas({ quotas }: { readonly quotas: readonly Quota[] }) {
   )
 }
 
-/** Null stands for all that have none of their own. */
+/** Null denotes the default quota. */
 function quotaOwner({ user, clientId, address }: Quota): string {
   const parts = [
     ['user', user],

@@ -1,4 +1,4 @@
-/** Whether replicas and leaders are being spread over the brokers, and what that would move. */
+/** The balancing state, and the moves that balancing would make. */
 import type { Balance } from '@stratalog/proto/http-api'
 import { openBalance } from '../actions/balance-actions.tsx'
 import { ask } from '../api/client.ts'
@@ -10,9 +10,9 @@ import { Section, sentence } from '../parts/section.tsx'
 
 const STATES: Readonly<Record<Balance['state'], string>> = {
   idle: 'Nothing is moved until a broker joins or leaves.',
-  balancing: 'Replicas are being moved, slowly enough to hurt nobody.',
-  waiting: 'It waits until something is out of the way.',
-  paused: 'Paused: no further move begins.',
+  balancing: 'Replicas are being moved at a throttled rate.',
+  waiting: 'Waiting for an obstacle to clear.',
+  paused: 'Paused: no new moves start.',
 }
 
 export function BalanceSection() {

@@ -1,4 +1,7 @@
-/** Where the list of records begins: the newest or oldest record, a time, an offset, or where a consumer group is. */
+/**
+ * The menu that selects where the record list starts: the newest or oldest record, a time, an offset, or a group's
+ * committed offset.
+ */
 import { useState } from 'preact/hooks'
 import { ask, RefusedError } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
@@ -52,13 +55,13 @@ async function openOldest(topic: string, partition: number): Promise<void> {
 
 async function timeAddress(topic: string, text: string): Promise<string> {
   const atMs = parseTime(text, currentTime(), zone.value)
-  if (atMs === null) throw new Error('A time is such as 10 min ago, 03:07 or 2027-01-14 03:07.')
+  if (atMs === null) throw new Error('Enter a time like 10 min ago, 03:07 or 2027-01-14 03:07.')
   return to(['topics', topic], { before: new Date(atMs).toISOString() })
 }
 
 async function offsetAddress(topic: string, text: string): Promise<string> {
   const place = parseRecordPlace(text)
-  if (place === null) throw new Error('A place is such as 7@48211907: the partition, and the offset in it.')
+  if (place === null) throw new Error('Enter partition@offset, such as 7@48211907.')
   return toRecord(topic, place.partition, place.offset)
 }
 
@@ -68,7 +71,7 @@ async function openGroups(topic: string): Promise<void> {
   openQuestion('Go to the offset of a group', 'Group', names[0] ?? '', (group) => groupAddress(topic, group), names)
 }
 
-/** Of the partition where the group is furthest behind. */
+/** Returns the URL of the committed offset in the partition where the group lags most. */
 async function groupAddress(topic: string, group: string): Promise<string> {
   const { partitions } = await ask('describeGroup', { group })
   const own = partitions.filter((each) => each.topic === topic && each.committedOffset !== null)

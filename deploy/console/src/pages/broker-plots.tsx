@@ -1,4 +1,4 @@
-/** What a broker did in the last hour. */
+/** Plots of a broker's last hour. */
 import { ask } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, shortBytes } from '../format/numbers.ts'

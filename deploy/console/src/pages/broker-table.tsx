@@ -1,4 +1,4 @@
-/** All brokers: which are down or full, and what each of them does. */
+/** The table of brokers, with their state, disk usage and load. */
 import type { Broker } from '@stratalog/proto/http-api'
 import { percent, UNKNOWN, wholeOr } from '../format/numbers.ts'
 import { toBroker } from '../frame/router.ts'

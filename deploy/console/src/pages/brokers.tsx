@@ -1,4 +1,4 @@
-/** Which brokers are down or full, and what happens if one more fails? */
+/** The brokers page: the state of each broker, the effect of one more failure, and the metadata quorum. */
 import type { Broker, Cluster, Problem, Quorum, Replica } from '@stratalog/proto/http-api'
 import { openDecommission, openDrain, openKeep, openUndrain } from '../actions/broker-actions.tsx'
 import { ask } from '../api/client.ts'
@@ -41,8 +41,7 @@ export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
       {data !== null && data.brokers.length > 1 && <BalanceSection />}
       <SectionHead title="Metadata quorum" />
       <p class="sum">
-        Topics, settings and replica placement are kept in a log of their own. Its voters decide, the other brokers
-        follow.
+        Topics, settings and replica placement are kept in a separate log. Its voters commit, the other brokers follow.
       </p>
       <Section source={quorum} rows={3}>
         {(state) => <QuorumTable quorum={state} />}
@@ -51,7 +50,7 @@ export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
   )
 }
 
-/** What one more failure would do is what decides between now and tomorrow. */
+/** Summarizes the effect of one more failure, which determines the urgency. */
 function summary({ brokers, partitions }: Cluster): string {
   const running = brokers.filter(({ state }) => state !== 'unreachable').length
   const counts =

@@ -22,9 +22,9 @@ const STATES: Readonly<Record<Group['state'], string>> = {
   stable: 'stable',
 }
 const SHOWN_TOPICS = 3
-/** Fewer records than this are drawn low: they are no mountain. */
+/** Minimum scale of the trend, so that a small lag is drawn small. */
 const SMALL_LAG = 50
-/** A group without members, or one that falls behind, is a warning from then on. */
+/** Lag from which a group without members, or one that falls behind, gets a warning. */
 const LATE_MS = 600_000
 
 export function toneOfGroup({ stall, lagMs }: Group): Tone | null {

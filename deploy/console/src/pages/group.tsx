@@ -1,4 +1,4 @@
-/** Why is a consumer group stuck, since when, and on which record? Which member owns what? */
+/** The page of a consumer group: its members and their partitions, and on which record and since when it is stuck. */
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets } from '../actions/group-actions.tsx'
 import { ask } from '../api/client.ts'
@@ -97,7 +97,7 @@ function Conclusion({ details }: { readonly details: GroupDetails }) {
       ) : (
         <p class="sum">
           {counted(members.length, 'member')}, {scope}
-          {reasons.length === 0 && (state === 'stable' ? ': all make progress.' : ': being shared out anew.')}
+          {reasons.length === 0 && (state === 'stable' ? ': all make progress.' : ': rebalancing.')}
         </p>
       )}
       {members.length > 0 &&

@@ -1,4 +1,4 @@
-/** Which consumer groups lag or are stuck? */
+/** The page that lists consumer groups with their lag and stalls. */
 import type { Group, GroupList as GroupAnswer } from '@stratalog/proto/http-api'
 import { useRef } from 'preact/hooks'
 import { ask } from '../api/client.ts'

@@ -1,4 +1,7 @@
-/** Records as they are committed. New ones wait while somebody reads the list, so that no row moves under the pointer. */
+/**
+ * Streams records as they are committed. New ones are held back while the user reads the list, so that no row moves
+ * under the pointer.
+ */
 import type { ApiError, Record as ApiRecord, LiveRecords } from '@stratalog/proto/http-api'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { addressOf } from '../api/client.ts'
@@ -8,16 +11,16 @@ export interface LiveState {
   readonly records: readonly ApiRecord[]
   /** New records that are not shown yet. */
   readonly waitingCount: number
-  /** The part of the new records that the broker sent: 1 unless there are too many. */
+  /** The fraction of new records that the broker sent; below 1 if it samples. */
   readonly share: number
-  /** Why no more will come. */
+  /** The error that ended the stream. */
   readonly error: ApiError | null
 }
 
 const SHOWN_MAX = 500
 const NOTHING: LiveState = { records: [], waitingCount: 0, share: 1, error: null }
 
-/** @param isHeld whether somebody reads the list just now. */
+/** @param isHeld whether the user is reading the list. */
 export function useLive(
   topic: string,
   filter: string,

@@ -1,4 +1,4 @@
-/** What needs attention, whether everything still serves, and what changed just before. */
+/** The overview page: problems, availability, traffic and recent changes. */
 import type { Change, Cluster, Group, History } from '@stratalog/proto/http-api'
 import { ask } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
@@ -30,12 +30,12 @@ const RANGE_TITLES: Readonly<Record<Range, string>> = {
   '24h': 'Last 24 hours',
 }
 const CHANGES = 12
-/** A group that is further behind than this is named among the healthy answers. */
+/** Lag above this is mentioned in the summary of a healthy cluster. */
 const NOTABLE_LAG_MS = 10_000
 
 export function Overview() {
   const cluster = useCluster()
-  // Asked until there is one: then the cluster is no longer new.
+  // Polled until the first topic exists.
   const topics = useSource(
     'first topic',
     () => ask('listTopics', { limit: 1 }),
@@ -77,7 +77,7 @@ function headline({ problems }: Cluster): string {
   return problems.length === 1 ? '1 problem needs attention' : `${whole(problems.length)} problems need attention`
 }
 
-/** What still works comes first, as it decides whether somebody has to get up. */
+/** Availability comes first, because it determines the urgency. */
 function summary({ partitions, problems }: Cluster): string {
   const { total, leaderless } = partitions
   const serves =
@@ -139,7 +139,7 @@ function Answer({ title, word, detail }: { readonly title: string; readonly word
   )
 }
 
-/** Drawn into the plots: what happened just before a line goes up is probably its cause. */
+/** Returns events to mark in the plots, where they help to explain a change. */
 function eventsOf({ problems }: Cluster): PlotEvent[] {
   return problems.flatMap(({ kind, sinceAtMs, place: { brokerId } }) =>
     kind === 'broker-unreachable' && sinceAtMs !== null
@@ -148,7 +148,7 @@ function eventsOf({ problems }: Cluster): PlotEvent[] {
   )
 }
 
-/** Brokers remember nothing from before their start: six hours would be empty. */
+/** Brokers keep no history from before their start, so a six-hour plot would be empty. */
 function isYoung({ brokers }: Cluster): boolean {
   const oldestAtMs = Math.min(...brokers.flatMap(({ startedAtMs }) => startedAtMs ?? []))
   return currentTime() - oldestAtMs < 3_600_000
@@ -179,7 +179,7 @@ function Traffic({ events, isYoung }: { readonly events: readonly PlotEvent[]; r
 function TrafficPlots({ history, events }: { readonly history: History; readonly events: readonly PlotEvent[] }) {
   const { endAtMs, recordsInPerSecond, writeP99Ms, lagMs } = history
   if ([recordsInPerSecond, writeP99Ms, lagMs].every((values) => latest(values) === null)) {
-    return <p class="empty">The brokers keep a value a minute. The first ones are here soon.</p>
+    return <p class="empty">Brokers record one value per minute. Data will appear soon.</p>
   }
   const bare = events.map(({ atMs }) => ({ atMs, label: '' }))
   const isLate = (latest(lagMs) ?? 0) > 60_000
@@ -246,7 +246,7 @@ function Changes() {
   )
 }
 
-/** Texts begin with the name of what has changed, which leads there. */
+/** The text starts with the name of the changed object, which becomes a link. */
 function ChangeText({ change: { text, place: changed } }: { readonly change: Change }) {
   const { topic, group } = changed
   const name = topic ?? group

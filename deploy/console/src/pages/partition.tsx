@@ -1,4 +1,4 @@
-/** One partition and its Raft group: who leads, since when? How far is each replica? What is committed? */
+/** The page of a partition and its Raft group: leader history, replica progress and the committed offset. */
 import type { PartitionDetails, Replica, Topic } from '@stratalog/proto/http-api'
 import { openDeleteRecords, openMove, openTransfer } from '../actions/partition-actions.tsx'
 import { ask } from '../api/client.ts'
@@ -52,7 +52,7 @@ export function PartitionPage({
   )
 }
 
-/** The leader first, and who is away last. */
+/** Sorts the leader first and unavailable replicas last. */
 function inOrder(replicas: readonly Replica[]): Replica[] {
   const rank = ({ role, isLive }: Replica): number => (role === 'leader' ? 0 : isLive ? 1 : 2)
   return replicas.toSorted((a, b) => rank(a) - rank(b))
@@ -98,7 +98,7 @@ function Conclusion({
 }) {
   const sinceAtMs = leaders.at(-1)?.sinceAtMs ?? null
   const inSync = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
-  // A majority of all has to be there.
+  // A majority of all replicas must be available.
   const spare = inSync - (Math.floor(replicas.length / 2) + 1)
   const condition =
     inSync === replicas.length

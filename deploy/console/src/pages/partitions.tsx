@@ -1,4 +1,4 @@
-/** Where are the leaders and replicas of a topic? Which partitions are under-replicated? */
+/** The partitions of a topic: leaders, replicas, and which are under-replicated. */
 import type { Partition, Topic } from '@stratalog/proto/http-api'
 import { openAddPartitions } from '../actions/topic-actions.tsx'
 import { ask } from '../api/client.ts'
@@ -52,12 +52,12 @@ export function Partitions({ topic, facts }: { readonly topic: string; readonly 
   )
 }
 
-/** Records and a few gaps: of what was compacted, and of markers that no client sees. */
+/** Counts offsets, which includes gaps from compaction and markers that clients do not see. */
 function countOf({ logStartOffset, endOffset }: Partition): number | null {
   return logStartOffset === null || endOffset === null ? null : endOffset - logStartOffset
 }
 
-/** One cause, one sentence: which broker is missing. */
+/** Summarizes the partitions' problems by cause: the missing broker. */
 function Condition({ partitions }: { readonly partitions: readonly Partition[] }) {
   const cluster = useCluster().data.value
   const away = new Set(cluster?.brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId))

@@ -1,4 +1,4 @@
-/** Problems with what they mean, since when they last, and a link to the cause. */
+/** The list of problems, each with its impact, its duration and a link to the cause. */
 import type { Place, Problem } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { to, toBroker, toGroup, toRecord, toTopic } from '../frame/router.ts'

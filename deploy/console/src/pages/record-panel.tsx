@@ -1,4 +1,4 @@
-/** One record: what does it contain, how does it differ from its neighbours, and which groups have read it? */
+/** The details of one record: its content, how it differs from its neighbours, and which groups have read it. */
 import type { Record as ApiRecord, Header, RecordDetails, Stall } from '@stratalog/proto/http-api'
 import { useMemo, useState } from 'preact/hooks'
 import { addressOf, ask } from '../api/client.ts'

@@ -1,4 +1,4 @@
-/** Searches a topic from its newest record backwards, a piece at a time, until there are enough records or somebody stops it. */
+/** Searches a topic backwards from its newest record, in chunks, until it has enough matches or the user stops it. */
 import type { ApiError, Record as ApiRecord } from '@stratalog/proto/http-api'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ask, RefusedError, SilenceError } from '../api/client.ts'
@@ -17,7 +17,7 @@ export interface SearchState {
 }
 
 export interface Search extends SearchState {
-  /** Finds so many more, also after a stop. */
+  /** Continues the search for more matches, also after a stop. */
   readonly more: () => void
   readonly stop: () => void
 }

@@ -14,7 +14,7 @@ import type { RecordPlace } from '../records/record-place.ts'
 
 /** More than fits into a row anyway. */
 const TEXT_LENGTH = 400
-/** The first field is there on phones, too; the last ones only on wide pages without a record beside them. */
+/** The first field is shown even on phones; the last ones only on wide pages without an open record panel. */
 const FIELD_KINDS = ['field', 'field p2', 'field p2', 'field p2', 'field fifth', 'field late', 'field late']
 
 export interface RecordTableProps {

@@ -1,4 +1,4 @@
-/** The value of a record as JSON, text or bytes. Long values come whole only when somebody asks for them. */
+/** Shows a record's value as JSON, text or bytes. Long values are loaded in full only on request. */
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { useMemo, useState } from 'preact/hooks'
 import { bytesText } from '../format/numbers.ts'

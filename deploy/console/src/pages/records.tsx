@@ -1,4 +1,4 @@
-/** What is in a topic? Its newest records, what a filter finds, those around one record, or new ones as they come. */
+/** The records of a topic: the newest, those that match a filter, those around one record, or a live tail. */
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
@@ -103,7 +103,7 @@ interface ListProps {
   readonly open: RecordPlace | null
 }
 
-/** What the list shows, and as what. */
+/** The list's description and its view selector. */
 function ListHead({ isText, children }: { readonly isText: boolean; readonly children: ComponentChildren }) {
   return (
     <div class="found-line">
@@ -163,7 +163,7 @@ function NewestText({ beforeMs, topic }: { readonly beforeMs: number | null; rea
   )
 }
 
-/** Says how much was searched, so that nobody takes the end of a search for the end of the log. */
+/** Shows how much was searched, so that the end of a search is not mistaken for the end of the log. */
 function SearchText({ search }: { readonly search: Search }) {
   const { records, searchedCount, searchedBackToMs, isRunning, isComplete } = search
   return (

@@ -1,4 +1,4 @@
-/** The number of records over the whole time that a topic covers. A click goes there. */
+/** A histogram of a topic's records over time. A click jumps to that time. */
 
 import { useState } from 'preact/hooks'
 import { ask } from '../api/client.ts'
@@ -22,7 +22,7 @@ export function TimeStrip({ topic }: { readonly topic: string }) {
   const activity = source.data.value
   const counts = activity?.counts ?? []
   const startAtMs = activity?.startAtMs ?? null
-  // Also before the answer, as the records below would jump.
+  // Rendered even before the response, so that the records below do not shift.
   if (activity !== null && startAtMs === null) return null
   const partMs = activity === null || startAtMs === null ? 0 : (activity.endAtMs - startAtMs) / counts.length
   const largest = Math.max(1, ...counts)

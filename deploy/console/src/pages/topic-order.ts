@@ -1,4 +1,4 @@
-/** The orders of the list of topics: the largest first, but names from A. */
+/** Sort orders of the topic list: numbers descending, names ascending. */
 import type { Topic } from '@stratalog/proto/http-api'
 
 export type TopicSort = 'name' | 'partitions' | 'rate' | 'size' | 'retention' | 'lag'
@@ -8,7 +8,7 @@ const VALUES: Readonly<Record<Exclude<TopicSort, 'name'>, (topic: Topic) => numb
   rate: ({ recordsInPerSecond }) => recordsInPerSecond ?? -1,
   size: ({ logBytes }) => logBytes ?? -1,
   retention: ({ retentionMs }) => retentionMs ?? Number.POSITIVE_INFINITY,
-  // Topics that nobody reads come last.
+  // Topics without consumers come last.
   lag: ({ groups }) => Math.max(-1, ...groups.map(({ isStuck, lagMs }) => (lagMs ?? 0) + (isStuck ? 1e15 : 0))),
 }
 

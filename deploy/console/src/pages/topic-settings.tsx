@@ -1,4 +1,4 @@
-/** What differs from the defaults, which comes first, and what does it do? */
+/** A topic's settings with their descriptions, non-default values first. */
 import type { Setting, Topic } from '@stratalog/proto/http-api'
 import { openChangeSetting, openDeleteTopic } from '../actions/topic-actions.tsx'
 import { ask } from '../api/client.ts'

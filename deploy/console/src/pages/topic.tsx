@@ -74,7 +74,7 @@ function Facts({ topic }: { readonly topic: Topic }) {
       {recordsInPerSecond !== null && <span>{perSecond(recordsInPerSecond).text} records/s</span>}
       {logBytes !== null && <span>{bytesText(logBytes)}</span>}
       {isCompacted && <span>compacted</span>}
-      {isDeleted && <span>{retentionMs === null ? 'kept for ever' : `${durationText(retentionMs)} retention`}</span>}
+      {isDeleted && <span>{retentionMs === null ? 'kept forever' : `${durationText(retentionMs)} retention`}</span>}
       {topic.isQueue && <QueueLink name={topic.name} />}
     </p>
   )

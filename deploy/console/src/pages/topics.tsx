@@ -1,4 +1,4 @@
-/** Which topics are busy, large, unread, or read too slowly? */
+/** The page that lists topics with their write rate, size and consumer lag. */
 import type { Topic, TopicList } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'
 import { openCreateTopic } from '../actions/topic-actions.tsx'
@@ -26,9 +26,9 @@ const COLUMNS = [
   { name: 'Retention', kind: 'num p3', sort: 'retention' },
   { name: 'Consumer groups', kind: 'p2', sort: 'lag' },
 ]
-/** The most that the broker sends at once. */
+/** The broker's limit per response. */
 const LOADED_MAX = 20_000
-/** Thousands of topics make a long answer. */
+/** Polls less often with thousands of topics, because the response is large. */
 const everyMs = ({ total }: TopicList): number => (total > 1000 ? 60_000 : 10_000)
 const LATE_MS = 60_000
 
@@ -101,7 +101,7 @@ function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
   )
 }
 
-/** Sorted when the user asks for it, and in that order from then on. */
+/** Sorts only when the user asks, and keeps that order afterwards. */
 function useSteadyTopics(topics: readonly Topic[], sort: TopicSort): readonly Topic[] {
   const last = useRef<{ readonly sort: TopicSort; readonly names: readonly string[] } | null>(null)
   return useMemo(() => {
@@ -129,10 +129,10 @@ function cellsOf(topic: Topic, trends: Trends) {
 function retentionText({ cleanupPolicy, retentionMs }: Topic) {
   if (cleanupPolicy === '') return UNKNOWN
   if (!cleanupPolicy.includes('delete')) return <span class="dim">compacted</span>
-  return retentionMs === null ? <span class="dim">for ever</span> : durationText(retentionMs)
+  return retentionMs === null ? <span class="dim">forever</span> : durationText(retentionMs)
 }
 
-/** The group that is furthest behind, if any is late; else their number. */
+/** Shows the group that lags most, if any lags; otherwise the number of groups. */
 function Readers({ topic: { groups } }: { readonly topic: Topic }) {
   const late = groups
     .filter(({ isStuck, lagMs }) => isStuck || (lagMs ?? 0) >= LATE_MS)

@@ -1,4 +1,4 @@
-/** Small things that all pages are made of. */
+/** Basic components shared by all pages. */
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { currentTime, now } from '../api/connection.ts'
@@ -14,7 +14,7 @@ export function Mark({ tone, label }: { readonly tone: Tone; readonly label?: st
   return <span class={`mark ${tone}`} role="img" aria-label={label ?? (tone === 'bad' ? 'Urgent' : 'Warning')} />
 }
 
-/** A sentence that a dialog or a section comes to. */
+/** The concluding sentence of a dialog or section. */
 export function Verdict({
   tone,
   label,
@@ -62,7 +62,7 @@ export function Duration({ ms }: { readonly ms: Unknown }) {
   return ms < 500 ? <span class="dim">0 s</span> : durationText(ms)
 }
 
-/** How long ago something was, which goes on by itself. */
+/** The time since an event; updates automatically. */
 export function Age({ atMs }: { readonly atMs: Unknown }) {
   return typeof atMs === 'number' ? durationText(Math.max(0, Math.floor((now() - atMs) / 1000) * 1000)) : UNKNOWN
 }
@@ -131,7 +131,7 @@ export function SectionHead({ title, children }: { readonly title: string; reado
   )
 }
 
-/** The heading of a page, which has the focus after the way there. */
+/** The heading of a page, which receives the focus after navigation. */
 export function PageHead({
   title,
   above,
@@ -174,7 +174,7 @@ export function Choice<Value extends string>({
   )
 }
 
-/** Names and what they stand for. Nothing at all if there are none. */
+/** A list of name and value pairs. Renders nothing if it is empty. */
 export function Pairs({
   title,
   pairs,

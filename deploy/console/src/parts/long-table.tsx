@@ -1,4 +1,4 @@
-/** A table of any length: only the rows that can be seen exist in the page. */
+/** A virtualized table: only visible rows are rendered. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { replaceQuery } from '../frame/router.ts'
@@ -7,13 +7,13 @@ export interface LongColumn {
   readonly name: string
   /** `num`: right-aligned; `p2`, `p3`: only on wider pages. */
   readonly kind?: string
-  /** Value of the address's `sort` for it. */
+  /** Value of the URL's `sort` parameter for this column. */
   readonly sort?: string
 }
 
 export interface LongTableProps<Item> {
   readonly label: string
-  /** Of the style that has the widths of its columns. */
+  /** The CSS class that sets the column widths. */
   readonly className: string
   readonly columns: readonly LongColumn[]
   readonly items: readonly Item[]
@@ -28,7 +28,7 @@ export interface LongTableProps<Item> {
 
 /** Rows above and below what can be seen, for quick scrolling and for the next row by keyboard. */
 const SPARE_ROWS = 10
-/** Scrolling by a row or two is no news for who asks more about the rows. */
+/** Visible rows are reported in blocks, so that scrolling by a row or two triggers no request. */
 const BLOCK = 50
 const NARROW = '(max-width: 700px)'
 const ROW_HEIGHT = 30
@@ -61,7 +61,7 @@ export function LongTable<Item>(props: LongTableProps<Item>) {
       <div role="rowgroup" class="long-body" ref={body} style={{ height: `${items.length * rowHeight}px` }}>
         {shown.map((item, index) => (
           <div
-            // By place: a filter then changes texts instead of making all rows anew.
+            // Keyed by position, so that filtering updates texts instead of re-creating all rows.
             key={first + index}
             role="row"
             aria-rowindex={first + index + 2}

@@ -1,4 +1,7 @@
-/** A part of a page with its own source: the broker's error takes its place if there is nothing to show, and nothing jumps while it loads. */
+/**
+ * A page section with its own data source. It shows the broker's error if there is no data, and reserves its space
+ * while loading.
+ */
 import type { ApiError } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -6,7 +9,7 @@ import type { Source } from '../api/source.ts'
 import { counted } from '../format/numbers.ts'
 import { Verdict } from './basics.tsx'
 
-/** Until then an answer is expected, and a sign of waiting would only flicker. */
+/** Delay before the loading indicator appears, which avoids flicker. */
 const PATIENCE_MS = 300
 
 export function Section<Data>({
@@ -15,7 +18,7 @@ export function Section<Data>({
   children,
 }: {
   readonly source: Source<Data>
-  /** So many empty rows hold the place meanwhile. */
+  /** Number of placeholder rows while loading. */
   readonly rows?: number
   readonly children: (data: Data) => ComponentChildren
 }) {
@@ -37,7 +40,7 @@ export function Refusal({ error }: { readonly error: ApiError }) {
   )
 }
 
-/** What is missing in a list, and why: the first reason stands for all, as they mostly have one cause. */
+/** Explains why a list is incomplete. Only the first error is shown, because they usually share a cause. */
 export function Refusals({ errors }: { readonly errors: readonly ApiError[] }) {
   const [first, ...others] = errors
   if (first === undefined) return null

@@ -1,4 +1,4 @@
-/** The command that does the same as a page, with the address of this cluster. */
+/** Shows the CLI command that is equivalent to a page, with this cluster's address. */
 import { bootstrapOf, useCluster } from '../api/cluster.ts'
 import { commandLine } from '../format/command-line.ts'
 import { Command } from './basics.tsx'

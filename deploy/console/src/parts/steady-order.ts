@@ -1,4 +1,4 @@
-/** Lists keep their order while they are looked at: a row that moves under the pointer is clicked by mistake. */
+/** Keeps the order of a list stable while it is shown, because a row that moves under the pointer causes misclicks. */
 
 /** @param order keys as they were shown last. @returns the items in that order, new ones at the end. */
 export function inOrder<Item>(items: readonly Item[], keyOf: (item: Item) => string, order: readonly string[]): Item[] {

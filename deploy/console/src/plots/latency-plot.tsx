@@ -1,4 +1,4 @@
-/** How long writes took, over time. */
+/** The plot of write latency over time. */
 import { durationText } from '../format/durations.ts'
 import { threeDigits } from '../format/numbers.ts'
 import { TimePlot, type TimePlotProps } from './time-plot.tsx'

@@ -1,4 +1,4 @@
-/** Logs drawn from left to right, the newest at the right: how far each replica is, who led when, and the files. */
+/** Plots of a partition's log, newest on the right: replica progress, leader history and segments. */
 import type { Leadership, PartitionDetails, Segment } from '@stratalog/proto/http-api'
 import { currentTime } from '../api/connection.ts'
 import { bytesText, counted, UNKNOWN, whole } from '../format/numbers.ts'
@@ -82,10 +82,10 @@ export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly
   )
 }
 
-/** Now matters most: however short, it has room for its name. */
+/** Minimum width of the current leadership, so that its label always fits. */
 const CURRENT_WIDTH = 130
 
-/** Where each leadership begins, in pixels, and where the last one ends. */
+/** Returns the start of each leadership and the end of the last one, in pixels. */
 function leadershipEdges(startsAtMs: readonly number[], nowMs: number, width: number): number[] {
   const [first = nowMs] = startsAtMs
   const last = startsAtMs.at(-1) ?? nowMs
@@ -95,7 +95,7 @@ function leadershipEdges(startsAtMs: readonly number[], nowMs: number, width: nu
   return [...startsAtMs.map(edge), width]
 }
 
-/** Who led when, as far as it is known. */
+/** The known leader history. */
 export function Leaderships({ leaders }: { readonly leaders: readonly Leadership[] }) {
   const [box, width] = useWidth<HTMLDivElement>()
   const dated = leaders.filter(({ sinceAtMs }) => sinceAtMs !== null)

@@ -1,7 +1,7 @@
-/** Where lines, grid and times of a plot go. */
+/** Computes the positions of a plot's lines, grid and time labels. */
 import type { Zone } from '../format/times.ts'
 
-/** What the values are: it decides which steps are round. */
+/** The kind of value, which determines the round step sizes. */
 export type Measure = 'count' | 'ms' | 'bytes'
 
 const MINUTE_MS = 60_000

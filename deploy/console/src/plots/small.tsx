@@ -14,7 +14,7 @@ export function Trend({
 }: {
   readonly values: readonly (number | null)[]
   readonly tone?: 'bad' | 'warn' | ''
-  /** Less than this is drawn low, so that a lag of three records does not look like a mountain. */
+  /** Minimum scale, so that a lag of three records is drawn small. */
   readonly floor?: number
   readonly label: string
 }) {
@@ -36,7 +36,7 @@ function trendPath(values: readonly (number | null)[], floor: number): string {
   )
 }
 
-/** The number stands beside it. */
+/** Decorative: the number is shown next to it. */
 export function Share({ of, isWarning = false }: { readonly of: number; readonly isWarning?: boolean }) {
   return (
     <svg class={isWarning ? 'share warn' : 'share'} width={SHARE_WIDTH} height={6} aria-hidden="true">

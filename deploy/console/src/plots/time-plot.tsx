@@ -1,4 +1,4 @@
-/** A value a minute as a line. All plots of a page share one time axis, and one crosshair. */
+/** A line plot with one value per minute. All plots of a page share one time axis and one crosshair. */
 import { signal } from '@preact/signals'
 import { minuteText } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
@@ -13,14 +13,14 @@ export interface PlotEvent {
 export interface TimePlotProps {
   readonly title: string
   readonly values: readonly (number | null)[]
-  /** Of the last value; the others are a minute apart. */
+  /** Time of the last value; values are one minute apart. */
   readonly endAtMs: number
   readonly measure: Measure
   /** @param isShort for the axis. */
   readonly show: (value: number, isShort: boolean) => string
   readonly height: number
   readonly isBad?: boolean
-  /** Whether the times are below it: the lowest plot of several has them. */
+  /** Whether to show time labels. In a stack, only the lowest plot has them. */
   readonly hasTimes?: boolean
   readonly events?: readonly PlotEvent[]
 }
@@ -30,7 +30,7 @@ const SCALE_WIDTH = 52
 const ROOM_FOR_A_TIME = 110
 const HEADROOM = 1.06
 
-/** Where the pointer is, from 0 (oldest) to 1; null where it is outside. */
+/** Pointer position from 0 (oldest) to 1; null outside the plots. */
 const aim = signal<number | null>(null)
 
 export function TimePlot(props: TimePlotProps) {

@@ -3,7 +3,7 @@ import type { JsonField, JsonKind } from './json-text.ts'
 
 export interface Column {
   readonly path: string
-  /** Of most records. */
+  /** The type that the field has in most records. */
   readonly kind: JsonKind
 }
 
@@ -21,7 +21,7 @@ const RECORDS_LOOKED_AT = 100
 /** Values that are longer and nearly all different are ids: they come last. */
 const ID_LENGTH = 8
 const ID_SHARE = 0.9
-/** So many records must be objects and have a field, for a table of fields to be of use. */
+/** Fraction of records that must be objects and have a field for it to become a column. */
 const COMMON_SHARE = 0.5
 
 const KIND_NAMES: Readonly<Record<JsonKind, string>> = {
@@ -32,7 +32,10 @@ const KIND_NAMES: Readonly<Record<JsonKind, string>> = {
   array: 'an array',
 }
 
-/** @param records null for those that are no JSON objects. @returns the fields that vary, ids last; empty if text says more. */
+/**
+ * @param records null for those that are not JSON objects.
+ * @returns the fields that vary, ids last; empty if plain text is more informative.
+ */
 export function columnsOf(records: readonly (Fields | null)[]): Column[] {
   const all = records.slice(0, RECORDS_LOOKED_AT)
   const objects = all.filter((fields) => fields !== null)

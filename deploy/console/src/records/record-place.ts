@@ -1,4 +1,4 @@
-/** Where a record is, as it stands in addresses and as people type it: `payments.settled 7@48211907`. */
+/** Parses record positions as they appear in URLs and user input: `payments.settled 7@48211907`. */
 
 export interface RecordPlace {
   readonly partition: number
@@ -14,7 +14,7 @@ export function parseRecordPlace(text: string): RecordPlace | null {
   return Number.isSafeInteger(partition) && Number.isSafeInteger(offset) ? { partition, offset } : null
 }
 
-/** A topic and the place of a record in it. Logs write it with spaces, a hyphen or a slash between them. */
+/** Parses a topic and a record position, separated by spaces, a hyphen or a slash as in logs. */
 export function parseTopicPlace(text: string): (RecordPlace & { readonly topic: string }) | null {
   const parts = /^([\w.-]+?)[\s/-]+(\d+@[\d,]+)$/.exec(text.trim())
   const place = parts === null ? null : parseRecordPlace(parts[2]!)

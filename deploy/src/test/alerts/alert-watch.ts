@@ -1,4 +1,4 @@
-/** Sees to it that a fault raises its alert and no other, and that the alert ends with the fault. */
+/** Checks that a fault raises its alert and no other, and that the alert resolves with the fault. */
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PrometheusProcess } from './prometheus-process.ts'
@@ -9,7 +9,7 @@ export interface Fault {
   readonly alert: string | null
   readonly begin: () => Promise<void>
   readonly end: () => Promise<void>
-  /** How long it lasts: other alerts must have had the time to fire. */
+  /** Duration of the fault; long enough for other alerts to fire. */
   readonly lastsMs: number
 }
 
@@ -45,7 +45,7 @@ export async function watchFault(prometheus: PrometheusProcess, fault: Fault): P
       [],
       `${name}: alerts after its end`,
     )
-    assert.ok(performance.now() - endedMs < DEADLINE_MS, `${name}: ${firing} goes on after its end`)
+    assert.ok(performance.now() - endedMs < DEADLINE_MS, `${name}: ${firing} still fires after the fault`)
     await sleep(LOOK_MS)
   }
   console.log(`${name}: ${alert ?? 'no alert'}, as it should be (${elapsed()})`)

@@ -1,8 +1,8 @@
 /**
- * `npm run alerts`: three broker processes, and a real Prometheus with the rules of deploy/monitoring. A broker is killed, a disk filled and a
- * consumer blocked; each must raise its own alert and no other, and nothing may fire while all is well.
+ * `npm run alerts`: runs three broker processes and a real Prometheus with the rules of deploy/monitoring. It kills a
+ * broker, fills a disk and blocks a consumer. Each fault must raise only its own alert, and a healthy cluster none.
  *
- * Minutes of the rules take {@link MINUTE_S} seconds. Each broker has a small disk of its own in memory, which nobody else sees.
+ * One minute of the rules takes {@link MINUTE_S} seconds. Each broker has a small private in-memory disk.
  */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -20,7 +20,7 @@ import { fastRules } from './fast-rules.ts'
 import { hasPrometheus, PrometheusProcess } from './prometheus-process.ts'
 
 const MINUTE_S = 4
-/** Of the rules: longer than any alert waits that a fault of this test could raise wrongly. */
+/** In rule minutes; longer than the pending time of any alert that a fault could wrongly raise. */
 const FAULT_MINUTES = 22
 const BROKER_IDS: readonly number[] = [1, 2, 3]
 const DISK_BYTES = 256 * 1024 * 1024
@@ -102,7 +102,7 @@ function faultsOf(brokers: DevCluster, traffic: Traffic): readonly Fault[] {
   ]
 }
 
-/** Each query of the dashboard is valid, and finds something unless it looks for trouble. */
+/** Checks that each dashboard query is valid and returns data, unless it only matches problems. */
 async function checkDashboard(prometheus: PrometheusProcess): Promise<void> {
   const { panels } = JSON.parse(readFileSync(new URL('dashboard.json', MONITORING), 'utf8')) as {
     readonly panels: ReadonlyArray<{ readonly targets?: ReadonlyArray<{ readonly expr: string }> }>

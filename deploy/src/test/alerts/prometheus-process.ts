@@ -6,7 +6,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 
 export interface PrometheusOptions {
-  /** An empty folder. */
+  /** An empty directory. */
   readonly folder: string
   /** Text of a file of alert rules. */
   readonly rules: string
@@ -40,7 +40,7 @@ export class PrometheusProcess implements AsyncDisposable {
     this.#url = url
   }
 
-  /** Resolves when it answers. */
+  /** Resolves when Prometheus responds. */
   static async start({ folder, rules, targets }: PrometheusOptions): Promise<PrometheusProcess> {
     writeFileSync(join(folder, 'alerts.yml'), rules)
     const config = {

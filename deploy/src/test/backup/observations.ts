@@ -1,4 +1,4 @@
-/** What clients can observe of every kind of state, in a form that is equal for a cluster and its restored copy. */
+/** Client-visible observations of every kind of state, in a form that is equal for a cluster and its restored copy. */
 import assert from 'node:assert/strict'
 import {
   type CommittedOffset,

@@ -15,7 +15,7 @@ import { STEPS } from './steps.ts'
 
 /** Every kind occurs in every history; these are drawn again, because their steps interact with earlier backups. */
 const FREQUENT_KINDS: readonly StateKind[] = ['topic', 'compacted-topic', 'queue', 'delayed-job']
-/** Every so many seeds, the clusters have three brokers. */
+/** One seed in this many uses three-broker clusters. */
 const REPLICATED_EVERY = 8
 
 export async function runRandomHistory(seed: number): Promise<void> {

@@ -1,4 +1,4 @@
-/** What the registry of state kinds promises about the CLI and the docs. */
+/** Checks that the CLI and the docs agree with the registry of state kinds. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'

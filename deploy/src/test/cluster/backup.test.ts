@@ -1,4 +1,7 @@
-/** A cluster is saved while it serves, by a command that is killed on the way, and compared with what is restored into a new one. */
+/**
+ * Backs up an online cluster with a CLI process that is killed midway, restores it into a new cluster, and compares the
+ * two.
+ */
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
@@ -169,7 +172,7 @@ it('groups continue where they were, and users, ACLs and quotas are there', asyn
     return [offsets.sort(), await security.listUsers(), await security.listAcls(), await security.listQuotas()]
   }
   assert.deepEqual(await state(target.client), await state(source.client))
-  // An open cluster takes logins too, and checks them.
+  // A cluster that does not require authentication still accepts and verifies credentials.
   const login = (password: string) =>
     createClient({ bootstrap: target.brokers.bootstrap, auth: { user: USER, password } })
   await using right = login(PASSWORD)
@@ -189,7 +192,7 @@ it('the same restore again changes nothing; over other records it is refused', a
   assert.deepEqual(await recordsOf(target.client, 'live-before'), await recordsOf(source.client, 'live'))
 })
 
-it('a topic whose partition changes its leader during the restore is begun anew', async () => {
+it('a topic whose leader changes during the restore is restored from the start', async () => {
   await using producer = createProducer(source.client)
   await source.client.admin.createTopic({ name: 'large', partitionCount: 1 })
   for (let index = 0; index < 40; index++) await producer.send({ topic: 'large', value: random.bytes(100_000) })
@@ -207,7 +210,7 @@ it('a topic whose partition changes its leader during the restore is begun anew'
   assert.deepEqual(await recordsOf(target.client, 'large'), await recordsOf(source.client, 'large'))
 })
 
-it('a topic that was deleted and created again is saved beside the old one, until it is pruned', async () => {
+it('a re-created topic is saved in addition to the old one, until that is pruned', async () => {
   const old = await recordsOf(source.client, 'stamped')
   await source.client.admin.deleteTopic('stamped')
   await source.client.admin.createTopic({ name: 'stamped', partitionCount: 1 })
@@ -228,7 +231,7 @@ it('a topic that was deleted and created again is saved beside the old one, unti
   assert.equal(existsSync(`${folder}/topics/stamped/${gone!.topicId}`), false)
 })
 
-/** Copies the data folders of the brokers, which stand still meanwhile: what an atomic snapshot of their disks has. */
+/** Copies the data directories while the brokers are paused, like an atomic disk snapshot. */
 function copyFolders(to: string): void {
   const pids = source.brokers.brokers.map(({ pid }) => pid)
   for (const pid of pids) process.kill(pid, 'SIGSTOP')

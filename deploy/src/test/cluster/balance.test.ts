@@ -1,4 +1,4 @@
-/** A broker joins three that have data and are written to: partitions and leaders are spread by themselves. */
+/** A broker joins a three-broker cluster under load; replicas and leaders are balanced automatically. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** Brokers free the memory of bulk data themselves: no byte may be gone while a replica, a socket or a reader still needs it. */
+/** Brokers free bulk buffers explicitly, and must not do so while a replica, a socket or a reader still needs them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createConsumer } from '@stratalog/consumer'
@@ -14,7 +14,7 @@ const STEPS = 6
 
 const valueAt = (number: number): Buffer => Buffer.alloc(VALUE_BYTES, `record ${number};`)
 
-/** Reads so many records from the start, as they come, and compares each. */
+/** Reads `count` records from the start as they arrive, and compares each. */
 async function readAll(cluster: TestCluster, count: number): Promise<void> {
   const next = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition)
   await using consumer = createConsumer(cluster.client)
@@ -26,7 +26,7 @@ async function readAll(cluster: TestCluster, count: number): Promise<void> {
   }
 }
 
-test('bulk data stays whole while one broker stands still, another is killed, and a reader follows', async () => {
+test('bulk data stays intact while one broker is paused, another is killed, and a reader follows', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC, PARTITION_COUNT)
   await using producer = createProducer(cluster.client)

@@ -25,7 +25,7 @@ function awaitOtherLeader(cluster: TestCluster, partition: number, formerLeaderI
   )
 }
 
-/** Folder of a partition's segments on a broker. */
+/** Directory of a partition's segments on a broker. */
 function folderOf(cluster: TestCluster, brokerId: number, partition: number): string {
   return join(cluster.dataDir(brokerId), 'topics', `${TOPIC}-${partition}`)
 }
@@ -37,7 +37,7 @@ async function generations(cluster: TestCluster, brokerId: number): Promise<numb
   )
 }
 
-/** Resolves when each copy on a broker is the second, and the first is out of its group. */
+/** Resolves when each replica on a broker is of the second generation, and the first has left its Raft group. */
 async function rebuilt(cluster: TestCluster, brokerId: number): Promise<void> {
   let last: readonly number[] = []
   await cluster.until(
@@ -80,7 +80,7 @@ describe('brokers that come back with their disks', () => {
     await cluster.checkAll(TOPIC)
   })
 
-  it('a broker paused past the election timeout neither serves nor acknowledges when it goes on', async () => {
+  it('a broker paused past the election timeout neither serves nor acknowledges when it resumes', async () => {
     const victim = await leaderOf(cluster, 0)
     await cluster.whileSending(TOPIC, async () => {
       process.kill(broker(cluster, victim).pid, 'SIGSTOP')
@@ -117,13 +117,13 @@ test('a broker whose disk was wiped comes back as another copy and is filled fro
     ],
   )
   await cluster.checkAll(TOPIC)
-  // What was rebuilt counts: with another one away it makes the majority.
+  // The rebuilt replica is a voter: with another broker down, it is needed for the majority.
   await broker(cluster, 3).kill()
   await cluster.send(TOPIC, 100)
   await cluster.checkAll(TOPIC)
 })
 
-test('an old copy of a data folder is told from the folder that it was copied from', async () => {
+test('a stale copy of a data directory is detected', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 300)
@@ -173,7 +173,7 @@ test('damaged segments of one replica are rebuilt, wherever the damage is, and t
   await cluster.checkAll(TOPIC)
 })
 
-test('a bit flipped in a replica that nobody reads is found by the broker itself, and the copy is rebuilt', async () => {
+test('the broker detects a flipped bit in an unread replica, and rebuilds the replica', async () => {
   await using cluster = await TestCluster.start(3, {
     'log.scrub.interval.ms': '500',
     'log.scrub.bytes.per.second': '100000000',

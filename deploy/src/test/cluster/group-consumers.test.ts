@@ -64,7 +64,7 @@ test('a group reads every record while its coordinator is killed, and members jo
     const third = await join(cluster, ledger)
     await settled(cluster, [first, second, third])
     await cluster.brokers.restart(coordinator!.brokerId!)
-    // Dies: its connections are gone, and it says nothing.
+    // Simulates a crash: the connections close without a leave request.
     await third.consumer.client.close()
     await third.running.catch(() => {})
     await settled(cluster, [first, second])

@@ -69,7 +69,7 @@ describe('groups of one cluster', () => {
     assert.deepEqual(listed, names.toSorted())
   })
 
-  it('each coordinator in turn is killed: the next one has members and offsets, and goes on', async () => {
+  it('each coordinator in turn is killed: the next one continues with the members and offsets', async () => {
     using groups = clientOf(cluster)
     const joined = await join(groups, 'billing')
     const { memberEpoch } = joined
@@ -92,7 +92,7 @@ describe('groups of one cluster', () => {
     }
   })
 
-  it('any broker describes a group; one that does not coordinate it says who does', async () => {
+  it('any broker describes a group and names its coordinator', async () => {
     using groups = clientOf(cluster)
     await cluster.send(TOPIC, 30)
     const { memberEpoch } = await join(groups, 'described')
@@ -113,7 +113,7 @@ describe('groups of one cluster', () => {
     for (const { address, brokerId: asked } of cluster.brokers.brokers) {
       const client = groups.connection(address)
       let described = await client.call(GroupsService.describeGroup, { groupId: 'described' })
-      // Nor does each know at once where the partitions end.
+      // Brokers also learn the partitions' end offsets with a delay.
       await cluster.until(
         async () => {
           described = await client.call(GroupsService.describeGroup, { groupId: 'described' })
@@ -214,7 +214,7 @@ test('checkpoints let the log be trimmed, and a broker that was away below its s
   )
   await cluster.brokers.restart(away)
   await cluster.healthy()
-  // What the broker that was away knows is seen when it alone is left to lead with the other follower.
+  // To observe the state of the broker that was down, leave only it and the other follower up.
   await cluster.brokers.brokers[brokerId - 1]!.kill()
   await cluster.client.admin.transferLeader('__consumer_offsets', 0, away).catch(() => undefined)
   assert.deepEqual(await committed(groups, 'billing'), [offset, offset, offset])
@@ -231,7 +231,7 @@ test('a topic of groups that was made by one broker alone gets its copies once o
   await using cluster = await TestCluster.start(3)
   await cluster.createTopic(TOPIC)
   using groups = clientOf(cluster)
-  // Two are drained: the topic of the groups is made with one copy.
+  // Two brokers are drained, so the groups' topic is created with one replica.
   const { admin } = cluster.client
   for (const id of [2, 3]) await admin.drainBroker(id, { force: true })
   const { memberEpoch } = await join(groups, 'billing')

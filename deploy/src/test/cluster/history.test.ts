@@ -10,7 +10,7 @@ import { TestCluster } from './test-cluster.ts'
 
 const TOPIC = 'orders'
 
-/** Offsets that a broker's own copy serves between two offsets, and the error that it ends with, if any. */
+/** Returns the offsets that a broker's own replica serves in a range, or the error that ends the read. */
 async function readCopy(address: string, offset: number, endOffset: number): Promise<number[] | string> {
   using client = new WireClient(address)
   const stream = client.stream(FetchService.fetchStream)
@@ -42,7 +42,7 @@ describe('replicas of one cluster', () => {
     await preferredLeads()
   })
 
-  /** A broker that is back gets its partitions back, too, and for a moment nobody leads them. */
+  /** A restarted broker takes its leaderships back, which leaves those partitions leaderless for a moment. */
   const preferredLeads = (): Promise<void> =>
     cluster.until(
       async () => {
@@ -63,7 +63,7 @@ describe('replicas of one cluster', () => {
       await preferredLeads()
       const { leaderId, visibleEnd } = await status()
       deleted = 20 + round * 30
-      // Asked through each broker in turn: whoever leads does it.
+      // Sent through each broker in turn; the leader executes it.
       await using client = createClient({ bootstrap: address })
       const done = await client.admin.deleteRecords({ topic: TOPIC, partition: 0, beforeOffset: deleted })
       assert.equal(done.logStartOffset, deleted)

@@ -1,4 +1,4 @@
-/** Hosts that die, are replaced, or come up without their disk: as an operator meets them, with the command. */
+/** Operator scenarios through the CLI: hosts that die, are replaced, or start without their disk. */
 import assert from 'node:assert/strict'
 import { readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'

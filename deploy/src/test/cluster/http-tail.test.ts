@@ -1,4 +1,4 @@
-/** A web page that follows a topic of three broker processes, and goes on at another one when its own is killed. */
+/** A web page tails a topic on three broker processes, and resumes at another broker when its own is killed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { serverEvents } from '@stratalog/broker/testing'

@@ -148,7 +148,7 @@ describe('groups of Kafka clients', () => {
   })
   after(() => cluster[Symbol.asyncDispose]())
 
-  it('the coordinator is killed: the next one goes on with the generation and the offsets', async () => {
+  it('the coordinator is killed: the next one continues with the generation and the offsets', async () => {
     using member = new Member(cluster, 'billing')
     assert.deepEqual(await member.join(), PARTITIONS)
     assert.equal(await member.commit(7), 0)

@@ -25,7 +25,7 @@ async function replicasOf(cluster: TestCluster, partition: number): Promise<numb
   return partitions[partition]!.replicas.map(({ brokerId }) => brokerId)
 }
 
-test('a broker joins by address, takes a partition over and another one leaves for good, under load', async () => {
+test('under load, a broker joins by address and takes over a partition, and another is decommissioned', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 1000)
@@ -105,7 +105,7 @@ describe('brokers that stay in the cluster', () => {
         async () => (await client.admin.listTopics()).length === 4,
         () => `${address} does not know of all topics`,
       )
-      // A topic just made is led before all of its copies are there.
+      // A new topic has a leader before all its replicas exist.
       await cluster.healthy(client)
       let topics: TopicMetadata[] = []
       // Each broker learns of leaders by itself.

@@ -1,4 +1,7 @@
-/** Plain records and three broker processes: any of them takes and gives those of all partitions, also when a leader is killed. */
+/**
+ * Plain records on three broker processes: any broker accepts and serves records of all partitions, also when a leader
+ * is killed.
+ */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import { WireClient } from '@stratalog/broker/testing'
@@ -59,7 +62,7 @@ describe('one cluster', () => {
       const offsets: number[] = []
       await cluster.until(
         async () => {
-          // Leaders still move to where they belong: records that this has hit are sent again.
+          // Leaders are still moving to the preferred replicas; resend the affected records.
           const missing = values.filter(({ partition }) => offsets[partition] === undefined)
           const body = JSON.stringify({ records: missing })
           const written = (await ask('records', { method: 'POST', body }))['records'] as Json[]

@@ -23,7 +23,7 @@ test('callers get their own answers from workers at other brokers, also after a 
     )
   }
   await ask([0, 1, 2], 60)
-  // Callers at the broker that is killed are told that their connection is lost; others wait for another coordinator.
+  // Callers connected to the killed broker get a connection error; the others wait for a new coordinator.
   const asking = ask([0, 1], 200)
   await brokers[2]!.kill()
   await asking

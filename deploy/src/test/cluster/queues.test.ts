@@ -27,7 +27,7 @@ describe('a queue whose brokers are killed', () => {
     }
     const [early, again]: [number[], number[]] = [[], []]
     const ended = new Set<number>()
-    /** Places of each job in the queue. */
+    /** Positions of each job in the queue. */
     const places = new Map<number, Set<string>>()
     const stop = new AbortController()
     const working = queue.run({
@@ -37,7 +37,7 @@ describe('a queue whose brokers are killed', () => {
         if (Date.now() < dueAt(job.value)) early.push(job.value)
         places.set(job.value, (places.get(job.value) ?? new Set()).add(job.id))
         if (ended.has(job.value)) again.push(job.value)
-        // An answered `done` holds. Without an answer the job may come again.
+        // An acknowledged `done` is final. Without a response the job may be redelivered.
         await job.done().then(
           () => ended.add(job.value),
           () => undefined,
@@ -46,7 +46,7 @@ describe('a queue whose brokers are killed', () => {
     })
     for (const brokerId of [1, 2]) {
       await cluster.brokers.brokers[brokerId - 1]!.kill()
-      // Leaders change, and the answer waits for them.
+      // Leaders are changing, and the response waits for them.
       await queue.stats()
       await cluster.brokers.restart(brokerId)
       await cluster.healthy()

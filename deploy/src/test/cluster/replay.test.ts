@@ -1,4 +1,4 @@
-/** Replays while brokers die: from three real processes, and from the data folders that they leave. */
+/** Replays during broker failures: from three real processes, and from the data directories that they leave. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import { type Client, createClient } from '@stratalog/client'
@@ -15,7 +15,7 @@ import { TestCluster } from './test-cluster.ts'
 
 const TOPIC = 'orders'
 const RECORDS = 30_000
-/** The least that a reader takes ahead, so that a broker that dies takes what was not read yet with it. */
+/** The minimum prefetch, so that unread data is still on the broker when it dies. */
 const PREFETCH_BYTES = 64 * 1024
 /** So that each split is many times that. */
 const PADDING = 'x'.repeat(500)

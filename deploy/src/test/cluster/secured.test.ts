@@ -35,7 +35,7 @@ before(async () => {
     brokers.push(broker)
     await waitForOutput(broker, /serves at/)
   }
-  // Whoever goes from host to host starts the last one late.
+  // An operator who starts the hosts one by one starts the last one late.
   await Promise.all([start(1), start(2)])
   await start(3)
 })
@@ -62,7 +62,7 @@ test('every broker is secured', async () => {
   assert.equal(rows.length, 3)
 })
 
-test('who is not let in is told at once why', async () => {
+test('a rejected client receives the reason immediately', async () => {
   writeFileSync(folder.join('wrong'), 'wrong\n')
   const login = ['--login', 'admin', '--password-file', folder.join('wrong')]
   for (const command of [

@@ -1,9 +1,8 @@
 /**
- * A service as people write them, in a process of its own: reads a topic in a group, writes what it makes of each record to
- * another one, and closes its consumer and producer when it is told to end. It tells the test of each record that it takes on
- * and of what became of it.
+ * A typical service in its own process: consumes a topic in a group, produces a result for each record to another
+ * topic, and closes its consumer and producer on shutdown. It reports each record and its outcome to the test.
  *
- * Arguments: bootstrap, topic to read, topic to write.
+ * Arguments: bootstrap, input topic, output topic.
  */
 import { writeSync } from 'node:fs'
 import { createClient } from '@stratalog/client'

@@ -9,7 +9,7 @@ import { TestCluster } from './test-cluster.ts'
 
 const SERVICE = fileURLToPath(new URL('./service-process.ts', import.meta.url))
 
-/** What the service has said of its records, by kind. */
+/** The records that the service has reported, by kind. */
 class Told {
   readonly kinds = new Map<string, Set<string>>()
   #rest = ''

@@ -14,7 +14,7 @@ import { DevCluster } from '../../cluster/dev-cluster.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
 
 const DEADLINE_MS = 120_000
-/** Between two questions whether a condition holds: an answer about the cluster costs all brokers some work. */
+/** Poll interval for conditions; each cluster query costs all brokers some work. */
 const POLL_MS = 100
 /** Between two records of each sender. */
 const PACE_MS = 20
@@ -51,17 +51,17 @@ export class TestCluster implements AsyncDisposable {
     return new TestCluster(brokers, folder)
   }
 
-  /** Data folder of a broker. */
+  /** Data directory of a broker. */
   dataDir(brokerId: number): string {
     return join(this.#folder.path, `broker-${brokerId}`)
   }
 
-  /** Folder for brokers that a test adds itself. */
+  /** Directory for brokers that a test adds itself. */
   get path(): string {
     return this.#folder.path
   }
 
-  /** A topic with three copies of each partition. */
+  /** Creates a topic with replication factor 3. */
   async createTopic(name: string, partitionCount = PARTITION_COUNT): Promise<void> {
     await this.client.admin.createTopic({ name, partitionCount, replicationFactor: 3 })
   }
@@ -91,7 +91,7 @@ export class TestCluster implements AsyncDisposable {
     await senders
   }
 
-  /** Reads the topic to its end: every acknowledged record is there, once, where it was said to be. */
+  /** Reads the whole topic and asserts that every acknowledged record appears once, at its acknowledged offset. */
   async checkAll(topic: string): Promise<void> {
     const found = new Map<string, string>()
     await using consumer = createConsumer(this.client)
@@ -120,7 +120,7 @@ export class TestCluster implements AsyncDisposable {
     )
   }
 
-  /** Resolves when `condition` holds; a condition that throws is asked again. */
+  /** Resolves when `condition` holds; a condition that throws is retried. */
   async until(condition: () => Promise<boolean>, failure: () => string): Promise<void> {
     const deadlineMs = performance.now() + DEADLINE_MS
     let cause: unknown

@@ -1,4 +1,4 @@
-/** What operators see and do about transactions, and what is left of them in the files of a broker. */
+/** Inspecting and aborting transactions as an operator, and their traces in a broker's files. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { createConsumer, folderSource, planReplay, readSplit } from '@stratalog/consumer'
@@ -11,7 +11,7 @@ const TOPIC = 'accounts'
 const KIB = 1024
 
 let cluster: TestCluster
-/** Writes transactions early: it may hold few records back. */
+/** Has a small buffer, so that it writes transactions before their commit. */
 let producer: Producer
 
 before(async () => {
@@ -31,7 +31,7 @@ async function command(...args: string[]): Promise<string> {
   return String(stdout)
 }
 
-/** More than the producer holds back. */
+/** Writes more than the producer buffers. */
 async function writeMuch(tx: Transaction, value: string): Promise<void> {
   for (let i = 0; i < 60; i++) await tx.send({ topic: TOPIC, value: value.padEnd(KIB) })
 }
@@ -100,7 +100,7 @@ it('an operator finds the transaction that holds up readers, and aborts it; repl
   )
   for (const brokerId of [1, 2, 3]) {
     let found = new Set<string>()
-    // Brokers record once a second how far their copies are committed.
+    // Brokers checkpoint the committed offsets of their replicas once per second.
     await cluster.until(
       async () => {
         found = await valuesInFiles(brokerId)

@@ -7,7 +7,7 @@ import { planDevCluster } from '../../cluster/dev-topology.ts'
 import { runCommand } from '../run-command.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
 
-test('a cluster whose third controller may run any release begins at level 1, and is raised for good when it has come', async () => {
+test('a cluster starts at level 1 while its third controller is unknown, and can be upgraded once it joins', async () => {
   using folder = new TemporaryFolder()
   const plan = await planDevCluster({ brokerCount: 3, basePort: 0, host: '127.0.0.1' })
   const start = (index: number): Promise<BrokerProcess> => {

@@ -1,4 +1,4 @@
-/** Examples of the pages as programs of a reader: compiled under strict, and run in a folder of their own. */
+/** Compiles documentation examples in strict mode and runs them in a separate directory, as a reader would. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -8,7 +8,7 @@ import { ROOT, typePaths } from './examples.ts'
 
 const DEADLINE_MS = 60_000
 
-/** @param files names in the folder. @returns what the compiler says; empty when all is well. */
+/** @param files names in the directory. @returns the compiler's errors; empty if there are none. */
 export function typeErrorsIn(folder: string, files: readonly string[]): Promise<string> {
   const compilerOptions = {
     paths: typePaths(),
@@ -30,13 +30,13 @@ export function typeErrorsIn(folder: string, files: readonly string[]): Promise<
   })
 }
 
-/** A program that runs as its reader would run it, in a folder of its own. */
+/** A running example program. */
 export class ExampleProgram {
   output: string = ''
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown[]>
 
-  /** @param given what it takes for granted, as JavaScript. */
+  /** @param given JavaScript that defines the names that the example assumes. */
   constructor(folder: string, text: string, bootstrap: string, given: string) {
     const program = text
       .replace(/listen: '[^']*'/, "listen: '127.0.0.1:0'")

@@ -1,4 +1,4 @@
-/** The programs in the pages of this repository, and a folder in which they are a user's own. */
+/** Extracts example programs from the documentation, and sets up a project directory to run them in. */
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 /** The repository's root. */
 export const ROOT: string = join(dirname(fileURLToPath(import.meta.url)), '../../../..')
 
-/** Folders of the packages that users import. */
+/** Directories of the packages that users import. */
 const PACKAGES: readonly string[] = ['.', 'proto', 'proto/client', 'producer', 'consumer', 'broker', 'deploy']
 
 interface Package {
@@ -37,7 +37,7 @@ function packages(): Map<string, Package> {
   return new Map(found.filter(({ exports }) => exports !== undefined).map((each) => [each.name, each]))
 }
 
-/** Where the compiler finds the built types of every import that users may write. */
+/** Maps every public import to its built type declarations. */
 export function typePaths(): Record<string, string[]> {
   const paths: Record<string, string[]> = {}
   for (const { name, folder, exports = {} } of packages().values()) {
@@ -49,7 +49,7 @@ export function typePaths(): Record<string, string[]> {
   return paths
 }
 
-/** Makes the folder that of a project which has installed the packages. */
+/** Sets up the directory as a project with the packages installed. */
 export function installInto(folder: string): void {
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }\n')
   for (const { name, folder: target } of packages().values()) {

@@ -10,7 +10,7 @@ import { examplesOf } from './examples.ts'
 
 const PAGE = 'docs/http.md'
 const DEADLINE_MS = 120_000
-/** Of curl, for a stream that lasts longer than it was to be read. */
+/** Exit status of curl when a stream outlasts its time limit. */
 const TIMED_OUT = 28
 
 /** @returns what the program has written. */

@@ -29,7 +29,7 @@ const PREPARE_MS = 600_000
 const DEADLINE_MS = 300_000
 const ORDER_COUNT = 100
 
-/** Runs a command to its end, and resolves with its output. Rejects with what it said. */
+/** Runs a command and resolves with its output. Rejects with its error output. */
 function run(command: string, args: readonly string[], options: { cwd?: string; env?: NodeJS.ProcessEnv } = {}) {
   return new Promise<string>((resolve, reject) => {
     execFile(command, args, { ...options, timeout: PREPARE_MS }, (error, stdout, stderr) => {
@@ -112,13 +112,13 @@ class Worker {
     assert.equal(status, 0, this.#errors)
   }
 
-  /** What it has said of its troubles. */
+  /** The program's error output. */
   get errors(): string {
     return this.#errors
   }
 }
 
-/** The program reads what it wrote, goes on when the broker that it talks to is killed, and leaves its group in order. */
+/** Checks that the program reads what it wrote, continues when its broker is killed, and leaves its group cleanly. */
 async function check(start: (addresses: readonly string[]) => Worker): Promise<void> {
   await using cluster = await TestCluster.start()
   await cluster.createTopic('orders', 6)
@@ -177,7 +177,7 @@ test('the Go program writes, reads in a group and commits', { skip: skipGo }, as
     await run('go', ['mod', 'init', 'worker'], options)
     const modules = [`google.golang.org/grpc@v${GRPC_VERSION}`, `google.golang.org/protobuf@v${PROTOBUF_VERSION}`]
     await run('go', ['get', ...modules], options)
-    // Fetches and compiles what the program stands on, which a mistake in the program itself must not hide.
+    // Builds the dependencies separately, so that an error in the program itself is not mistaken for a missing tool.
     await run('go', ['build', './stratalog/v1', 'google.golang.org/grpc/resolver/manual'], options)
     return true
   })

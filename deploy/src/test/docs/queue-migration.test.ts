@@ -15,7 +15,7 @@ const GIVEN_TYPES = 'declare global { function send(email: { to: string }): Prom
 const GIVEN = "globalThis.send = async ({ to }) => console.log('sent to', to)\n"
 const ENDED = 'the example has ended'
 
-/** What each program prints at last, by the heading above it. Those without a worker come to their end. */
+/** The final output of each program, by its heading. Programs without a worker run to completion. */
 const PRINTED: Readonly<Record<string, string>> = {
   RabbitMQ: 'sent to bob',
   'Redis lists': ENDED,

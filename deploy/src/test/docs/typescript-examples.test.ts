@@ -21,7 +21,9 @@ const PAGES: readonly string[] = [
   'docs/transactions.md',
 ]
 
-/** What the examples take for granted, here and nowhere else: functions of the reader's own, and names that the text around them gives. */
+/**
+ * Declarations that the examples assume: the reader's own functions, and names that the surrounding text introduces.
+ */
 const GIVEN_TYPES = `
 import type { Client } from '@stratalog/client'
 import type { ConsumerRecord, Subscription } from '@stratalog/consumer'
@@ -68,7 +70,10 @@ test('they run against a broker', async () => {
   for (const name of ['flights', 'orders', 'orders-failed']) await client.admin.createTopic({ name })
   const order = JSON.stringify({ id: 'order-7', cents: 900 })
   await client.admin.produceRecords({ topic: 'orders', records: [{ key: 'a', value: order }] })
-  /** By page and place in it: what they say. The client's creates the topic itself; the member of a group goes on until it is stopped. */
+  /**
+   * Expected output by page and example index. The client example creates its topic; the group member runs until it is
+   * stopped.
+   */
   const runs: readonly [page: string, place: number, says: string][] = [
     ['README.md', 0, 'ABQ on time'],
     ['README.md', 1, 'to do: 1'],

@@ -1,8 +1,8 @@
 /**
- * What docs/queues.md promises of one queue, in memory. Time is counted in days, because a history advances the broker's date by whole days and
- * every delay ends between two of them.
+ * An in-memory model of the guarantees in docs/queues.md for one queue. Time is counted in days, because a history
+ * advances the broker's date by whole days and every delay ends between two of them.
  *
- * The model does not predict which job a worker receives: it knows which ones a worker may receive.
+ * The model does not predict which job a worker receives, only which ones it may receive.
  */
 import assert from 'node:assert/strict'
 import type { Priority } from '@stratalog/consumer'

@@ -46,7 +46,7 @@ export async function removeJob(history: History): Promise<void> {
   const group = history.pick(GROUPS)
   const queue = history.queue(group)
   const jobs = (await listOf(queue.jobs())).filter(({ state }) => state !== 'taken')
-  // Runs of a schedule cannot be told apart in the model.
+  // The model cannot distinguish the runs of a schedule.
   const unique = jobs.filter(
     ({ value }) => history.model.entriesOf(group).filter(({ spec }) => spec.value === value).length === 1,
   )

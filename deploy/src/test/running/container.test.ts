@@ -9,7 +9,7 @@ import { BASE_ENVIRONMENT, Sandbox, sandboxObstacle } from './sandbox.ts'
 const FOLDER = new URL('../../../container/', import.meta.url)
 const START_MS = 120_000
 
-/** Of the compose file. */
+/** A service in the compose file. */
 interface Service {
   readonly environment: Readonly<Record<string, string>>
   readonly ports: readonly string[]

@@ -49,7 +49,7 @@ test('the manifests are valid for Kubernetes, as they are and as kustomize joins
   }
 })
 
-test('services, budget and pods belong together, and pods have few rights', () => {
+test('services, budget and pods belong together, and pods have few privileges', () => {
   const { serviceName, template, podManagementPolicy } = brokers.spec
   const services = readYaml(new URL('brokers/services.yaml', KUBERNETES)) as {
     metadata: { name: string }

@@ -1,8 +1,9 @@
 /**
- * What a container is to the programs in it, made of Linux's own means, as no container engine runs in tests: a root file system that
- * nobody can write to, one volume, another user without capabilities, a first process, a network of its own unless several are to talk.
+ * Emulates a container with Linux primitives, because tests have no container engine: a read-only root file system, one
+ * volume, an unprivileged user without capabilities, a PID namespace, and a private network unless several sandboxes
+ * must communicate.
  *
- * It needs root. The package is this checkout, at the place where the recipe installs it.
+ * It needs root. This checkout is mounted where the Dockerfile installs the package.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,7 +14,7 @@ import { fileURLToPath } from 'node:url'
 import { completes, missingTool } from '@stratalog/test-support'
 
 const CHECKOUT = fileURLToPath(new URL('../../../..', import.meta.url))
-/** Of the host, as a base image has them. */
+/** Host directories that stand in for the base image. */
 const BASE_FOLDERS = ['bin', 'lib', 'lib64', 'sbin', 'usr'] as const
 /** Where the base image has Node. */
 const NODE_FOLDER = '/base'
@@ -21,7 +22,7 @@ const NODE_FOLDER = '/base'
 /** The environment of the base image. */
 export const BASE_ENVIRONMENT: Readonly<Record<string, string>> = { PATH: `${NODE_FOLDER}:/usr/bin:/bin` }
 
-/** Why there can be no sandbox here; null if there can. */
+/** Returns the reason why no sandbox can run here, or null. */
 export function sandboxObstacle(): string | null {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs Linux and root'
   if (spawnSync('ip', ['-V']).error !== undefined) return missingTool('ip')
@@ -32,7 +33,7 @@ export function sandboxObstacle(): string | null {
 export interface SandboxOptions {
   /** `uid:gid`. */
   readonly user: string
-  /** The only folder that can be written to. */
+  /** The only writable directory. */
   readonly volume: string
   readonly environment: Readonly<Record<string, string>>
   readonly command: readonly string[]
@@ -96,7 +97,7 @@ export class Sandbox implements Disposable {
     }
   }
 
-  /** Runs a program beside the first one, as `docker exec` and health checks do. */
+  /** Runs another program in the sandbox, as `docker exec` and health checks do. */
   run(command: readonly string[]): { readonly status: number | null; readonly text: string } {
     const { environment, hasHostNetwork = false } = this.#options
     const network = hasHostNetwork ? [] : ['--net']
@@ -127,7 +128,7 @@ export class Sandbox implements Disposable {
     return `/usr/sbin/chroot ${root} /usr/bin/${user} ${words}`
   }
 
-  /** As the host numbers it. */
+  /** Returns the host PID of the sandbox's first process. */
   #firstPid(): number {
     const { pid } = this.process
     return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim())

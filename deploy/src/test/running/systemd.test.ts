@@ -11,7 +11,7 @@ import { readRecipe } from './recipe.ts'
 
 const FOLDER = new URL('../../../systemd/', import.meta.url)
 const COMMAND = fileURLToPath(new URL('../../../bin/stratalog.mjs', import.meta.url))
-/** Of 10; 9 is a service without any such option. */
+/** On a scale to 10; a service without hardening options scores 9. */
 const EXPOSURE_MAX = 2
 
 function analyze(...args: string[]): { readonly status: number | null; readonly text: string } {
@@ -19,7 +19,7 @@ function analyze(...args: string[]): { readonly status: number | null; readonly 
   return { status, text: `${stdout}${stderr}` }
 }
 
-test('the unit is valid, and gives the broker few rights', (t) => {
+test('the unit is valid, and gives the broker few privileges', (t) => {
   if (analyze('--version').status !== 0) return t.skip(missingTool('systemd-analyze'))
   const folder = mkdtempSync(join(tmpdir(), 'stratalog-unit-'))
   try {
