@@ -43,7 +43,7 @@ const TASKS = {
   mutants: { build: false, args: ['--conditions=typescript-source', simulator('mutants', 'mutants')] },
 }
 
-/** Of whole brokers with --broker, else of the Raft core alone. */
+/** Selects the simulator: whole brokers with --broker, otherwise only the Raft core. */
 function simulator(raftFolder, brokerFolder) {
   return process.argv.includes('--broker')
     ? join('bench', 'src', 'sim', brokerFolder, 'main.ts')
@@ -66,7 +66,7 @@ function run(command, args, options = {}) {
   })
 }
 
-/** What the installed tree depends on, as one hash. */
+/** Returns a hash of everything that the installed tree depends on. */
 function wantedStamp() {
   const hash = createHash('sha256').update(`${process.platform} ${process.arch}\n`)
   for (const file of ['pnpm-lock.yaml', 'pnpm-workspace.yaml', 'package.json'])

@@ -148,11 +148,7 @@ function withBindingOptions(command: Command): Command {
       "a key pattern, such as 'orders.eu.*' or 'orders.#' (repeatable: one binding each)",
       listArgument,
     )
-    .option(
-      '--header <key=value>',
-      'a header that jobs must have, without =value any value (repeatable)',
-      listArgument,
-    )
+    .option('--header <key=value>', 'a header that jobs must have, without =value any value (repeatable)', listArgument)
     .option('--yes', 'do not ask for confirmation')
 }
 

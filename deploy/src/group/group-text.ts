@@ -50,7 +50,7 @@ export function partitionColumns(
   return [
     left('TOPIC', ({ topic }) => topic),
     right('PARTITION', ({ partition }) => partition),
-    left('OWNER', ({ ownerMemberId }) => (ownerMemberId === null ? 'nobody' : ownerName(ownerMemberId, members))),
+    left('OWNER', ({ ownerMemberId }) => (ownerMemberId === null ? 'none' : ownerName(ownerMemberId, members))),
     right('COMMITTED', ({ committedOffset }) => committedOffset ?? '-'),
     right('END', ({ visibleEnd }) => visibleEnd ?? '?'),
     right('LAG', (each) => (each.lagRecords === null ? unknownLag(each) : formatCount(each.lagRecords))),

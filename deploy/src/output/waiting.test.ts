@@ -46,7 +46,7 @@ test('a lasting obstacle that needs an operator fails the wait', async () => {
 })
 
 test('brokers that do not answer for a moment are no failure; when that lasts it is one', async () => {
-  const gone = new StratalogError('BROKER_NOT_AVAILABLE', 'nobody is there')
+  const gone = new StratalogError('BROKER_NOT_AVAILABLE', 'connection refused')
   let pollCount = 0
   const poll = async (): Promise<typeof DONE> => {
     if (pollCount++ < 10) throw gone

@@ -112,6 +112,6 @@ function moveText({ replicas, targetReplicas, highWatermark }: PartitionDescript
 }
 
 function leaderText({ leaderId, leader }: LeaderDescription): string {
-  if (leaderId === null) return 'nobody'
+  if (leaderId === null) return 'no broker'
   return leader === null ? `broker ${leaderId}` : `broker ${leaderId} (${formatAddress(leader)})`
 }

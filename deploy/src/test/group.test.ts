@@ -153,7 +153,7 @@ test('two members share the partitions, hand them over, and leave at once', asyn
   assert.match(first.stderr, /INTERRUPTED: stopped after 30 records; group share resumes from shared-\d at 10/)
   await until(
     async () => new Set(await owners()).size === 1,
-    () => 'the partitions of the member that left went to nobody',
+    () => 'the partitions of the member that left were not reassigned',
   )
   await second.stop()
   assert.equal((await json('group', 'lag', 'share')).total.lagRecords, 0)

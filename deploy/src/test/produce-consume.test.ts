@@ -139,7 +139,7 @@ test('an interrupted input is sent as far as it was read', async () => {
   assert.match(stderr, /^hint: resume with the same input and --skip-lines 2$/m)
 })
 
-test('several files are one input, and a failure says where to go on', async () => {
+test('several files are one input, and a failure reports where to resume', async () => {
   using folder = new TemporaryFolder()
   await createTopic('files', 2)
   const files = [folder.join('a.jsonl'), folder.join('b.jsonl')] as const

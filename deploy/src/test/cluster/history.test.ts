@@ -71,7 +71,7 @@ describe('replicas of one cluster', () => {
       await cluster.brokers.brokers[brokerId - 1]!.kill()
       await cluster.until(
         async () => ![null, brokerId].includes((await status()).leaderId),
-        () => 'nobody takes over',
+        () => 'no replica takes over',
       )
       assert.equal((await status()).logStartOffset, deleted, 'the next leader begins there, too')
       const [answer] = await admin.listOffsets([{ topic: TOPIC, partition: 0, position: 'earliest' }])

@@ -182,7 +182,7 @@ describe('groups of Kafka clients', () => {
         await member.connect()
         return (await member.beat()) === KAFKA_ERRORS.REBALANCE_IN_PROGRESS
       },
-      () => 'the member is not told that another has joined',
+      () => 'the member is not notified that another has joined',
     )
     const kept = await member.join()
     assert.ok(kept.length > 0 && kept.length < PARTITIONS.length, `it keeps ${kept.join()}`)
