@@ -1,11 +1,11 @@
 /**
- * Frames: what brokers exchange, as bytes.
+ * Encodes and decodes the frames that brokers exchange.
  *
  * ```
  *  uint32  bytes that follow: 4 + header + payload
  *  uint32  bytes of the header
  *  header  stratalog.v1.PeerFrame, protobuf
- *  payload batches of the messages, or the body of a request, an answer or an announcement
+ *  payload batches of the messages, or the body of a request, a response or an announcement
  * ```
  * The payload is never copied.
  */
@@ -36,7 +36,7 @@ export interface Hello {
   readonly versions: ProtocolVersions
   readonly channel: ChannelKind | null
   readonly identity: PeerIdentity
-  /** Where other brokers reach the sender; null when it does not say. */
+  /** Address at which other brokers reach the sender; null if it advertises none. */
   readonly address: PeerAddress | null
 }
 
@@ -52,7 +52,7 @@ export type PeerFrame =
   | { readonly kind: 'ping' }
   | { readonly kind: 'pong' }
 
-/** A frame as bytes: `head` is prefix and header; `payload` are the Buffers that were given. */
+/** An encoded frame: `head` is the prefix and header; `payload` holds the caller's Buffers. */
 export interface EncodedFrame {
   readonly head: Buffer
   readonly payload: readonly Buffer[]
@@ -61,9 +61,9 @@ export interface EncodedFrame {
 
 export type DecodedFrame =
   | { readonly kind: 'frame'; readonly frame: PeerFrame }
-  /** A header without anything that this release knows: damage, or a frame of a newer one. */
+  /** The header has no field that this release knows: it is corrupt, or comes from a newer release. */
   | { readonly kind: 'unknown' }
-  /** A clause for the log: what is wrong with the bytes. */
+  /** `reason` describes the defect, for the log. */
   | { readonly kind: 'malformed'; readonly reason: string }
 
 type Header = stratalog.v1.PeerFrame.$Properties
@@ -83,7 +83,7 @@ export function encodeFrame(frame: PeerFrame): EncodedFrame {
   return { head, payload, sizeBytes: head.length + payloadBytes }
 }
 
-/** The frame of a header and a payload; Buffers in it are views. Never throws for what the bytes are. */
+/** Decodes a frame; its Buffers are views of the input. Never throws on malformed input. */
 export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
   try {
     const frame = frameOf(stratalog.v1.PeerFrame.decode(header), payload)
@@ -91,13 +91,14 @@ export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
   } catch (error) {
     if (error instanceof InvariantError) throw error
     const reason = messageOf(error)
-    return { kind: 'malformed', reason: error instanceof MalformedFrame ? reason : `its header is damaged: ${reason}` }
+    return { kind: 'malformed', reason: error instanceof MalformedFrame ? reason : `its header is corrupt: ${reason}` }
   }
 }
 
 /**
- * Lets the memory of a frame of appends be freed when its batches are written; other frames have views of their header.
- * @param payload of the frame, in memory that nothing else uses.
+ * Allows the memory of a frame of appends to be freed once its batches are written. Other frames hold views of their
+ * header.
+ * @param payload the frame's payload, in memory that nothing else uses.
  */
 export function adoptAppends(frame: PeerFrame, payload: Buffer): void {
   if (frame.kind !== 'raft' || frame.messages.some(({ type }) => type !== 'append')) return
@@ -142,7 +143,7 @@ function bodyOf({ body }: { readonly body: Buffer }): readonly Buffer[] {
   return body.length === 0 ? NO_PAYLOAD : [body]
 }
 
-/** Null for a header without anything known. */
+/** Returns null if the header has no known field. */
 function frameOf(header: Header, payload: Buffer): PeerFrame | null {
   const { raft, request, response, news } = header
   if (raft) return { kind: 'raft', messages: decodeMessages(raft.messages ?? [], payload) }

@@ -1,4 +1,4 @@
-/** The checks of a hello, the same on both sides of a connection. Pure. */
+/** Validates a hello. Both sides of a connection run the same checks. Pure. */
 import { peerName } from '../config/peer-name.ts'
 import type { Hello } from './frame-codec.ts'
 import type { PeerCertificate } from './peer-certificate.ts'
@@ -9,21 +9,24 @@ export type { Rejection }
 
 export interface HelloExpectation {
   readonly own: PeerIdentity
-  /** The broker that this side wants to reach; null on the side that accepts. */
+  /** The broker that this side dialled; null on the accepting side. */
   readonly brokerId: number | null
-  /** What the other side has shown; null without TLS. */
+  /** The peer's certificate; null without TLS. */
   readonly certificate: PeerCertificate | null
   readonly refusal: (peer: PeerIdentity) => Rejection | null
 }
 
-/** Part of the protocol: these words tell another founding from another cluster, as both refusals have the same code. */
+/**
+ * Part of the protocol: this text distinguishes a different founding from a different cluster, because both rejections
+ * have the same code.
+ */
 const FOUNDED_TWICE = 'was founded twice'
 
 /** Null when the hello is accepted. */
 export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection | null {
   const { own } = expected
   const peer = hello.identity
-  // First: nothing else in the hello counts before it is known whose it is.
+  // Authenticate first: no other field of the hello can be trusted before that.
   const revoked = revocationRejection(expected.certificate)
   if (revoked !== null) return revoked
   const impostor = impostureOf(peer, own, expected.certificate)
@@ -81,7 +84,7 @@ export function isFoundingRejection({ code, reason }: Rejection): boolean {
   return code === 'INCONSISTENT_CLUSTER_ID' && reason.includes(FOUNDED_TWICE)
 }
 
-/** Why a certificate does not allow its owner to be the broker of a hello, else null. */
+/** Returns why the certificate does not authenticate the broker named in the hello, or null if it does. */
 function impostureOf(peer: PeerIdentity, own: PeerIdentity, certificate: PeerCertificate | null): string | null {
   if (certificate === null) return null
   const clusterId = own.clusterId ?? peer.clusterId
@@ -92,8 +95,8 @@ function impostureOf(peer: PeerIdentity, own: PeerIdentity, certificate: PeerCer
 }
 
 /**
- * Why the answer of a dialled broker is refused, else null. Another process may answer at its address: a former
- * one that still runs, or one that was started under its id by mistake.
+ * Returns why a dialled broker is rejected, or null. A different process may be listening at its address: an old one
+ * that is still running, or one started with its id by mistake.
  */
 export function rejectionOfDialled(
   listener: Pick<PeerListener, 'refusal' | 'mayReplicate'>,
@@ -102,7 +105,7 @@ export function rejectionOfDialled(
   const rejection = listener.refusal(peer)
   if (rejection !== null || listener.mayReplicate(peer)) return rejection
   return unavailable(
-    `broker ${peer.brokerId} with data folder ${peer.directoryId}, run ${peer.runs.at(-1)}, is not the one that is registered`,
+    `broker ${peer.brokerId} with data directory ${peer.directoryId}, run ${peer.runs.at(-1)}, is not the one that is registered`,
   )
 }
 

@@ -1,4 +1,4 @@
-/** Where clients reach the other brokers at listeners that not every client uses, as those brokers said when they were last up. */
+/** The addresses of other brokers' additional client listeners, as each broker last advertised them. */
 import type { PeerAddress, PeerIdentity } from './peer-port.ts'
 
 export class ListenerAddresses {

@@ -17,7 +17,7 @@ function bytesOf(messages: readonly Message<Buffer>[]): { header: Buffer; payloa
   return { header: head.subarray(FRAME_PREFIX_BYTES), payload: Buffer.concat(payload) }
 }
 
-/** As they are read from the payload: what entriesIn says of a batch. */
+/** The message as decoded from the payload, with entries as `entriesIn` returns them. */
 function asReceived(message: Message<Buffer>): Message<Buffer> {
   if (message.type !== 'append') return message
   return { ...message, entries: message.entries.flatMap(({ data }) => entriesIn(data ?? Buffer.alloc(0))) }

@@ -1,12 +1,12 @@
 /**
- * Raft messages as fields in the header of a frame, and their batches and snapshots as its payload.
+ * Encodes Raft messages as fields in the header of a frame, and their batches and snapshots as its payload.
  *
  * ```
  *  header   [ append A: 300 bytes ][ heartbeat B ][ append C: 4,000 bytes ] ...
  *  payload  [ A's batches ........ ][ C's batches .......................... ] ...
  * ```
- * The payload is not copied on either side. Decoded numbers are in range, and the batches of an append are whole, match their
- * CRC and continue one another from `prev` on; anything else throws {@link MalformedFrame}.
+ * The payload is not copied on either side. Decoded numbers are in range, and the batches of an append are whole, match
+ * their CRC and are contiguous from `prev`; anything else throws {@link MalformedFrame}.
  */
 import { InvariantError, invariant, type stratalog } from '@stratalog/proto'
 import { baseOffsetOf, iterateBatches, lastOffsetOf, sizeOf, verifyBatchCrc } from '@stratalog/proto/records'
@@ -54,8 +54,8 @@ export function decodeMessages(fields: readonly RaftFields[], payload: Buffer): 
 }
 
 /**
- * Whether a message goes over the connection for bulk data. Appends stay in order among themselves, with entries or without, so
- * that none seems to come from the future.
+ * Whether a message uses the bulk connection. All appends do, with or without entries, so that they cannot overtake
+ * each other.
  */
 export function isBulk({ type }: Message<Buffer>): boolean {
   return type === 'append' || type === 'snapshot' || type === 'forward-proposal'

@@ -16,7 +16,7 @@ import {
 } from 'raft-ts'
 import { wellFormed } from './malformed-frame.ts'
 
-/** A message as the generated decoder gives it: what equals its default may be missing. */
+/** A message as the generated decoder returns it: fields with default values may be absent. */
 export type RaftFields = stratalog.v1.RaftMessage.$Properties
 export type EntriesReader = (
   append: Pick<AppendMessage<Buffer>, 'prev' | 'prevTerm' | 'term'>,
@@ -173,7 +173,9 @@ function term(value: number | null | undefined): Term {
   return asInteger(checked)
 }
 
-/** To V8 a decoded 64-bit number is a float, which takes memory of its own in every field that it reaches. */
+/**
+ * V8 represents a decoded 64-bit number as a float, which needs a separate allocation in every field that stores it.
+ */
 function asInteger(whole: number): number {
   return Math.trunc(whole)
 }

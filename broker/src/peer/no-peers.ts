@@ -1,9 +1,9 @@
-/** The peer network of a broker that is alone: it listens on no port. */
+/** The peer network of a standalone broker, which listens on no peer port. */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { PeerNetwork } from './peer-port.ts'
 import { PeerStats } from './peer-stats.ts'
 
-/** Requests fail; a message to anyone breaks an invariant. */
+/** Requests fail, and sending a message violates an invariant. */
 export function noPeers(): PeerNetwork {
   const nobody = async () => {
     throw new StratalogError('BROKER_NOT_AVAILABLE')
@@ -15,7 +15,7 @@ export function noPeers(): PeerNetwork {
     sendHello: () => undefined,
     announcePause: () => undefined,
     setPeers: () => undefined,
-    send: () => invariant(false, 'a group of one voter has nobody to send to'),
+    send: () => invariant(false, 'a group of one voter has no peers to send to'),
     request: nobody,
     requestAt: nobody,
     broadcast: () => undefined,

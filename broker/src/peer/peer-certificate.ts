@@ -1,7 +1,7 @@
 /**
- * What TLS has proved about the broker at the other end: the names in its certificate.
+ * The identity of a peer as authenticated by TLS: the names in its certificate.
  *
- * OpenSSL compares them. A name that begins with a dot stands for every name below it.
+ * OpenSSL compares the names. A name that begins with a dot matches all its subdomains.
  */
 import type { X509Certificate } from 'node:crypto'
 import { peerName } from '../config/peer-name.ts'
@@ -9,16 +9,16 @@ import type { RevokedCertificates } from '../config/revoked-certificates.ts'
 import { identityOf } from '../runtime/certificate-identity.ts'
 
 export interface PeerCertificate {
-  /** Whether that broker of that cluster may show it. */
+  /** Whether the certificate is valid for this broker of this cluster. */
   isOf(brokerId: number, clusterId: string): boolean
   /** May change while the connection is open. */
   isRevoked(): boolean
 }
 
-/** The common name says nothing, and a wildcard would be every broker at once. */
+/** Ignore the common name, and reject wildcards, which would match every broker. */
 const EXACTLY = { subject: 'never', wildcards: false } as const
 
-/** @param isShared whether all brokers of a cluster may use one certificate, and so speak for each other. */
+/** @param isShared whether all brokers of a cluster may use one certificate, which lets them impersonate each other. */
 export function peerCertificate(
   certificate: X509Certificate,
   isShared: boolean,
@@ -34,7 +34,7 @@ export function peerCertificate(
   }
 }
 
-/** @param clusterId null: of any cluster. */
+/** @param clusterId null accepts any cluster. */
 export function isOfSomeBroker(certificate: X509Certificate, clusterId: string | null): boolean {
   const name = peerName(0, clusterId ?? '')
   const domain = name.slice(clusterId === null ? name.lastIndexOf('.') : name.indexOf('.'))

@@ -1,21 +1,21 @@
 /**
- * The port to the other brokers: Raft messages, requests and announcements, over connections that come and go.
+ * The interface to other brokers: Raft messages, requests and announcements over connections that may fail.
  *
- * Messages and announcements may be lost when a connection breaks, and messages may be reordered between connections. A request
- * is answered or rejected, never both; after a timeout or a broken connection it may have taken effect.
+ * Messages and announcements may be lost when a connection breaks, and messages may be reordered between connections. A
+ * request either resolves or rejects, never both; after a timeout or a broken connection it may have taken effect.
  */
 import type { ErrorName } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import type { PeerTransport } from '../replication/peer-transport.ts'
 import type { PeerStats } from './peer-stats.ts'
 
-/** Where a broker accepts connections of other brokers. */
+/** The address at which a broker accepts peer connections. */
 export interface PeerAddress {
   readonly host: string
   readonly port: number
 }
 
-/** The addresses of a broker: each is tried in turn until that broker answers. */
+/** The addresses of a broker, tried in turn until it responds. */
 export interface PeerRoute extends PeerAddress {
   readonly alternatives?: readonly PeerAddress[] | undefined
 }
@@ -25,31 +25,37 @@ export function addressesOf({ host, port, alternatives = [] }: PeerRoute): reado
   return [{ host, port }, ...alternatives]
 }
 
-/** Hosts of a broker that listens on all interfaces and advertises nothing: no address for others. */
+/** Wildcard hosts of a broker that listens on all interfaces and advertises no address. Peers cannot dial them. */
 const EVERYWHERE: ReadonlySet<string> = new Set(['', '0.0.0.0', '::'])
 
 export function isReachable({ host }: PeerAddress): boolean {
   return !EVERYWHERE.has(host)
 }
 
-/** What a broker sends in its hello. */
+/** The identity that a broker sends in its hello. */
 export interface PeerIdentity {
   /** Null while it belongs to no cluster yet. */
   readonly clusterId: string | null
   /** Identifies the founding of its cluster. Null while it does not know it, and for releases before 0.3.0. */
   readonly foundingId: string | null
   readonly brokerId: number
-  /** Names its data folder: a wiped one has another. */
+  /** Identifies its data directory; changes when the directory is wiped. */
   readonly directoryId: string
-  /** Names of the folder's last runs, the present one last: an old backup of the folder does not know the last registered run. */
+  /**
+   * Ids of the directory's latest runs, the current one last. An old backup of the directory lacks the last registered
+   * run.
+   */
   readonly runs: readonly string[]
-  /** Where in the metadata log this run is registered: a broker that has not applied so much cannot judge it. Null before. */
+  /**
+   * Position of this run's registration in the metadata log; null before it registers. A broker that has not applied
+   * the log that far cannot validate the run.
+   */
   readonly registeredAt: number | null
   /** Its release, such as 0.1.0. */
   readonly version: string
   /** The highest feature level that it knows; see config/feature-levels.ts. */
   readonly featureLevelMax: number
-  /** Where clients reach it at each further listener, by the listener's name. */
+  /** Client addresses of its additional listeners, by listener name. */
   readonly listeners?: ReadonlyMap<string, PeerAddress>
 }
 
@@ -65,7 +71,7 @@ export interface ForeignPeer {
 
 /** Why a connection between brokers is refused. */
 export interface Rejection {
-  /** A sentence without a full stop, as the side that refuses sees it. */
+  /** A sentence without a full stop, from the point of view of the rejecting side. */
   readonly reason: string
   readonly code: ErrorName
 }
@@ -82,28 +88,31 @@ export interface PeerListener {
   onMessage(message: Message<Buffer>): void
   /** A message could not be sent: its queue was full, or its peer is not connected. Never from within `send`. */
   onSendFailed(message: Message<Buffer>): void
-  /** Answers a request; a StratalogError is sent to the broker that asked. */
+  /** Handles a request; a thrown StratalogError is returned to the requesting broker. */
   onRequest(kind: string, body: Buffer, from: PeerIdentity): Promise<Buffer>
   /** In order for each connection. */
   onAnnouncement(kind: string, body: Buffer, from: number): void
-  /** A peer can be reached (again): both its connections have done the handshake. */
+  /** A peer became reachable: both its connections have completed the handshake. */
   onPeerUp(peer: PeerIdentity): void
-  /** A peer cannot be reached: its connection broke, or it has not answered for too long. */
+  /** A peer became unreachable: its connection broke or timed out. */
   onPeerDown(brokerId: number): void
   onForeignPeer?(peer: ForeignPeer): void
   /** A peer has refused this broker because it was decommissioned. May be called repeatedly. */
   onDecommissioned?(reportedBy: number): void
 }
 
-/** One for each broker. */
+/** The peer network. Each broker has one. */
 export interface Peers extends PeerTransport {
   /** Stays connected with these, by broker id, and closes connections to others. This broker itself is ignored. */
   setPeers(peers: ReadonlyMap<number, PeerRoute>): void
-  /** Asks a peer. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, and those of the peer. @param timeoutMs > 0. */
+  /**
+   * Sends a request to a peer. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, and the peer's errors. @param timeoutMs
+   * > 0.
+   */
   request(brokerId: number, kind: string, body: Buffer, timeoutMs: number): Promise<Buffer>
-  /** Asks the broker that listens there, on a connection of its own. Errors: as {@link request}. */
+  /** Sends a request to the broker at an address, on a dedicated connection. Errors: as {@link request}. */
   requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerAnswer>
-  /** Sends an announcement to all peers that are up, or to one. It arrives, or its connection ends. */
+  /** Sends an announcement to all reachable peers, or to one. Either it is delivered or its connection closes. */
   broadcast(kind: string, body: Buffer, to?: number): void
   isUp(brokerId: number): boolean
   close(): Promise<void>
@@ -114,17 +123,20 @@ export interface PeerAnswer {
   readonly peer: PeerIdentity
 }
 
-/** The network before and after it begins. */
+/** The peer network with its lifecycle methods. */
 export interface PeerNetwork extends Peers {
   readonly address: PeerAddress
   readonly stats: Readonly<PeerStats>
   /**
-   * Accepts and opens connections from now on. Once; the other methods need it, except {@link Peers.setPeers}.
+   * Starts accepting and opening connections. Call it once, before any other method except {@link Peers.setPeers}.
    * @param advertised the address that this broker sends in its hello; default {@link address}.
    */
   begin(listener: PeerListener, advertised?: PeerAddress): void
-  /** Sends another hello to all peers, as this broker belongs to a cluster now. */
+  /** Sends a new hello to all peers after this broker has joined a cluster. */
   sendHello(): void
-  /** Tells all peers, before it returns, that this broker will stand still for up to so long: its silence means nothing then. */
+  /**
+   * Notifies all peers, before returning, that this broker will pause for up to `forMs`, so that they do not consider
+   * it down.
+   */
   announcePause(forMs: number): void
 }

@@ -17,7 +17,7 @@ const PEER: PeerIdentity = {
   ...{ version: '0.1.0', featureLevelMax: 1 },
 }
 
-/** Requests whose other broker answers by itself, or with given bytes. */
+/** Requests to a broker that responds through its handlers, or with the given bytes. */
 function requests(answer: string | null = null): PeerRequests {
   const all: PeerRequests = new PeerRequests(() => ({ ...PEER, brokerId: 1 }), {
     request: async (_, kind, body) => (answer === null ? all.receive(kind, body, PEER) : Buffer.from(answer)),

@@ -1,8 +1,8 @@
 /**
  * Requests between brokers: each kind is declared once, with its timeout and the codecs of its two bodies.
  *
- * A kind, its bytes and its timeout never change, as brokers of neighbouring releases work side by side. A broker that does not
- * know a kind answers INVALID_REQUEST, and the broker that asked must be able to go on.
+ * A kind, its bytes and its timeout never change, because brokers of consecutive releases run in one cluster. A broker
+ * responds to an unknown kind with INVALID_REQUEST, which the requesting broker must tolerate.
  */
 import type * as v from '@badrap/valita'
 import { InvariantError, invariant, isStratalogError, StratalogError } from '@stratalog/proto'
@@ -10,14 +10,14 @@ import type { PeerAddress, PeerIdentity, Peers } from './peer-port.ts'
 
 export interface BodyCodec<Body> {
   encode(body: Body): Buffer
-  /** Checks every field, and skips those that a later release has added. Throws an Error that says what is wrong. */
+  /** Validates every field, ignoring those added by later releases. Throws an Error that describes the defect. */
   decode(bytes: Buffer): Body
 }
 
 export interface PeerRequestType<Request, Answer> {
-  /** Its name between brokers, listed in docs/peer-protocol.md. */
+  /** The name on the wire, listed in docs/peer-protocol.md. */
   readonly kind: string
-  /** How long the broker that asks waits for the answer. */
+  /** Time that the requesting broker waits for the response. */
   readonly timeoutMs: number
   readonly request: BodyCodec<Request>
   readonly answer: BodyCodec<Answer>
@@ -34,16 +34,16 @@ export function jsonBody<Body>(schema: v.Type<Body>): BodyCodec<Body> {
 /** Bytes that the owner of the request encodes and checks itself. */
 export const BYTES_BODY: BodyCodec<Buffer> = { encode: (body) => body, decode: (bytes) => bytes }
 
-/** Nothing; whatever is received is ignored. */
+/** An empty body; received bytes are ignored. */
 export const EMPTY_BODY: BodyCodec<null> = { encode: () => Buffer.alloc(0), decode: () => null }
 
 interface Handler {
-  /** Takes the request as an object, and answers likewise. */
+  /** Takes the decoded request and returns the response as an object. */
   readonly handle: (request: never, from: PeerIdentity) => unknown
   readonly receive: (body: Buffer, from: PeerIdentity) => Promise<Buffer>
 }
 
-/** Asks brokers, and answers them. One for each broker. */
+/** Sends and serves peer requests. Each broker has one. */
 export class PeerRequests {
   readonly #identity: () => PeerIdentity
   readonly #peers: Pick<Peers, 'request' | 'requestAt'>
@@ -55,8 +55,8 @@ export class PeerRequests {
   }
 
   /**
-   * Asks a broker, which may be this one. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, after which the request may have
-   * taken effect; UNKNOWN_SERVER_ERROR for an answer that is malformed; those of the other broker.
+   * Sends a request to a broker, which may be this one. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, after which
+   * the request may have taken effect; UNKNOWN_SERVER_ERROR for a malformed response; the other broker's errors.
    */
   async ask<Request, Answer>(
     brokerId: number,
@@ -72,7 +72,7 @@ export class PeerRequests {
     return decodeAnswer(type, bytes, `broker ${brokerId}`)
   }
 
-  /** Asks the broker that listens at an address, on a connection of its own. Errors: as {@link ask}. */
+  /** Sends a request to the broker at an address, on a dedicated connection. Errors: as {@link ask}. */
   async askAt<Request, Answer>(
     address: PeerAddress,
     type: PeerRequestType<Request, Answer>,
@@ -82,7 +82,10 @@ export class PeerRequests {
     return decodeAnswer(type, body, `broker ${peer.brokerId}`)
   }
 
-  /** Answers requests of a kind from now on. A StratalogError that `handle` throws is sent to the broker that asked. */
+  /**
+   * Registers the handler of a request kind. A StratalogError that `handle` throws is returned to the requesting
+   * broker.
+   */
   serve<Request, Answer>(
     type: PeerRequestType<Request, Answer>,
     handle: (request: Request, from: PeerIdentity) => Answer | Promise<Answer>,
@@ -95,7 +98,9 @@ export class PeerRequests {
     this.#handlers.set(type.kind, { handle, receive })
   }
 
-  /** A request has arrived. Errors: INVALID_REQUEST for an unknown kind or a malformed body; those of its handler. */
+  /**
+   * Handles an incoming request. Errors: INVALID_REQUEST for an unknown kind or a malformed body; the handler's errors.
+   */
   async receive(kind: string, body: Buffer, from: PeerIdentity): Promise<Buffer> {
     return await this.#handler(kind).receive(body, from)
   }
@@ -107,12 +112,12 @@ export class PeerRequests {
   }
 }
 
-/** Part of the protocol: brokers of every release recognise the answer by these words, as malformed requests have the same code. */
+/** Part of the protocol: brokers of every release match on this text, because malformed requests have the same code. */
 function unknownKind(kind: string): string {
   return `this broker knows no request ${kind}`
 }
 
-/** Whether the broker that was asked runs a release without such requests. */
+/** Whether the error means that the peer's release does not support this request kind. */
 export function isUnknownRequest(error: unknown, { kind }: { readonly kind: string }): error is StratalogError {
   return isStratalogError(error, 'INVALID_REQUEST') && error.message.endsWith(unknownKind(kind))
 }
@@ -122,7 +127,7 @@ function decodeAnswer<Answer>(
   bytes: Buffer,
   from: string,
 ): Answer {
-  return decoded(answer, bytes, 'UNKNOWN_SERVER_ERROR', `the answer of ${from} to ${kind}`)
+  return decoded(answer, bytes, 'UNKNOWN_SERVER_ERROR', `the response of ${from} to ${kind}`)
 }
 
 function decoded<Body>(codec: BodyCodec<Body>, bytes: Buffer, code: StratalogError['code'], what: string): Body {

@@ -11,19 +11,19 @@ import type { ListenerAddresses } from './listener-addresses.ts'
 import type { ForeignPeer, PeerIdentity, PeerListener, Rejection } from './peer-port.ts'
 import type { PeerRequests } from './peer-requests.ts'
 
-/** Answers one kind of request. */
+/** Handles one kind of request. */
 export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffer>
 
-/** Which other brokers may connect, and which of them may take part in Raft groups. */
+/** Decides which brokers may connect, and which may participate in Raft groups. */
 export type PeerAdmission = Pick<PeerListener, 'refusal' | 'mayReplicate'>
 
 export interface PeerRouterOptions {
   readonly admission: PeerAdmission
   readonly groups: RaftGroupTable
-  /** Of the Raft groups. */
+  /** The tick loop of the Raft groups. */
   readonly ticks: Pick<TickLoop, 'tickWithin'>
   readonly requests: Pick<PeerRequests, 'receive'>
-  /** An announcement of a kind. @returns what is wrong with it, else null. */
+  /** Handles an announcement. @returns a description of its defect, or null. */
   readonly onAnnouncement: (kind: string, body: Buffer, from: number) => string | null
   /** A broker can be reached (again). */
   readonly onUp: (brokerId: number) => void
@@ -38,22 +38,22 @@ export interface PeerRouterOptions {
 
 const LOGGED_DEFECTS_MAX = 100
 /**
- * The first voters stand for election at the tick after the loss. It comes early, but the other brokers have time to notice the loss
- * as well: until then they refuse their votes.
+ * The first voters campaign at the tick after a peer is lost. That tick is brought forward, but leaves the other
+ * brokers time to detect the loss too, because they refuse to vote until then.
  */
 const ELECTION_DELAY_MS = 15
 
 export class PeerRouter implements PeerListener {
   readonly #options: PeerRouterOptions
   readonly #up = new Map<number, PeerIdentity>()
-  /** Logged once each: a newer release may often announce something of a kind that this one does not know. */
+  /** Each is logged once, because a newer release may often send announcements of a kind unknown here. */
   readonly #loggedDefects = new Set<string>()
 
   constructor(options: PeerRouterOptions) {
     this.#options = options
   }
 
-  /** Whether a broker can be reached, in that very run. */
+  /** Whether a broker is reachable and in the given run. */
   isUpAs(brokerId: number, run: string): boolean {
     const peer = this.#up.get(brokerId)
     return peer?.runs.at(-1) === run

@@ -1,4 +1,7 @@
-/** Requests that wait for an answer on one connection: each ends once, by its answer, its timeout or the end of the connection. */
+/**
+ * The requests in flight on one connection. Each settles once: on its response, its timeout or the close of the
+ * connection.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
 import { timedOut } from './request-errors.ts'
@@ -25,7 +28,7 @@ export class PendingRequests {
     return this.#pending.size
   }
 
-  /** Begins one; `send` gets its id. @param peerName the other broker, for the error of a timeout. */
+  /** Starts a request; `send` receives its id. @param peerName the other broker, for the timeout error. */
   begin(peerName: string, kind: string, timeoutMs: number, send: (id: number) => void): Promise<Buffer> {
     const id = this.#freeId()
     return new Promise((resolve, reject) => {
@@ -35,7 +38,7 @@ export class PendingRequests {
     })
   }
 
-  /** The answer to a request; ignored after its timeout. */
+  /** Settles a request with its response; ignored after its timeout. */
   settle(id: number, answer: Buffer | StratalogError): void {
     const pending = this.#pending.get(id)
     if (pending === undefined) return
@@ -49,7 +52,7 @@ export class PendingRequests {
     for (const id of [...this.#pending.keys()]) this.settle(id, error())
   }
 
-  /** Settles nothing, as the callers are gone, too. */
+  /** Drops all requests without settling them, because their callers are gone too. */
   abandonAll(): void {
     for (const { cancelTimer } of this.#pending.values()) cancelTimer()
     this.#pending.clear()

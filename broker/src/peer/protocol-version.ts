@@ -15,7 +15,7 @@ export interface ProtocolVersions {
   readonly highest: number
 }
 
-/** Version 1 stays for as long as brokers of the first release can be upgraded one by one. */
+/** Version 1 is supported as long as rolling upgrades from the first release are. */
 export const PROTOCOL_VERSIONS: ProtocolVersions = { lowest: 1, highest: 2 }
 
 /** From this version on a receiver ignores frames whose kind it does not know. */

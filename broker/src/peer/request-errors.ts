@@ -10,10 +10,10 @@ export function unreachable(
   address: PeerAddress | null,
 ): StratalogError {
   const metadata = address === null ? {} : { host: address.host, port: String(address.port) }
-  return new StratalogError(code, `${peerName} cannot be asked: ${reason}`, { metadata })
+  return new StratalogError(code, `${peerName} is unreachable: ${reason}`, { metadata })
 }
 
-/** The connection ended before the answer came: the broker may have done what it was asked for. */
+/** The connection closed before the response arrived: the request may have taken effect. */
 export class LostAnswer extends StratalogError {
   constructor(peerName: string, refusal: Rejection, address: PeerAddress | null) {
     const { code, message, metadata } = unreachable(peerName, refusal, address)
@@ -21,15 +21,15 @@ export class LostAnswer extends StratalogError {
   }
 }
 
-/** The error of a request whose answer did not come in time: it may have taken effect. */
+/** The error of a request that timed out: it may have taken effect. */
 export function timedOut(peerName: string, kind: string, timeoutMs: number): StratalogError {
-  return new StratalogError('REQUEST_TIMED_OUT', `${peerName} did not answer ${kind} within ${timeoutMs} ms`, {
+  return new StratalogError('REQUEST_TIMED_OUT', `${peerName} did not respond to ${kind} within ${timeoutMs} ms`, {
     hint: 'The request may have taken effect. Retry it; if this persists, check that broker.',
     metadata: { timeoutMs: String(timeoutMs) },
   })
 }
 
-/** The error that is sent for any error of a request. An InvariantError is thrown on. */
+/** Converts a handler's error to the error sent to the peer. Rethrows an InvariantError. */
 export function errorToSend(error: unknown, request: string): StratalogError {
   if (error instanceof InvariantError) throw error
   if (isStratalogError(error)) return error

@@ -1,4 +1,4 @@
-/** Callers that wait for a majority to confirm a leadership. Bound: the pending reads of the Raft node. */
+/** Callers waiting for a majority to confirm leadership. Bounded by the Raft node's limit on pending reads. */
 import type { RawNode } from 'raft-ts'
 
 export class Confirmations {
@@ -17,7 +17,7 @@ export class Confirmations {
     confirmed?.()
   }
 
-  /** The leadership is over: nobody is called. */
+  /** Drops all waiters without calling them, because leadership was lost. */
   abandon(): void {
     this.#waiting.clear()
   }

@@ -1,25 +1,29 @@
 /**
- * Raft groups without a leader that hold no election until somebody needs them, or their turn comes.
+ * Leaderless Raft groups that defer their election until a client needs them or their turn comes.
  *
- * When a whole cluster starts, no partition has a leader, and when a broker fails, a share of them loses theirs. Thousands of elections
- * at once would take the processors for many seconds, and the partitions in use would wait among those that nobody has touched for
- * days. So a broker with very many leaves its idle groups alone: a request of a client begins the election of that partition, a message
- * of a leader or candidate ends the wait as well, and the others follow at a pace that costs little. Those go first of which this
- * broker has the preferred replica. None has its turn while clients wake many: it would stand against the replica that they ask.
+ * When a whole cluster starts, no partition has a leader; when a broker fails, a share of them lose theirs. Thousands
+ * of concurrent elections would saturate the CPU for many seconds, and active partitions would queue behind ones that
+ * have been idle for days. A broker with very many groups therefore leaves idle ones dormant. A client request starts
+ * the election of its partition, a message from a leader or candidate also wakes a group, and the rest wake at a low
+ * rate, beginning with those whose preferred replica is on this broker. Turns are suspended while clients wake many
+ * groups, because a group woken in turn would compete with the replica that the clients contact.
  */
 import type { Tickable, TickLoop } from '../runtime/tick-loop.ts'
 
-/** So many groups of a broker hold their elections at once, which takes a second or two. */
+/** Up to this many groups on a broker hold their elections concurrently, which takes a second or two. */
 const AWAKE_COUNT_MAX = 1000
 /** Groups whose turn comes at each tick. */
 const TURNS_PER_TICK = 10
-/** The turns begin after ten ticks, in which clients find out whom to ask, and rest as long at most after a burst of their requests. */
+/**
+ * Turns begin after ten ticks, during which clients discover which broker to contact, and pause for at most as long
+ * after a burst of client requests.
+ */
 const TAKEN_TURNS_MAX = 10 * TURNS_PER_TICK
 
 export interface DormantGroup {
   /** Whether this broker has the preferred replica. */
   readonly isPreferred: boolean
-  /** Stands for election, unless a leader is known. */
+  /** Campaigns, unless a leader is known. */
   wakeUp(): void
 }
 
@@ -29,17 +33,17 @@ export class DormantGroups implements Tickable {
   readonly #awakeCountMax: number
   readonly #preferred = new Set<DormantGroup>()
   readonly #others = new Set<DormantGroup>()
-  /** Coming turns that are left out, one for each group that a client has woken. */
+  /** Upcoming turns to skip, one for each group that a client has woken. */
   #takenTurnCount = 0
 
-  /** @param groupCount groups of the broker, those that are not open yet among them. */
+  /** @param groupCount returns the number of groups on the broker, including those not yet open. */
   constructor(ticks: TickLoop, groupCount: () => number, awakeCountMax: number = AWAKE_COUNT_MAX) {
     this.#ticks = ticks
     this.#groupCount = groupCount
     this.#awakeCountMax = awakeCountMax
   }
 
-  /** Not on a broker with few groups. */
+  /** False on a broker with few groups. */
   get isUsed(): boolean {
     return this.#groupCount() > this.#awakeCountMax
   }

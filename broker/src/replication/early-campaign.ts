@@ -1,4 +1,7 @@
-/** The preferred leader of a new group campaigns during its first ticks without waiting for the election timeout: others may open it later. */
+/**
+ * Lets the preferred leader of a new group campaign repeatedly during its first ticks, without waiting for the election
+ * timeout, because other replicas may open the group later.
+ */
 import type { RawNode } from 'raft-ts'
 
 const TICKS = 10

@@ -1,16 +1,16 @@
 /**
- * Limits how many groups of a broker hold elections at once.
+ * Limits the number of concurrent elections on a broker.
  *
- * When a broker fails, thousands of groups lose their leader together. If all held elections at once, these would take
- * longer than the election timeout and be repeated without end; a few at a time are each decided within milliseconds.
- * The next ones begin as soon as there is room, without waiting for their timers.
- * While this broker cannot store votes, none of its groups starts an election.
+ * When a broker fails, thousands of groups lose their leader together. If all held elections concurrently, they would
+ * exceed the election timeout and repeat indefinitely; a few at a time are each decided within milliseconds. Waiting
+ * groups start as soon as a slot is free, without waiting for their timers. While this broker cannot store votes, none
+ * of its groups starts an election.
  */
 import { NEVER_STALLED, type WriteStall } from '../storage/recovering-store.ts'
 
-/** A group that stands for election. */
+/** A group that campaigns. */
 export interface Candidate {
-  /** There is room for the election that was refused. @returns whether it begins. */
+  /** Called when a slot is free for the deferred election. @returns whether the election starts. */
   standAfterWait(): boolean
 }
 
@@ -20,11 +20,11 @@ const ELECTION_COUNT_MAX = 128
 export class ElectionLimiter {
   /** Groups that hold an election. */
   readonly #candidates = new Set<Candidate>()
-  /** Those that were refused, in this order. */
+  /** Groups waiting for a slot, in order. */
   readonly #waiting = new Set<Candidate>()
   readonly #stall: WriteStall
 
-  /** @param stall of the store that has the votes. */
+  /** @param stall the stall state of the store that holds the votes. */
   constructor(stall: WriteStall = NEVER_STALLED) {
     this.#stall = stall
   }

@@ -85,7 +85,7 @@ export class EntryBatches {
   }
 }
 
-/** A broker that takes over from another needs the same one for thousands of partitions. */
+/** Cached, because a broker that takes over from another needs the same batch for thousands of partitions. */
 let lastLeaderBatch: { readonly key: string; readonly batch: Buffer } | null = null
 
 /** Control batches have no timestamp, so that retention and searches by time ignore them. */
@@ -129,8 +129,8 @@ export function entriesIn(bytes: Buffer): Entry<Buffer>[] {
 }
 
 /**
- * Entries for a replica that has the log up to `from`. Where it has several batches, this log may have one that compaction has merged
- * from them: the rest of that is an entry, too.
+ * Returns the entries for a replica whose log ends at `from`. Compaction may have merged several of the replica's
+ * batches into one here; the remainder of that batch becomes an entry too.
  */
 export function beginAt(from: Position, entries: Entry<Buffer>[]): Entry<Buffer>[] {
   const first = entries[0]
@@ -139,7 +139,7 @@ export function beginAt(from: Position, entries: Entry<Buffer>[]): Entry<Buffer>
   return [...entriesIn(restOf(first.data, from)), ...entries.slice(1)]
 }
 
-/** Whether `position` lies within a batch that stands for offsets without records, and for nothing else. */
+/** Whether `position` lies within a batch that only covers offsets without records. */
 export function isSplittable(batch: Buffer, position: Position): boolean {
   if (position <= baseOffsetOf(batch, 0) || position > lastOffsetOf(batch, 0)) return false
   return recordCountOf(batch, 0) === 0 && !isControl(batch, 0) && producerIdOf(batch, 0) === null
@@ -154,7 +154,7 @@ function restOf(batch: Buffer, from: Position): Buffer {
 function wholeSizeAt(bytes: Buffer, position: number): number {
   const leftBytes = bytes.length - position
   if (leftBytes < RECORD_BATCH_OVERHEAD_BYTES)
-    throw new CorruptMessageError(`${leftBytes} bytes are no batch`, position)
+    throw new CorruptMessageError(`${leftBytes} bytes are not a batch`, position)
   const sizeBytes = sizeOf(bytes, position)
   if (sizeBytes >= RECORD_BATCH_OVERHEAD_BYTES && sizeBytes <= leftBytes) return sizeBytes
   throw new CorruptMessageError(`a batch of ${sizeBytes} bytes where ${leftBytes} are left`, position)

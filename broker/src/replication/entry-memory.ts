@@ -1,11 +1,11 @@
-/** When Raft and the network hold and release the batches of entries, see frame-memory.ts. */
+/** Retains and releases the batches of entries on behalf of Raft and the network; see frame-memory.ts. */
 import type { Entry, Message, Position } from 'raft-ts'
 import { holdMemory, isAdopted, releaseMemory } from '../runtime/frame-memory.ts'
 
 /**
- * Called when the node knows that the entries are persisted, and a drain is scheduled: its unsent messages may have them until then.
- * Other kinds of entries are not released, as membership changes outlive their entries.
- * @param persistedPosition of the node, which from now on finds the entries below it only in the log.
+ * Called when the node knows that the entries are persisted and a drain is scheduled; until then its unsent messages
+ * may reference them. Other kinds of entries are not released, because membership changes outlive their entries.
+ * @param persistedPosition the node's persisted position; it now reads entries below it only from the log.
  */
 export function releasePersisted(entries: readonly Entry<Buffer>[], persistedPosition: Position): void {
   for (const { kind, end, data } of entries) {
@@ -14,12 +14,12 @@ export function releasePersisted(entries: readonly Entry<Buffer>[], persistedPos
   }
 }
 
-/** The message leaves its node. */
+/** Retains the batches of a message that leaves its node. */
 export function holdSent(message: Message<Buffer>): void {
   forBatches(message, holdMemory)
 }
 
-/** The network has no more use for the message. */
+/** Releases the batches of a message that the network no longer needs. */
 export function releaseSent(message: Message<Buffer>): void {
   forBatches(message, releaseMemory)
 }

@@ -1,10 +1,10 @@
 /**
- * Stores each log's flushed end about once a second, those of very many busy logs in turn.
+ * Stores each log's flushed end about once per second, in rotation if very many logs are busy.
  *
- * After a power loss recovery takes a bad batch at the end of a log for a torn write and truncates it; below the stored
- * end it reports damage. So one flipped bit can cost a replica at most the last second of writes, or with 1,000 busy logs
- * the last five. Idle groups cause neither writes nor timers. All groups share one synced batch of the store; while the store is stalled, none is
- * queued.
+ * After a power loss recovery treats an invalid batch at the end of a log as a torn write and truncates it; below the
+ * stored end it reports corruption. So one flipped bit can cost a replica at most the last second of writes, or with
+ * 1,000 busy logs the last five. Idle groups cause neither writes nor timers. All groups share one synced batch of the
+ * store; while the store is stalled, none is queued.
  */
 import type { Clock } from '../runtime/clock.ts'
 import { NEVER_STALLED, type WriteStall } from '../storage/recovering-store.ts'
@@ -17,17 +17,17 @@ export interface RecordedGroup {
 
 /** Greatest lag, ms. */
 export const FLUSHED_MARK_INTERVAL_MS = 1000
-/** Logs whose end is stored at one time: a row for each takes as much processor time as a small batch. */
+/** Logs whose end is stored per round: each row costs as much CPU time as a small batch. */
 const STORED_COUNT_MAX = 200
 
 export class FlushedEndRecorder {
   readonly #clock: Pick<Clock, 'schedule'>
-  /** Groups whose flushed end has advanced since it was stored, the longest first. */
+  /** Groups whose flushed end has advanced since it was stored, longest waiting first. */
   readonly #advanced = new Set<RecordedGroup>()
   readonly #stall: WriteStall
   #cancel: (() => void) | null = null
 
-  /** @param stall of the store that has the flushed ends. */
+  /** @param stall the stall state of the store that holds the flushed ends. */
   constructor(clock: Pick<Clock, 'schedule'>, stall: WriteStall = NEVER_STALLED) {
     this.#clock = clock
     this.#stall = stall

@@ -42,7 +42,7 @@ export class GroupMembers {
 
   /** Empty on followers. */
   states(): ReplicaState[] {
-    // Its own log may have been cut since.
+    // Its own log may have been truncated since.
     const caughtUpFrom = Math.min(this.#liveness.caughtUpFrom, this.#node.endPosition)
     return this.#node.progress.map(({ id, learner, match }) => {
       const isLive = id === this.#node.id || this.#liveness.isLive(id)
@@ -51,7 +51,7 @@ export class GroupMembers {
     })
   }
 
-  /** Exclusive end of what every member has; on the leader only. */
+  /** Exclusive end of the log prefix that every member has; on the leader only. */
   copiedEnd(): Offset {
     return endOffsetAt(Math.min(...this.#node.progress.map(({ match }) => match)))
   }
@@ -69,8 +69,8 @@ export class GroupMembers {
   }
 
   /**
-   * Tells the node at its start which members can be reached. One that was never reached may never be: the group becomes quiescent
-   * without it. @param mayStand whether the node stands for election as soon as a majority can be reached.
+   * Reports the reachable members to the node at startup. A member that was never reached may never be, so the group
+   * becomes quiescent without it. @param mayStand whether the node campaigns as soon as a majority is reachable.
    */
   lookAround(groups: RaftGroupTable, mayStand: boolean): void {
     for (const node of this.others()) {
@@ -101,7 +101,7 @@ export class GroupMembers {
 const NONE: readonly NodeId[] = []
 
 /**
- * Which members are live, and from which position on a log counts as caught up.
+ * Tracks which members are live, and the position from which a log counts as caught up.
  *
  * Time is divided into periods of one election timeout. A node is live if it sent a message in this period or the one
  * before. A log has caught up if it has what the leader's had at the start of the period before: it can then take over
@@ -110,7 +110,7 @@ const NONE: readonly NodeId[] = []
 export class ReplicaLiveness {
   readonly #periodTicks: number
   #ticks = 0
-  /** Lists of exactly the size that is needed, as most groups of a large cluster are silent: an empty set takes 150 bytes. */
+  /** Exactly sized arrays, because most groups of a large cluster are idle and an empty Set takes 150 bytes. */
   #heard: readonly NodeId[] = NONE
   #heardBefore: readonly NodeId[] = NONE
   #periodStart: Position

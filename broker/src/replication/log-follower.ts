@@ -4,8 +4,9 @@
  * ```
  *  log below committedEnd ─> checked and decoded ─> state.apply ─> waiters
  * ```
- * Invariant: batches are applied in the order of the log, each once; after a crash from the first that is not stored. If
- * the log cannot be read for now, it is read again when it reports a change, and after an error of the disk soon by itself.
+ * Invariant: batches are applied in the order of the log, each once; after a crash from the first that is not stored.
+ * If the log is temporarily unreadable, the read is retried when the log reports a change, or shortly after a disk
+ * error.
  */
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { decodeBatchSync, iterateBatches, type RecordReader, verifyBatchCrc } from '@stratalog/proto/records'
@@ -30,20 +31,26 @@ export interface ReplicatedState {
   apply(batches: readonly DecodedBatch[]): Promise<void>
   /** Up to `offset` there were only control batches. Need not be stored. */
   skipTo(offset: number): void
-  /** Forgets everything, as the log begins only at `logStartOffset`. Without it, a log start beyond appliedEnd is an error. */
+  /**
+   * Discards the state, because the log now begins at `logStartOffset`. If absent, a log start beyond appliedEnd is an
+   * error.
+   */
   restartAt?(logStartOffset: number): Promise<void>
 }
 
 export interface ApplyPace {
   readonly clock: Pick<Clock, 'schedule'>
-  /** Batches of so many ms are applied together, unless somebody waits for them; 0 = as they are committed. */
+  /**
+   * Batches are collected for this many ms and applied together, unless a caller is waiting for them; 0 = as they are
+   * committed.
+   */
   readonly everyMs: number
 }
 
 export interface LogFollowerListener {
-  /** More is applied, the log has changed, or the follower has ended. */
+  /** Called when more is applied, the log has changed, or the follower has stopped. */
   onAdvance(): void
-  /** The disk does not give the log: it is read again until it does. Called once until then. */
+  /** Called once when a disk error makes the log unreadable; the read is retried until it succeeds. */
   onUnreadable?(error: StratalogError): void
   /** Applying a batch failed, which ended the follower. Called once. */
   onFailed(error: unknown): void
@@ -52,7 +59,7 @@ export interface LogFollowerListener {
 /** Bytes of one read of the log, unless a single batch is larger. */
 const READ_BYTES_MAX = 1024 * 1024
 
-/** After an error of the disk. */
+/** Retry delay after a disk error. */
 const READ_AGAIN_MS = 1000
 
 /** Errors after which the replica may still recover, or is reopened. */
@@ -85,7 +92,7 @@ export class LogFollower {
   /** Set while a catch-up is due later. */
   #cancelTimer: (() => void) | null = null
 
-  /** @param pace default: batches are applied as they are committed, and an error of the disk ends the follower. */
+  /** @param pace default: batches are applied as they are committed, and a disk error stops the follower. */
   constructor(
     log: ReplicatedLog,
     state: ReplicatedState,
@@ -138,7 +145,7 @@ export class LogFollower {
     await done
   }
 
-  /** Ends the follower: log and state do not match. */
+  /** Stops the follower because log and state do not match. */
   fail(error: unknown): void {
     if (this.#stoppedBy !== null) return
     const reason = messageOf(error)
@@ -146,7 +153,7 @@ export class LogFollower {
     this.#listener.onFailed(error)
   }
 
-  /** Ends the follower; resolves when the running write is done. */
+  /** Stops the follower; resolves when the write in progress is done. */
   async close(): Promise<void> {
     this.#stop(new StratalogError('SHUTTING_DOWN'))
     while (this.#running !== null) await this.#running
@@ -214,7 +221,7 @@ export class LogFollower {
         state.skipTo(read.nextOffset)
         this.#onApplied()
       }
-      // What has come since is applied in its time.
+      // Batches committed in the meantime wait for the next interval.
       if (this.#hasChanged && this.#pace !== null && this.#waiters.size === 0 && !isLarge(read)) return
     }
   }
@@ -234,7 +241,7 @@ export class LogFollower {
     this.#listener.onAdvance()
   }
 
-  /** Null if the log cannot be read for now. */
+  /** Returns null if the log is temporarily unreadable. */
   async #read(from: number): Promise<LogRead | null> {
     try {
       const read = await this.#log.read(from, READ_BYTES_MAX)

@@ -66,7 +66,7 @@ export class LogPersister {
   #failed = false
   #closed = false
   #onDiskFull: (() => void) | null = null
-  /** Of the last request that was started. */
+  /** Hard state of the last request that was started. */
   #latest: HardState | null
 
   constructor({ log, state, batches, node }: LogPersisterOptions) {
@@ -238,7 +238,7 @@ export class LogPersister {
     if (commit > stored.commit) await state.update({ hardState: { ...stored, commit } })
   }
 
-  /** The members of a group are never in memory only. */
+  /** Syncs the log: membership changes must never exist only in memory. */
   async #sync(): Promise<void> {
     const log = this.#log
     if (log.flushedEndOffset === log.logEndOffset) return

@@ -1,5 +1,5 @@
 /**
- * Detects replicas that lost acknowledged data, for example because an old backup of the folder was restored.
+ * Detects replicas that lost acknowledged data, for example because an old backup of the data directory was restored.
  *
  * The leader knows how far each follower's log matched. If the log got shorter, the follower learns of commits beyond
  * its end, and rejects appends at positions that it had accepted. Late messages look the same for a moment, so such a
@@ -30,7 +30,7 @@ interface Contradiction {
 
 export class LostLogDetector {
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  /** Of this node by type of message, of its followers by node. */
+  /** Keyed by message type for this node's own log, and by node for its followers. */
   #contradictions: Map<string | NodeId, Contradiction> | null = null
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
@@ -63,7 +63,7 @@ export class LostLogDetector {
       return null
     }
     if (message.type !== 'append-rejected' || term !== node.term || message.unconfigured) return null
-    // It says so itself, and gets back what it has lost.
+    // The follower reports the loss itself and will receive the missing entries.
     if (message.recovery !== undefined) return null
     const match = matchOf(node, from)
     if (message.hint >= match || message.prev > node.endPosition) return null

@@ -45,7 +45,7 @@ export interface GroupStateRow {
    * that it has acknowledged is on disk. After another boot it may lack some.
    */
   readonly memoryBoot?: string | null
-  /** The log was never written and may have no folder. */
+  /** The log was never written and may have no directory. */
   readonly isUnwritten?: boolean
 }
 

@@ -2,8 +2,9 @@
  * The stored state of one Raft group, cached in memory, and reconciled with the log when it is opened.
  * Invariant: a membership change is durable in `pending` before its entry is in the log, so a node never has a change
  * that it does not know. Invariant: neither the commit position nor `flushedEnd` exceeds the durable end of the log;
- * `flushedEnd` is lowered before the log is truncated. Invariant: `memoryBoot` is durable before an entry is acknowledged
- * from memory, and keeps an earlier boot until the node has again all that it may have acknowledged.
+ * `flushedEnd` is lowered before the log is truncated. Invariant: `memoryBoot` is durable before an entry is
+ * acknowledged from memory, and keeps an earlier boot until the node has recovered everything that it may have
+ * acknowledged.
  */
 import { StratalogError, toOffset } from '@stratalog/proto'
 import { type ConfState, changeMembership, confStateOf, type Entry, type InitialState, type NodeId } from 'raft-ts'
@@ -16,16 +17,16 @@ export interface OpenGroupState {
   readonly store: RaftGroupStateStore
   readonly key: string
   readonly log: PartitionLog
-  /** Of this broker's replica. */
+  /** Generation of this broker's replica. */
   readonly generation: number
   readonly nodeId: NodeId
-  /** Of a new group; null for a replica that joins an existing one. */
+  /** Voters of a new group; null for a replica that joins an existing one. */
   readonly initialVoters: readonly NodeId[] | null
-  /** Of the host, see FileSystem; default: unknown. */
+  /** Boot id of the host, see FileSystem; default: unknown. */
   readonly boot?: string | undefined
   /** Entries are acknowledged from memory. Default false. */
   readonly mayForget?: boolean
-  /** Whether the log has no folder yet. Default false. */
+  /** Whether the log has no directory yet. Default false. */
   readonly isUnwritten?: boolean
   /** Stores the row even if unchanged, as its last put may have failed. Default false. */
   readonly mustStore?: boolean
@@ -103,23 +104,26 @@ export class RaftGroupState {
     return Boolean(this.#row.memoryBoot)
   }
 
-  /** {@link mayForget} holds when it resolves. Errors: as {@link update}. */
+  /** Makes {@link mayForget} true. Errors: as {@link update}. */
   async allowForgetting(): Promise<void> {
     if (!this.mayForget) await this.update({ memoryBoot: this.#boot })
   }
 
-  /** The log has a folder, which is missed from now on. Errors: as {@link update}. */
+  /** Records that the log has a directory, so a missing one is an error from now on. Errors: as {@link update}. */
   async folderMade(): Promise<void> {
     if (this.#row.isUnwritten === true) await this.update({ isUnwritten: false })
   }
 
-  /** The node has again all that it had acknowledged, or need not have it. Errors: as {@link update}. */
+  /**
+   * Records that the node has recovered everything it had acknowledged, or no longer needs to. Errors: as {@link
+   * update}.
+   */
   async recovered(): Promise<void> {
     this.#isRecovering = false
     await this.update({ memoryBoot: this.#boot })
   }
 
-  /** What the row is to say after a clean stop, when the whole log is on disk. */
+  /** The `memoryBoot` to store after a clean shutdown, when the whole log is on disk. */
   get memoryBootAtClose(): string | null {
     return this.#isRecovering ? (this.#row.memoryBoot ?? null) : null
   }
@@ -175,7 +179,7 @@ export class RaftGroupState {
   }
 }
 
-/** A boot that is not known is never the same as another one. */
+/** An unknown boot id never equals another. */
 function bootOf({ boot }: OpenGroupState): string {
   return boot || 'unknown'
 }
@@ -184,7 +188,7 @@ function isOfEarlierBoot({ memoryBoot }: Pick<GroupStateRow, 'memoryBoot'>, boot
   return Boolean(memoryBoot) && (memoryBoot !== boot || boot === 'unknown')
 }
 
-/** What the row says from now on, if it says anything: most replicas never acknowledge from memory. */
+/** The row's new `memoryBoot`, if any: most replicas never acknowledge from memory. */
 function memoryBootAfter(before: GroupStateRow, options: OpenGroupState): Pick<GroupStateRow, 'memoryBoot'> {
   if (before.memoryBoot || !options.mayForget) return {}
   return { memoryBoot: bootOf(options) }
@@ -202,8 +206,8 @@ function initialConf({ initialVoters }: OpenGroupState): RaftMembership {
 }
 
 /**
- * A log with records but without stored votes may belong to a node that has voted: it must not vote again. An only
- * voter may continue.
+ * A log with records but without stored votes may belong to a node that has voted: it must not vote again. A sole voter
+ * may continue.
  */
 function checkNewLog({ log, initialVoters, nodeId, key }: OpenGroupState): void {
   if (log.logEndOffset === 0 && log.logStartOffset === 0) return

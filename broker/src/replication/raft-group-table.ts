@@ -1,8 +1,8 @@
 /**
- * The Raft groups of a broker by key, for messages of other brokers.
+ * Looks up a broker's Raft groups by key, to route messages from other brokers.
  *
- * Thousands of them learn of a lost broker in slices, those in use first: all at once they would hold the broker up for so long
- * that others take it for lost as well. A group that is needed before its turn learns it then.
+ * Groups are notified of a lost broker in slices, active groups first: notifying thousands in one turn would block this
+ * broker long enough for others to consider it lost too. A group that is needed before its turn is notified on demand.
  */
 import type { Message, StepResult } from 'raft-ts'
 import { type Clock, pauseOn } from '../runtime/clock.ts'
@@ -13,7 +13,7 @@ export interface AddressedGroup {
   readonly leaderId: number | null
   /** 0 = no leader ever. */
   readonly leaderEpoch: number
-  /** Nobody has used it for a while. */
+  /** Whether the group has been idle for a while. */
   readonly isQuiescent: boolean
   /** It has no leader, and elects one when it is needed. */
   readonly isDormant: boolean
@@ -32,9 +32,9 @@ interface News {
   readonly tell: (group: AddressedGroup) => void
 }
 
-/** Groups that are told of a broker in one turn of the event loop. */
+/** Groups notified per turn of the event loop. */
 const SLICE_COUNT = 250
-/** Between slices of idle groups that learn of a loss: the processor is needed for the elections of those in use just then. */
+/** Pause between slices of idle groups after a loss, which leaves CPU time for the elections of active groups. */
 const IDLE_LOSS_PAUSE_MS = 40
 
 export class RaftGroupTable {
@@ -42,7 +42,7 @@ export class RaftGroupTable {
   readonly #groups = new Map<string, AddressedGroup>()
   /** Connected brokers. */
   readonly #up = new Set<number>()
-  /** The latest of each broker, while not all groups know it. */
+  /** The latest event of each broker, until all groups have been notified. */
   readonly #news = new Map<number, News>()
 
   constructor(clock: Clock) {
@@ -73,7 +73,7 @@ export class RaftGroupTable {
     return group.step(message)
   }
 
-  /** Tells a group now what it would learn of other brokers in its turn. */
+  /** Delivers pending broker events to a group ahead of its turn. */
   inform(group: AddressedGroup): void {
     if (this.#news.size === 0) return
     for (const { untold, tell } of this.#news.values()) if (untold.delete(group)) tell(group)
@@ -103,7 +103,7 @@ export class RaftGroupTable {
     return this.#groups.values()
   }
 
-  /** Ends early when there is later news of the broker, which all groups get. */
+  /** Notifies all groups. Stops early if a newer event for the broker supersedes this one. */
   async #tellAll(brokerId: number, tell: (group: AddressedGroup) => void, idlePauseMs: number): Promise<void> {
     const all = [...this.#groups.values()]
     const news = { untold: new Set([...all.filter(({ isQuiescent }) => !isQuiescent), ...all]), tell }

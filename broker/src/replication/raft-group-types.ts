@@ -1,4 +1,4 @@
-/** What a Raft group needs of its partition, and what it reports to it. */
+/** The dependencies of a Raft group, and the events that it reports to its partition. */
 import type { Offset } from '@stratalog/proto'
 import type { Entry, NodeId } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
@@ -24,7 +24,10 @@ export interface RaftGroupListener {
   onReset(startOffset: Offset): void
   /** The oldest pending truncation or restart is done. */
   onTruncationDone(): void
-  /** This node has won its election, and does not serve yet. What is proposed now is written and sent with its first entry. */
+  /**
+   * This node has won its election but does not serve yet. Proposals made now are written and sent with its first
+   * entry.
+   */
   onElected(): void
   /** Role, leader, term or readiness changed. */
   onLeadership(): void
@@ -35,17 +38,17 @@ export interface RaftGroupListener {
   onFailed(error: unknown): void
 }
 
-/** What all Raft groups of a broker share. */
+/** State shared by all Raft groups of a broker. */
 export interface RaftGroupContext {
   readonly groups: RaftGroupTable
   readonly elections: ElectionLimiter
-  /** Null if groups hold their elections at once. */
+  /** Null if groups never defer their elections. */
   readonly dormant: DormantGroups | null
   readonly transport: PeerTransport
   readonly ticks: TickLoop
   readonly flushedEnds: FlushedEndRecorder
   readonly meters: RaftMeters
-  /** Disk room of the brokers; AMPLE_ROOM for partitions that are needed to free some. */
+  /** Free disk space of the brokers; AMPLE_ROOM for partitions that must be writable to free space. */
   readonly room: Room
   /** Limits reads from files for lagging followers. */
   readonly catchUp: TokenBucket
@@ -61,11 +64,11 @@ export interface RaftGroupOptions {
   /** Limit of proposed and uncommitted bytes; see `overloaded`. */
   readonly uncommittedBytesMax: number
   /**
-   * Whether followers learn of a commit at once, or with the next message, within 300 ms. At once costs two
-   * more messages for each follower and batch.
+   * Whether followers learn of a commit immediately, or with the next message, within 300 ms. `at-once` costs two more
+   * messages per follower and batch.
    */
   readonly commitNews: 'at-once' | 'carried'
-  /** Whether this replica is the one that the cluster would have lead. */
+  /** Whether this replica is the preferred leader. */
   readonly isPreferred: boolean
   readonly listener: RaftGroupListener
 }

@@ -46,9 +46,12 @@ import { type LoadingNode, type LookUp, positionsToLookUp, RaftStorage } from '.
 import { ResignationNotice } from './resignation-notice.ts'
 import { RoomGate } from './room.ts'
 
-/** Proposals of this many bytes are persisted at once instead of at the end of the turn. */
+/** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
 const DRAIN_BYTES = 512 * 1024
-/** Batches of this size leave memory once all replicas have them, unless consumers read: older ones take a full collection to free. */
+/**
+ * Batches of this size are evicted once all replicas have them, unless consumers are reading: older ones need a full GC
+ * to free.
+ */
 const BULK_BYTES = 64 * 1024
 
 /** Messages waiting for a read of the log; Raft repeats those that are dropped. */
@@ -82,7 +85,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #undrainedBytes = 0
   #isBulkProposed = false
   #lookUpCount = 0
-  /** Null until one is asked for. */
+  /** Created on first use. */
   #confirmations: Confirmations | null = null
   #ticking = false
   readonly #earlyCampaign: EarlyCampaign
@@ -185,7 +188,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     return endOffsetAt(this.#node.persistedPosition)
   }
 
-  /** A group that is its own majority elects itself at once, unless it leads already. */
+  /** A group that is its own majority elects itself immediately, unless it leads already. */
   start(): void {
     const { groups, dormant } = this.#context
     groups.register(this)
@@ -226,7 +229,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     return result
   }
 
-  /** Called after {@link propose}, when the caller's state is up to date: persists large batches at once. */
+  /** Called after {@link propose}, when the caller's state is up to date: persists large batches immediately. */
   proposed(): void {
     if (this.#undrainedBytes >= DRAIN_BYTES) this.#drain()
   }
@@ -325,7 +328,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#node.tick()
     this.#storage.tick()
     this.#gate.tick()
-    // While it is silent, nobody could be heard.
+    // While the node sends nothing, no responses are expected, so liveness is not updated.
     if (!this.#node.hushing && !this.#node.quiescent) this.#liveness.tick(this.#node.endPosition)
     this.#earlyCampaign.tick(this.#node)
     this.#drain()
@@ -353,7 +356,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   /**
-   * Stops at once, as the replica has failed: running writes are not acknowledged, and followers elect a new leader.
+   * Stops immediately, because the replica has failed: running writes are not acknowledged, and followers elect a new
+   * leader.
    */
   halt(): void {
     if (this.#stopped) return
@@ -409,7 +413,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       for (const lookUp of unknown) await this.#storage.learn(lookUp)
       if (!this.#stopped) this.#step(message)
     } catch {
-      // The log has reported damage itself; after a truncation or retention the message is simply outdated.
+      // The log has reported corruption itself; after a truncation or retention the message is simply outdated.
     } finally {
       this.#lookUpCount--
     }

@@ -33,7 +33,7 @@ export interface ReplicaId {
   readonly generation: number
 }
 
-/** Of the commit position: the high watermark. */
+/** Converts a position to an end offset; for the commit position this is the high watermark. */
 export function endOffsetAt(position: Position): Offset {
   return toOffset(position)
 }

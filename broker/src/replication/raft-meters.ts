@@ -7,18 +7,18 @@ import type { SoftState } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'
 import { Histogram } from '../runtime/histogram.ts'
 
-/** A proposal that takes longer counts as one that took so long, and another one is timed. */
+/** A proposal that takes longer is recorded with this duration, and another one is timed. */
 const COMMIT_MS_MAX = 30_000
 
 export class RaftMeters {
-  /** Elections in which a replica of this broker stood. */
+  /** Elections in which a replica of this broker campaigned. */
   standCount = 0
-  /** Those that it won. */
+  /** Elections that it won. */
   winCount = 0
   /** From a leader's proposal until a majority has it on disk. */
   readonly commits: Histogram = new Histogram()
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  /** Whose proposal is being timed. */
+  /** The group whose proposal is being timed. */
   #group: object | null = null
   #endOffset = 0
   #startMs = 0
@@ -27,7 +27,7 @@ export class RaftMeters {
     this.#clock = clock
   }
 
-  /** @param endOffset of what was proposed (exclusive). */
+  /** @param endOffset exclusive end of the proposal. */
   proposed(group: object, endOffset: number): void {
     const nowMs = this.#clock.monotonicMs()
     if (this.#group !== null) {
@@ -45,7 +45,7 @@ export class RaftMeters {
     this.#group = null
   }
 
-  /** The group no longer leads, or has ended: nobody knows what becomes of its proposals. */
+  /** Stops timing a group that no longer leads or has stopped: the outcome of its proposals is unknown. */
   abandoned(group: object): void {
     if (this.#group === group) this.#group = null
   }

@@ -9,11 +9,14 @@ export const ELECTION_TICKS = 10
  * tick were 40 times as many messages as appends.
  */
 const HEARTBEAT_TICKS = 3
-/** With the above the leader is heard from every 0.7 s at least. A thousand busy partitions sent more heartbeats than all else. */
+/**
+ * With the above, followers hear from the leader at least every 0.7 s. Without it, 1,000 busy partitions sent more
+ * heartbeats than all other messages.
+ */
 const CONTACT_TICKS = 4
 /**
- * An idle group becomes quiescent after this many ticks. To wake it costs nothing but two messages when it is idle again, which is what
- * each heartbeat costs.
+ * An idle group becomes quiescent after this many ticks. Waking it costs only two messages when it becomes idle again,
+ * the same as one heartbeat.
  */
 const QUIESCE_AFTER_TICKS = 1
 /** Bytes of one append: large enough for disk and socket, small enough to repeat. */

@@ -24,7 +24,7 @@ import { RaftStorage } from './raft-storage.ts'
 
 const KEY = 'raft/t-0'
 
-/** What survives a power loss: a disk, and the store of group states. */
+/** The state that survives a power loss: a disk, and the store of group states. */
 interface Machine {
   readonly fileSystem: FakeFileSystem
   readonly store: MemoryStore

@@ -5,10 +5,11 @@
  * `pending`: they are read from files within the catch-up limit, and `onLoaded` makes the core ask again.
  *
  * The boundaries of old batches are not in memory. Those that a message needs are looked up before the core handles it
- * ({@link RaftStorage.learn}); for any other old position the answer is the start of its leader epoch.
+ * ({@link RaftStorage.learn}); for any other old position the result is the start of its leader epoch.
  *
- * Compaction merges empty batches (log/compaction-merge.ts), and another replica's log may end within one: it has copied those before
- * from another leader. Logs that match up to there have a boundary there, so the merged batch is split:
+ * Compaction merges empty batches (log/compaction-merge.ts), and another replica's log may end within one: it has
+ * copied those before from another leader. Logs that match up to there have a boundary there, so the merged batch is
+ * split:
  * ```
  *  this log        [90 ............................. 199 empty][200 ...
  *  the replica     [90][91][92 .. 99]
@@ -78,7 +79,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   #pagesAsOf = 0
   /** Smallest truncation while a page was being loaded: entries beyond it are dropped. */
   #truncatedWhileLoading = Number.POSITIVE_INFINITY
-  /** Of batches that are older or were there at the start, only the epoch boundaries are known. */
+  /** For older batches, and those present at startup, only the epoch boundaries are known. */
   readonly boundaries = 'some'
 
   constructor({ log, state, catchUp, clock, node }: RaftStorageOptions) {
@@ -142,7 +143,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     if (position <= this.startPosition() || position >= this.endPosition()) return true
     if (this.#boundaries.atOrBelow(position) === position || log.epochs.startOffsetAt(position) === position)
       return true
-    // An end that is no boundary here lies in a merged batch, or the logs differ before it.
+    // An end that is not a boundary here lies in a merged batch, or the logs differ before it.
     if (!isEnd && this.#boundaries.covers(position)) return true
     const cached = log.readCached(toOffset(position), log.logEndOffset, 1)
     if (cached === null) return false

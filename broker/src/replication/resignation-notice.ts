@@ -1,5 +1,5 @@
 /**
- * Tells the members of a Raft group that this broker's replica has failed, so that they elect a new leader.
+ * Notifies the members of a Raft group that this broker's replica has failed, so that they elect a new leader.
  *
  * Quiescent groups run no timers, and the broker is still connected, so followers would not notice. One last heartbeat
  * starts their timers; as no other follows, they hold an election. The heartbeat may be lost, so it is repeated until

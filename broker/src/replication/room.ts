@@ -1,8 +1,8 @@
 /**
- * Keeps client records away from brokers without disk room.
+ * Keeps client records away from brokers that are low on disk space.
  *
- * A broker short of room takes no records from clients, and none from leaders either once its reserve is nearly used.
- * Control batches are always replicated: a new leader needs one to serve reads, and a deletion request frees room.
+ * A broker that is low on space rejects records from clients, and also from leaders once its reserve is nearly used.
+ * Control batches are always replicated: a new leader needs one to serve reads, and a deletion request frees space.
  */
 import { isControl } from '@stratalog/proto/records'
 import type { Entry, Message, NodeId, RawNode } from 'raft-ts'
@@ -12,15 +12,15 @@ import type { PeerTransport } from './peer-transport.ts'
 import { brokerOfNode } from './raft-ids.ts'
 
 export interface Room {
-  /** No broker is short of room. */
+  /** True if no broker is low on disk space. */
   readonly isAmple: boolean
-  /** Reserves room for bytes that this broker has accepted. */
+  /** Reserves space for bytes that this broker has accepted. */
   spend(bytes: number): void
   /** Called when accepted bytes were written to the disk. */
   written(bytes: number): void
-  /** Whether the broker takes client records. */
+  /** Whether the broker accepts client records. */
   takesRecords(brokerId: number): boolean
-  /** Whether the broker takes replicated client records. */
+  /** Whether the broker accepts replicated client records. */
   takesReplicatedRecords(brokerId: number): boolean
 }
 
@@ -33,12 +33,12 @@ export const AMPLE_ROOM: Room = {
   takesReplicatedRecords: () => true,
 }
 
-/** Whether the receiver has room for the message's entries. */
+/** Whether the receiver has disk space for the message's entries. */
 function hasRoomFor(message: Message<Buffer>, room: Room): boolean {
   return room.isAmple || room.takesReplicatedRecords(brokerOfNode(message.to)) || !carriesRecords(message)
 }
 
-/** Whether `self` and most of the voters take client records. */
+/** Whether `self` and most of the voters accept client records. */
 export function canAcceptRecords(room: Room, self: NodeId, voters: readonly NodeId[]): boolean {
   const withRoom = voters.filter((node) => room.takesRecords(brokerOfNode(node)))
   return room.takesRecords(brokerOfNode(self)) && 2 * withRoom.length > voters.length
@@ -62,18 +62,18 @@ function isOfClient({ kind, data }: Entry<Buffer>): boolean {
 const NONE: readonly NodeId[] = []
 
 /**
- * Drops the messages of one Raft group whose receiver lacks disk room for their records.
+ * Drops the messages of one Raft group whose receiver lacks disk space for their records.
  *
- * A leader sends none to a broker that reported a lack of room, until it has some again. A replica drops those that
- * arrive anyway; to Raft they are lost messages. So they do not pile up in memory, and a replica with a full disk still
- * votes, learns commits and counts as live.
+ * A leader sends no records to a broker that reported low space until it recovers. A replica drops those that arrive
+ * anyway, which Raft treats as lost messages. Records therefore do not accumulate in memory, and a replica with a full
+ * disk still votes, learns of commits and counts as live.
  */
 export class RoomGate {
   readonly #node: RawNode<Buffer>
   readonly #room: Room
   readonly #transport: PeerTransport
   readonly #log: Pick<PartitionLog, 'state'>
-  /** Followers that get no entries for lack of room. */
+  /** Followers that get no entries for lack of disk space. */
   #heldOff: readonly NodeId[] = NONE
 
   constructor(node: RawNode<Buffer>, room: Room, transport: PeerTransport, log: Pick<PartitionLog, 'state'>) {
@@ -83,7 +83,7 @@ export class RoomGate {
     this.#log = log
   }
 
-  /** Sends the message unless its receiver lacks room. */
+  /** Sends the message unless its receiver lacks disk space. */
   send(message: Message<Buffer>): void {
     if (hasRoomFor(message, this.#room)) {
       holdSent(message)
@@ -97,7 +97,7 @@ export class RoomGate {
   /** Whether a received message is accepted; if so, its bytes are counted. */
   takes(message: Message<Buffer>): boolean {
     if (!hasRoomFor(message, this.#room)) return false
-    // The disk is full before the room was measured again: no more entries should wait in memory.
+    // The disk filled up before the next measurement: do not queue more entries in memory.
     if (this.#log.state.kind === 'disk-full' && carriesRecords(message)) return false
     this.#room.spend(bytesIn(message))
     return true

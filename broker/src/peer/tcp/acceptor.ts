@@ -1,10 +1,12 @@
 /**
- * Listens for peers, and keeps the connections that they opened.
+ * Listens for peers and tracks the connections that they open.
  *
- * Invariant: at most one control and one bulk connection of a broker id carry messages. A newer one replaces an older one with
- * its first frame after the hello, not before: a broker that dials an outdated address, where another broker runs by now, closes
- * the connection after that broker's hello. This must not end the connection that the two have already.
- * Invariant: of two processes with one id, which is a mistake, the connected one stays, unless the metadata knows the other one.
+ * Invariant: at most one control and one bulk connection per broker id carry messages. A newer connection replaces an
+ * older one only on its first frame after the hello. A broker that dials an outdated address, now used by another
+ * broker, closes the connection after that broker's hello; this must not close the connection that the two already
+ * have.
+ * Invariant: if two processes use one id by mistake, the connected one stays, unless the other is the one registered in
+ * the metadata.
  */
 import { createServer, type Server, type Socket } from 'node:net'
 import { StartupError } from '../../runtime/startup-error.ts'
@@ -20,7 +22,7 @@ export interface AcceptorListener {
   dialledAs(brokerId: number): PeerIdentity | null
   /** A peer has opened its control connection, or registered since, so it can be dialled. */
   onPeerSeen(brokerId: number, address: PeerAddress | null): void
-  /** A peer will stand still for up to so long. */
+  /** A peer will pause for up to `forMs`. */
   onPause(brokerId: number, forMs: number): void
 }
 
@@ -29,7 +31,7 @@ const SILENT_TIMEOUTS_MAX = 15
 
 export class Acceptor {
   readonly #server: Server
-  /** All that are open, also those that are not ready for frames yet. */
+  /** All open sockets, including those not yet ready for frames. */
   readonly #sockets = new Set<Socket>()
   readonly #connections = new Set<IncomingConnection>()
   #context: PeerContext | null = null
@@ -57,7 +59,7 @@ export class Acceptor {
     })
   }
 
-  /** Takes connections, those that waited first. */
+  /** Starts accepting connections, beginning with those already waiting. */
   begin(context: PeerContext, listener: AcceptorListener): void {
     this.#context = context
     this.#listener = listener
@@ -96,7 +98,7 @@ export class Acceptor {
   }
 
   #onSocket(socket: Socket): void {
-    // Without an error listener a reset connection would end the process.
+    // Without an error listener, a connection reset would crash the process.
     socket.on('error', () => socket.destroy())
     if (this.#sockets.size >= this.#connectionsMax) {
       socket.destroy()
@@ -129,7 +131,7 @@ export class Acceptor {
     }
   }
 
-  /** Whether the id is in use by another process that is alive, and has more of a right to it. */
+  /** Rejects the peer if its id is in use by another live process that takes precedence. */
   #secondProcess({ listener, limits }: PeerContext, newcomer: PeerIdentity): Rejection | null {
     const { brokerId } = newcomer
     const others = this.#processesOf(brokerId, limits).filter((each) => !isSameProcess(each, newcomer))
@@ -140,7 +142,7 @@ export class Acceptor {
     return { reason, code: 'BROKER_NOT_AVAILABLE' }
   }
 
-  /** Processes that are connected under an id, in either direction, and have sent something lately. */
+  /** Processes connected with this id, in either direction, that have sent data recently. */
   #processesOf(brokerId: number, { peerTimeoutMs, pingIntervalMs }: PeerLimits): PeerIdentity[] {
     const dialled = this.#listener?.dialledAs(brokerId) ?? null
     const processes = dialled === null ? [] : [dialled]
@@ -157,7 +159,7 @@ function isSameProcess(left: PeerIdentity, right: PeerIdentity): boolean {
 }
 
 function nameOf({ directoryId, runs }: PeerIdentity): string {
-  return `data folder ${directoryId}, run ${runs.at(-1)}`
+  return `data directory ${directoryId}, run ${runs.at(-1)}`
 }
 
 function listenError(host: string, port: number, error: NodeJS.ErrnoException): StartupError {

@@ -15,13 +15,16 @@ import type { PeerLimits } from './peer-limits.ts'
 
 export interface FrameConnectionListener {
   onFrame(frame: PeerFrame): void
-  /** Once, at the end; never within a call to the connection. @param reason a clause. */
+  /** Called once when the connection closes, never from within a call to it. @param reason a clause. */
   onClosed(reason: string): void
 }
 
 /** Smaller pieces are joined: copying them is cheaper than one more piece to gather. */
 const JOINED_BYTES_MAX = 8 * 1024
-/** For data that are not read right into their frame. Shared by all connections, as it is emptied after each read. */
+/**
+ * Read buffer for data that is not read directly into its frame. All connections share it, as it is drained after each
+ * read.
+ */
 const shared: Buffer = Buffer.allocUnsafeSlow(32 * 1024)
 
 export class FrameConnection {
@@ -30,7 +33,7 @@ export class FrameConnection {
   readonly #listener: FrameConnectionListener
   readonly #limits: PeerLimits
   readonly #stats: PeerStats
-  /** The other side, for the log; a socket forgets it when it closes. */
+  /** The remote address, for the log; a socket loses it on close. */
   readonly remote: string
   #closeReason: string | null = null
   #protocolVersion: number | null = null
@@ -38,7 +41,7 @@ export class FrameConnection {
   /** The part of a frame that the socket reads into; null for `shared`. */
   #framePlace: Buffer | null = null
 
-  /** @param socket open, or on its way to be. */
+  /** @param socket open or connecting. */
   constructor(socket: Socket, limits: PeerLimits, stats: PeerStats, listener: FrameConnectionListener) {
     this.#socket = socket
     this.#listener = listener
@@ -71,7 +74,10 @@ export class FrameConnection {
     return this.#protocolVersion
   }
 
-  /** The handshake is done: larger frames may come. @param versions of the other side, one of them spoken here. */
+  /**
+   * Marks the handshake as complete, which allows larger frames. @param versions the peer's versions, at least one of
+   * which is supported here.
+   */
   trust(versions: ProtocolVersions): void {
     this.#protocolVersion = agreedVersion(PROTOCOL_VERSIONS, versions)
     this.#reader.limits = this.#limits.frames
@@ -81,7 +87,10 @@ export class FrameConnection {
     this.send([encodeFrame(frame)])
   }
 
-  /** Sends frames in one gathered write; drops them when the connection is closed. @param onWritten the socket reads them no more. */
+  /**
+   * Sends frames in one gathered write; drops them if the connection is closed. @param onWritten called when the socket
+   * no longer needs the buffers.
+   */
   send(frames: readonly EncodedFrame[], onWritten?: () => void): void {
     if (this.#closeReason !== null) return
     const pieces: Buffer[] = []
@@ -117,7 +126,7 @@ export class FrameConnection {
     this.#socket.end(head, () => this.#socket.destroy())
   }
 
-  /** Closes at once; what is queued is lost. @param reason a clause for {@link FrameConnectionListener.onClosed}. */
+  /** Closes immediately; queued data is lost. @param reason a clause for {@link FrameConnectionListener.onClosed}. */
   destroy(reason: string): void {
     this.#closeReason ??= reason
     this.#socket.destroy()
@@ -156,7 +165,9 @@ export class FrameConnection {
       return true
     }
     if (decoded.kind !== 'frame') {
-      this.destroy(`a malformed frame: ${decoded.kind === 'unknown' ? 'a header that says nothing' : decoded.reason}`)
+      this.destroy(
+        `a malformed frame: ${decoded.kind === 'unknown' ? 'its header has no known field' : decoded.reason}`,
+      )
       return false
     }
     if (payload.length >= ADOPTED_BYTES_MIN) adoptAppends(decoded.frame, payload)
@@ -165,7 +176,7 @@ export class FrameConnection {
   }
 }
 
-/** Errors of TLS have codes that say too little. */
+/** The codes of TLS errors are not descriptive enough. */
 function reasonOf(error: NodeJS.ErrnoException): string {
   if (error.code === undefined) return error.message
   return error.syscall === undefined ? `${error.message} (${error.code})` : error.code

@@ -1,13 +1,13 @@
 /**
- * Splits a stream of bytes into frames, within limits.
+ * Splits a byte stream into frames and enforces size limits.
  *
- * Each frame is gathered in a Buffer of its own, which its receiver may keep. The rest of a large frame is read from the socket
- * right into that Buffer, so that next to nothing of bulk data is copied.
+ * Each frame gets its own Buffer, which the receiver may keep. The remainder of a large frame is read from the socket
+ * directly into that Buffer, so almost no bulk data is copied.
  */
 import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { FRAME_PREFIX_BYTES } from '../frame-codec.ts'
 
-/** Sizes beyond which a frame is refused before any memory is set aside for it. */
+/** Size limits, checked before any memory is allocated for a frame. */
 export interface FrameLimits {
   /** Header and payload together. */
   readonly frameBytesMax: number
@@ -18,9 +18,9 @@ export interface FrameLimits {
 export type FrameSink = (header: Buffer, payload: Buffer) => boolean
 
 const HEADER_LENGTH_BYTES = 4
-/** First byte of a TLS connection. No frame is as long as one that begins with it would be. */
+/** First byte of a TLS connection. No valid frame is long enough for its length prefix to begin with this byte. */
 export const TLS_HANDSHAKE = 0x16
-/** A smaller rest is read together with what follows it. */
+/** A smaller remainder is read together with the data that follows it. */
 const PLACE_BYTES_MIN = 16 * 1024
 
 export class FrameReader {
@@ -38,12 +38,15 @@ export class FrameReader {
     this.#sink = sink
   }
 
-  /** Other limits from the next frame on. */
+  /** Changes the limits, starting with the next frame. */
   set limits(limits: FrameLimits) {
     this.#limits = limits
   }
 
-  /** Where the next bytes of the stream should be read to, followed by {@link placed}; null to use {@link push}. */
+  /**
+   * Returns the buffer to read the next bytes into, after which the caller calls {@link placed}; null to use {@link
+   * push}.
+   */
   place(): Buffer | null {
     if (this.#frame === null || this.#frame.length - this.#frameFilled < PLACE_BYTES_MIN) return null
     return this.#frame.subarray(this.#frameFilled)
@@ -108,7 +111,7 @@ export class FrameReader {
     return end
   }
 
-  /** @returns false when the sink wants no more. */
+  /** @returns false if the sink asked to stop. */
   #handOnIfWhole(): boolean {
     const frame = this.#frame
     if (frame === null || this.#frameFilled < frame.length) return true

@@ -1,4 +1,7 @@
-/** A connection that a peer opened: it carries the peer's messages, announcements and requests, and this broker's answers. */
+/**
+ * A connection that a peer opened: it carries the peer's messages, announcements and requests, and this broker's
+ * responses.
+ */
 import type { Socket } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -23,9 +26,9 @@ export interface AcceptListener {
   admit(channel: ChannelKind, peer: PeerIdentity): Rejection | null
   /** The first hello, or a later one. */
   onHello(hello: Hello, channel: ChannelKind): void
-  /** The peer continues after the handshake, so this is the broker that it wanted to reach. */
+  /** The peer sent a frame after the handshake, which confirms that it meant to reach this broker. */
   onFirstFrame(connection: IncomingConnection): void
-  /** The peer will stand still for up to so long. */
+  /** The peer will pause for up to `forMs`. */
   onPause(brokerId: number, forMs: number): void
   onClosed(connection: IncomingConnection): void
 }
@@ -112,11 +115,11 @@ export class IncomingConnection {
         this.#onAnnouncement(frame.announcement, frame.body, peer.brokerId)
         break
       case 'request':
-        // An invariant violation is not caught: it ends the process.
+        // An invariant violation is not caught: it terminates the process.
         void this.#answer(frame, peer)
         break
       default:
-        this.close(`a frame of kind ${frame.kind} came where none belongs`)
+        this.close(`unexpected frame of kind ${frame.kind}`)
     }
   }
 
@@ -157,7 +160,7 @@ export class IncomingConnection {
       const isSame = this.#peer.directoryId === peer.directoryId
       return isSame ? null : unavailable(`broker ${peer.brokerId} changed its directory within a connection`)
     }
-    if (hello.channel === null) return unavailable('the hello does not say what it is for')
+    if (hello.channel === null) return unavailable('the hello specifies no channel')
     const unwelcome = this.#listener.admit(hello.channel, peer)
     if (unwelcome !== null) return unwelcome
     this.#channel = hello.channel
@@ -166,7 +169,7 @@ export class IncomingConnection {
     return null
   }
 
-  /** Each Raft node belongs to one broker: a message that says otherwise comes from one with a wrong id. */
+  /** Each Raft node belongs to one broker, so a mismatch means that a broker has the wrong id. */
   #onMessages(messages: readonly Message<Buffer>[], peer: PeerIdentity): void {
     const { listener, identity, stats } = this.#context
     const ownId = identity().brokerId
@@ -187,7 +190,7 @@ export class IncomingConnection {
   async #answer({ id, request, body }: Extract<PeerFrame, { kind: 'request' }>, peer: PeerIdentity): Promise<void> {
     const { limits } = this.#context
     if (this.#requestCount >= limits.requestsMax) {
-      const error = new StratalogError('OVERLOADED', `${this.#requestCount} requests of this peer are under way`)
+      const error = new StratalogError('OVERLOADED', `${this.#requestCount} requests of this peer are in flight`)
       return this.#connection.sendFrame({ kind: 'error', id, error })
     }
     this.#requestCount++
@@ -249,6 +252,6 @@ function unavailable(reason: string): Rejection {
 }
 
 function tooLarge(request: string, bytes: number, limitBytes: number): StratalogError {
-  const text = `the answer to ${request} is ${bytes} bytes; the limit is ${limitBytes}`
+  const text = `the response to ${request} is ${bytes} bytes; the limit is ${limitBytes}`
   return new StratalogError('MESSAGE_TOO_LARGE', text, { metadata: { limit: String(limitBytes) } })
 }

@@ -15,13 +15,16 @@ import { SendQueue } from './send-queue.ts'
 
 export interface SessionListener {
   onUp(peer: PeerIdentity): void
-  /** Once, at the end, whether or not it was ever up. @param unsent messages that were not sent. */
+  /** Called once when the session closes, even if it was never up. @param unsent messages that were not sent. */
   onDown(refusal: Rejection, unsent: Message<Buffer>[]): void
 }
 
-/** A shorter expected delay counts as none: some data always seems to be under way, as pongs come a round trip later. */
+/**
+ * Shorter expected delays are ignored: some data always appears to be in flight, because pongs arrive one round trip
+ * later.
+ */
 const BUSY_MS_MIN = 500
-/** At most so much later is a connection that breaks under load detected. */
+/** Maximum extra delay in detecting a connection that breaks under load. */
 const BUSY_MS_MAX = 5_000
 /** Rates vary: bulk data may take this many times as long as expected, and add at most {@link BULK_DELAY_MS_MAX}. */
 const BULK_DELAY_FACTOR = 3
@@ -38,7 +41,7 @@ export class LinkSession {
   readonly #controlQueue: SendQueue
   readonly #bulkQueue: SendQueue
   #state: 'connecting' | 'up' | 'down' = 'connecting'
-  /** How long the bulk data that are on the line may delay an answer, ms; as of the last answer. */
+  /** Time by which bulk data in flight may delay a response, ms; as of the last response. */
   #busyMs = 0
 
   constructor(context: PeerContext, brokerId: number, address: PeerAddress, listener: SessionListener) {
@@ -71,31 +74,31 @@ export class LinkSession {
     return this.#control.protocolVersion
   }
 
-  /** Takes a message for the next flush. @returns false when it is not up or has no room. */
+  /** Queues a message for the next flush. @returns false if the session is not up or its queue is full. */
   send(message: Message<Buffer>): boolean {
     return this.#state === 'up' && (isBulk(message) ? this.#bulkQueue : this.#controlQueue).addMessage(message)
   }
 
   /**
-   * Takes an announcement for the next flush. Without room the session ends soon, as nobody repeats an announcement: a broker that can be
-   * reached again is told everything.
+   * Queues an announcement for the next flush. Announcements are not retried, so a full queue closes the session: a
+   * broker that reconnects receives the full state.
    */
   broadcast(kind: string, body: Buffer): void {
     if (this.#state !== 'up') return
     if (this.#controlQueue.addFrame({ kind: 'announcement', announcement: kind, body })) return
-    queueMicrotask(() => this.close('so much waits to be sent that an announcement has no room'))
+    queueMicrotask(() => this.close('the send queue is too full for an announcement'))
   }
 
-  /** Takes a request for the next flush. Errors: see Peers.request. */
+  /** Queues a request for the next flush. Errors: see Peers.request. */
   request(kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
     if (this.#state !== 'up') return Promise.reject(this.#unavailable('it is not connected'))
     if (this.#requests.count >= this.#context.limits.requestsMax) {
-      const waiting = `${this.#requests.count} requests to ${this.#peerName} wait for an answer`
+      const waiting = `${this.#requests.count} requests to ${this.#peerName} are in flight`
       return Promise.reject(new StratalogError('OVERLOADED', waiting))
     }
     return this.#requests.begin(this.#peerName, kind, timeoutMs, (id) => {
       if (this.#controlQueue.addFrame({ kind: 'request', id, request: kind, body })) return
-      this.#requests.settle(id, new StratalogError('OVERLOADED', `too much waits to be sent to ${this.#peerName}`))
+      this.#requests.settle(id, new StratalogError('OVERLOADED', `the send queue to ${this.#peerName} is full`))
     })
   }
 
@@ -107,8 +110,8 @@ export class LinkSession {
   }
 
   /**
-   * One ping interval has passed. The control connection shows whether the peer is alive. Bulk data share its line, and their
-   * own pings wait behind them: on a slow line both connections have the time that the data on it take.
+   * Called once per ping interval. The control connection shows whether the peer is alive. Bulk data shares its link
+   * and delays the bulk pings, so on a slow link both timeouts are extended by the transfer time of the data in flight.
    */
   tick(): void {
     if (this.#state !== 'up') return
@@ -122,7 +125,7 @@ export class LinkSession {
     this.#bulk.tick(Math.ceil(bulkMs / pingIntervalMs))
   }
 
-  /** The peer will stand still for up to so long, from now on. */
+  /** Expects the peer to pause for up to `forMs` from now. */
   expectPause(forMs: number): void {
     this.#control.expectPause(forMs)
   }
@@ -133,7 +136,7 @@ export class LinkSession {
     this.#bulk.sendHello()
   }
 
-  /** Ends it, and calls the listener at once. */
+  /** Closes the session and calls the listener immediately. */
   close(reason: string): void {
     this.#end({ reason, code: 'BROKER_NOT_AVAILABLE' })
   }

@@ -1,4 +1,7 @@
-/** A connection that this broker opens: dial, shake hands, then frames. It is not reused after it closes. */
+/**
+ * A connection that this broker opens: it dials, performs the handshake, then carries frames. It is not reused after it
+ * closes.
+ */
 import { LineRate, type UnderWay } from '@stratalog/proto'
 import type { ChannelKind, EncodedFrame, Hello, PeerFrame } from '../frame-codec.ts'
 import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled, revocationRejection } from '../handshake.ts'
@@ -11,14 +14,14 @@ import { SilenceLimit } from './silence-limit.ts'
 export interface DialTarget {
   readonly address: PeerAddress
   readonly channel: ChannelKind
-  /** The broker that must answer there; null for any. */
+  /** The broker expected at the address; null for any. */
   readonly brokerId: number | null
 }
 
 export interface DialListener {
   onReady(peer: PeerIdentity): void
   onAnswer(frame: Extract<PeerFrame, { kind: 'answer' | 'error' }>): void
-  /** Once, at the end, whether or not it was ever ready. */
+  /** Called once when the connection closes, even if it was never ready. */
   onClosed(refusal: Rejection): void
 }
 
@@ -28,7 +31,7 @@ export class OutgoingConnection {
   readonly #listener: DialListener
   readonly #connection: FrameConnection
   readonly #cancelTimeout: () => void
-  /** Null without TLS; undefined until frames may be written, and nothing that comes earlier counts. */
+  /** Null without TLS; undefined until frames may be written. Anything received before then is not trusted. */
   #certificate: PeerCertificate | null | undefined
   #peer: PeerIdentity | null = null
   #refusal: Rejection | null = null
@@ -36,7 +39,7 @@ export class OutgoingConnection {
   #silentTicks = 0
   /** The last ping interval passed without a ping. */
   #hasRested = false
-  /** A pong answers for all that was sent before its ping. */
+  /** A pong acknowledges everything sent before its ping. */
   readonly #line = new LineRate()
   readonly #pings: UnderWay[] = []
   readonly #silence: SilenceLimit
@@ -74,22 +77,22 @@ export class OutgoingConnection {
     return this.#connection.queuedBytes
   }
 
-  /** Ping intervals in which nothing was received although a ping waits for its answer. */
+  /** Ping intervals without received data while a ping is outstanding. */
   get silentTicks(): number {
     return this.#silentTicks
   }
 
-  /** How long it may leave a ping unanswered, ms, unless bulk data delay its answers. */
+  /** Time for which the peer may leave a ping unanswered, ms, unless bulk data delays its responses. */
   get silenceMaxMs(): number {
     return this.#silence.ms
   }
 
-  /** The peer will stand still for up to so long, from now on. */
+  /** Expects the peer to pause for up to `forMs` from now. */
   expectPause(forMs: number): void {
     this.#silence.pauses(forMs, this.#context.clock.monotonicMs())
   }
 
-  /** How long the line needs for the data that were sent and are not known to have arrived, ms. */
+  /** Expected time to transfer the data that is sent but not yet acknowledged, ms. */
   get expectedMs(): number {
     return this.#line.expectedMs
   }
@@ -105,8 +108,8 @@ export class OutgoingConnection {
   }
 
   /**
-   * One ping interval has passed: sends a ping, or closes after `ticksMax` intervals without an answer. While nothing else is sent,
-   * every other interval has no ping.
+   * Called once per ping interval: sends a ping, or closes after `ticksMax` intervals without a response. An idle
+   * connection pings only every other interval.
    */
   tick(ticksMax: number): void {
     if (this.#closeIfRevoked()) return
@@ -159,7 +162,7 @@ export class OutgoingConnection {
     } else if (frame.kind === 'pong') {
       this.#onPong()
     } else {
-      this.#connection.destroy(`a frame of kind ${frame.kind} came where none belongs`)
+      this.#connection.destroy(`unexpected frame of kind ${frame.kind}`)
     }
   }
 

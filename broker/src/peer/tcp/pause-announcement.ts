@@ -1,4 +1,7 @@
-/** The announcement of a broker that it will stand still for a while, such as to collect garbage: 4 bytes with the longest time, ms. */
+/**
+ * The announcement that a broker is about to pause, for example for garbage collection: 4 bytes with the maximum
+ * duration in ms.
+ */
 
 export const PAUSE = 'pause'
 export const PAUSE_BYTES = 4

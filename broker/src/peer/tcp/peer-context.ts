@@ -1,4 +1,4 @@
-/** What the parts of the peer network share. */
+/** State shared by the components of the peer network. */
 import { ERRORS, type ErrorName } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'

@@ -1,4 +1,4 @@
-/** The sizes and times of the peer network, with their defaults. */
+/** Size limits and timeouts of the peer network, with their defaults. */
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import type { FrameLimits } from './frame-reader.ts'
 
@@ -6,27 +6,27 @@ const KIB = 1024
 const MIB = 1024 * KIB
 
 export interface PeerLimits {
-  /** After the handshake. A frame holds one batch of the largest size at least. */
+  /** Limits after the handshake. A frame can hold at least one batch of the maximum size. */
   readonly frames: FrameLimits
-  /** Before it: enough for a hello, too little to fill memory with. */
+  /** Limits before the handshake: enough for a hello, too small to exhaust memory. */
   readonly helloFrames: FrameLimits
-  /** Bytes that may wait for one connection; more is dropped unless nothing waits. */
+  /** Bytes that may be queued for one connection. Further data is dropped unless the queue is empty. */
   readonly queuedBytesMax: number
   /** A turn's messages are split into frames of about this size, so that the receiver can begin early. */
   readonly framePayloadBytes: number
   /** Messages in a frame. */
   readonly frameMessagesMax: number
-  /** Body of a request, an answer or an announcement. */
+  /** Body of a request, a response or an announcement. */
   readonly bodyBytesMax: number
-  /** Requests of one peer that wait for an answer; more are refused with OVERLOADED. */
+  /** Requests in flight per peer; further ones are rejected with OVERLOADED. */
   readonly requestsMax: number
   /** Connections accepted at one time. */
   readonly connectionsMax: number
-  /** Between pings; twice as long while nothing else is sent. */
+  /** Time between pings; doubled on an idle connection. */
   readonly pingIntervalMs: number
   /** Longest time for which a peer may leave a ping on its control connection unanswered before it is down; see SilenceLimit. */
   readonly peerTimeoutMs: number
-  /** The same on a bulk connection, where an answer to a ping waits behind data. */
+  /** The same for a bulk connection, where a pong is delayed by data. */
   readonly bulkTimeoutMs: number
   /** From the first packet to the end of the handshake. */
   readonly handshakeTimeoutMs: number

@@ -1,8 +1,8 @@
 /**
- * Stays connected with one peer, and dials again after growing pauses.
+ * Maintains the connection to one peer, and reconnects with backoff.
  *
- * A broker may be known at several addresses: where it registered, where the settings have it, and the one in its own hello.
- * Each is tried in turn, beginning with the one that worked last.
+ * A broker may have several addresses: the registered one, the configured one, and the one in its own hello. They are
+ * tried in turn, beginning with the one that worked last.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Message } from 'raft-ts'
@@ -45,7 +45,7 @@ export class PeerLink {
     return this.#session?.isUp ? this.#session : null
   }
 
-  /** Sets the addresses. A session with an address that is not among them ends, and the listener may be called at once. */
+  /** Sets the addresses and closes a session to any other address. The listener may be called synchronously. */
   reroute(route: PeerRoute): void {
     const addresses = addressesOf(route)
     if (this.#isClosed || isDeepStrictEqual(addresses, this.#addresses)) return
@@ -58,12 +58,12 @@ export class PeerLink {
     } else this.#session.close('it has another address now')
   }
 
-  /** Ends the session, if there is one, and dials again. The listener may be called at once. */
+  /** Closes the session, if any, and redials. The listener may be called synchronously. */
   restart(reason: string): void {
     this.#session?.close(reason)
   }
 
-  /** The peer has connected: dials without waiting any longer. @param address in its hello. */
+  /** Dials immediately, because the peer has connected. @param address the address in its hello. */
   appeared(address: PeerAddress | null): void {
     if (address !== null && isReachable(address)) {
       this.#announced = address
@@ -76,7 +76,7 @@ export class PeerLink {
     this.#session?.tick()
   }
 
-  /** Ends it. The listener is called at once if it was up. */
+  /** Closes the link. If it was up, the listener is called synchronously. */
   close(reason: string): void {
     this.#isClosed = true
     this.#cancelRetry?.()
@@ -144,7 +144,10 @@ export class PeerLink {
     return candidates[(tried + 1) % candidates.length]!
   }
 
-  /** Half of the pause is random, so that brokers do not dial in step. It grows once all addresses were tried. */
+  /**
+   * Half of the backoff is jitter, so that brokers do not dial in lockstep. It grows once all addresses have been
+   * tried.
+   */
   #retryLater(): void {
     const { limits, clock, random } = this.#context
     const rounds = Math.min(Math.floor(this.#failures / this.#candidates().length), 30)

@@ -1,4 +1,4 @@
-/** Brokers of several releases side by side: what a connection speaks, and what a newer peer may say. */
+/** Brokers of different releases in one cluster: version negotiation, and frames from a newer peer. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
@@ -62,7 +62,7 @@ test('a broker of the first release finds the version that it checks for, and is
   await raw.closed()
 })
 
-test('a newer broker may say what is not known here: the connection goes on', async (t) => {
+test('unknown frames from a newer broker do not close the connection', async (t) => {
   const subject = await start(t)
   const raw = await dialAs(subject, NEWER)
   await raw.heard('hello')

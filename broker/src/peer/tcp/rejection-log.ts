@@ -1,4 +1,4 @@
-/** Logs why connections end, but not each time: peers dial again several times a second. */
+/** Rate-limited logging of why connections close: peers redial several times per second. */
 import type { Logger } from '../../runtime/logger.ts'
 
 /** Reasons that are counted separately; beyond it all counts restart. */
@@ -12,7 +12,9 @@ export class RejectionLog {
     this.#logger = logger
   }
 
-  /** Logs the 1st, 2nd, 4th, 8th ... time that the same thing happens. @param details go on the line, not into the count. */
+  /**
+   * Logs the 1st, 2nd, 4th, 8th ... occurrence of an event. @param details logged, but not used to distinguish events.
+   */
   warn(what: string, reason: string, details: Readonly<Record<string, unknown>>): void {
     const key = `${what}: ${reason}`
     if (this.#counts.size >= REASONS_MAX && !this.#counts.has(key)) this.#counts.clear()

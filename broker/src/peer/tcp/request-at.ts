@@ -1,4 +1,4 @@
-/** One request to the broker that listens at an address, on a connection of its own that ends with the answer. */
+/** Sends one request to the broker at an address, on a dedicated connection that closes after the response. */
 import { StratalogError } from '@stratalog/proto'
 import { encodeFrame } from '../frame-codec.ts'
 import type { PeerAddress, PeerAnswer } from '../peer-port.ts'
@@ -26,7 +26,7 @@ export function requestAt(
       {
         onReady: () => {
           connection.send([encodeFrame({ kind: 'request', id: 1, request: kind, body })])
-          // Keeps the connection open while the answer takes long.
+          // Keeps the connection open while waiting for a slow response.
           cancelPings = context.clock.every(pingIntervalMs, () => connection.tick(Number.POSITIVE_INFINITY))
         },
         onAnswer: (frame) => {
@@ -38,7 +38,7 @@ export function requestAt(
         onClosed: (refusal) => {
           cancelTimeout()
           cancelPings()
-          // After an answer this changes nothing.
+          // No effect once the response has arrived.
           reject(error ?? unreachable(peerName, refusal, address))
         },
       },
@@ -48,7 +48,7 @@ export function requestAt(
       connection.close('it took too long')
     })
     onBegun(() => {
-      error = new StratalogError('SHUTTING_DOWN', `this broker stops before ${peerName} has answered`)
+      error = new StratalogError('SHUTTING_DOWN', `this broker stops before ${peerName} has responded`)
       connection.close('this broker stops')
     })
   })

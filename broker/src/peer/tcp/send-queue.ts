@@ -1,7 +1,8 @@
 /**
  * Collects what one turn of the event loop sends on one connection: the Raft messages become one frame.
  *
- * Invariant: what waits here and in the socket stays within the limit, except for one message that is larger by itself.
+ * Invariant: the bytes queued here and in the socket stay within the limit, except for one message that is larger by
+ * itself.
  */
 import type { Message } from 'raft-ts'
 import { releaseSent } from '../../replication/entry-memory.ts'
@@ -26,7 +27,7 @@ export class SendQueue {
     this.#stats = stats
   }
 
-  /** @returns false when there is no room: nothing was taken. */
+  /** @returns false if the queue is full and the message was not added. */
   addMessage(message: Message<Buffer>): boolean {
     const sizeBytes = messageSizeBytes(message)
     if (!this.#hasRoom(sizeBytes)) return false
@@ -35,7 +36,7 @@ export class SendQueue {
     return true
   }
 
-  /** @returns false when there is no room: nothing was taken. */
+  /** @returns false if the queue is full and the frame was not added. */
   addFrame(frame: PeerFrame): boolean {
     const encoded = encodeFrame(frame)
     if (!this.#hasRoom(encoded.sizeBytes)) return false
@@ -75,7 +76,7 @@ export class SendQueue {
     return waitingBytes === 0 || waitingBytes + sizeBytes <= this.#limits.queuedBytesMax
   }
 
-  /** The messages of each frame: one, unless they are very many or large. */
+  /** Groups the messages into frames: one frame, unless they are very many or large. */
   #split(): Message<Buffer>[][] {
     const { framePayloadBytes, frameMessagesMax } = this.#limits
     if (this.#messages.length === 0) return []

@@ -1,21 +1,21 @@
 /**
- * How long a peer may leave a ping unanswered before it counts as dead: a process that stands still, or a line that is cut, closes no
- * connection.
+ * The adaptive ping timeout after which a peer is considered dead. A hung process or a broken link does not close its
+ * connections.
  *
- * Where pings are always answered at once, a short silence says enough. Where some answers take long, as on a machine with too much to
- * do, the same silence means nothing, and taking a leader for dead would only add to the load. A peer that is about to stand still on
- * purpose says so. Pure: time comes in as a number.
+ * If pings are always answered immediately, a short timeout is enough. If some responses are slow, as on an overloaded
+ * machine, the same delay proves nothing, and declaring a leader dead would only add load. A peer announces intentional
+ * pauses. Pure: time is passed in as a number.
  */
 
-/** The slowest answer of the last one to two periods counts. */
+/** The slowest response of the last one to two periods counts. */
 const PERIOD_MS = 15_000
-/** Before a peer is known it has all the time. */
+/** Until it has sent this many responses, a peer gets the full timeout. */
 const KNOWN_AFTER_ANSWERS = 10
-/** Share of the limit that a peer has at least. Garbage collections and busy disks take a part of it, rarely all. */
+/** Minimum timeout as a fraction of the limit. Garbage collection and busy disks use part of it, rarely all. */
 const LEAST_SHARE = 0.5
-/** A silence may last so many times as long as the slowest answer took. */
+/** The timeout is this multiple of the slowest response time. */
 const SLOWEST_FACTOR = 4
-/** Whatever a peer announces. */
+/** Upper bound on announced pauses. */
 const PAUSE_MS_MAX = 5_000
 
 export class SilenceLimit {
@@ -37,7 +37,7 @@ export class SilenceLimit {
     return this.#pauseMs + this.#usualMs
   }
 
-  /** The peer will stand still for up to so long, from now on. */
+  /** Records that the peer will pause for up to `forMs` from now. */
   pauses(forMs: number, nowMs: number): void {
     this.#pauseMs = Math.min(forMs, PAUSE_MS_MAX)
     this.#pauseEndMs = nowMs + this.#pauseMs

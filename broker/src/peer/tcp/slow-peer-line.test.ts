@@ -1,4 +1,4 @@
-/** Two brokers on a line that bulk data fill for longer than any silence is allowed to last. */
+/** Two brokers on a link that bulk data saturates for longer than any ping timeout. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { testRandom } from '@stratalog/test-support'

@@ -6,18 +6,18 @@ import type { PeerAddress } from '../peer-port.ts'
 export interface AcceptedSockets {
   /** Frames may be read and written from now on. @param certificate null without TLS. */
   onReady(socket: Socket, certificate: PeerCertificate | null): void
-  /** It is being closed. @param reason a clause. */
+  /** The socket is being closed. @param reason a clause. */
   onRefused(socket: Socket, reason: string): void
 }
 
 export interface SocketFactory {
   /**
    * @param timeoutMs how long a socket may take at each step before it is ready.
-   * @returns takes accepted sockets from which nothing has been read, and which have an error listener.
+   * @returns a function that takes accepted sockets from which nothing has been read, and which have an error listener.
    */
   acceptor(listener: AcceptedSockets, timeoutMs: number): (socket: Socket) => void
   /**
-   * @param brokerId the broker that must answer there; null for any.
+   * @param brokerId the broker expected at the address; null for any.
    * @param onReady called once, when frames may be written. Failure is the socket's `error` event.
    */
   connect(address: PeerAddress, brokerId: number | null, onReady: (certificate: PeerCertificate | null) => void): Socket

@@ -1,4 +1,7 @@
-/** What only a real network has: sockets that break, fill up, fall silent, and strangers that say what nobody asked for. */
+/**
+ * Failures specific to a real network: sockets that break, fill up or go silent, and unknown clients that send
+ * unexpected data.
+ */
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
@@ -56,7 +59,7 @@ async function shaken(subject: Subject, brokerId: number, channel: 'control' | '
   return raw
 }
 
-/** A broker 2 that shakes hands; what it does then is the test's. */
+/** A broker 2 that completes the handshake; the test controls what it does next. */
 async function rawBroker(t: TestContext, onPing: (peer: RawPeer) => void): Promise<RawListener> {
   const listener = await RawListener.start((peer) => {
     peer.say(rawHello(rawIdentity(2), null))
@@ -113,10 +116,10 @@ test('strangers are refused with a reason in the log; brokers still get in', asy
     [/exceeds the limit/, Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')],
     [/frame of 69996 bytes exceeds the limit of 65536/, prefix(70_000, 10)],
     [/claims a header of 60/, prefix(50, 60)],
-    [/header is damaged/, Buffer.concat([prefix(7, 3), Buffer.from('ffffff', 'hex')])],
-    [/a header that says nothing/, prefix(4, 0)],
+    [/header is corrupt/, Buffer.concat([prefix(7, 3), Buffer.from('ffffff', 'hex')])],
+    [/header has no known field/, prefix(4, 0)],
     [/a frame of kind ping came before a hello/, encodeFrame({ kind: 'ping' }).head],
-    [/does not say what it is for/, encodeFrame(rawHello(rawIdentity(2), null)).head],
+    [/specifies no channel/, encodeFrame(rawHello(rawIdentity(2), null)).head],
     [/another|two brokers have the id 1/, encodeFrame(rawHello(rawIdentity(1, { directoryId: 'x' }), 'control')).head],
     [/connected to itself/, encodeFrame(rawHello(rawIdentity(1), 'control')).head],
     [/belongs to cluster z/, encodeFrame(rawHello(rawIdentity(2, { clusterId: 'z' }), 'bulk')).head],
@@ -224,11 +227,11 @@ test('a second broker under an id that is connected is refused; a newer connecti
   assert.equal(second.isClosed, false)
 })
 
-test('a broker that looks for another one at this address costs nobody a connection', async (t) => {
+test('a broker that looks for another one at this address does not close an existing connection', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
   await waitFor(() => one.peers.isUp(2), 'up')
-  // As settings that still name a broker 9 which was at that address once.
+  // Simulates settings that still list a broker 9, which once had this address.
   for (let count = 1; count <= 3; count++) {
     for (const channel of ['control', 'bulk'] as const) {
       const raw = await shaken({ ...one, peers: two.peers }, 1, channel)

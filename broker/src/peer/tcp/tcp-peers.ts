@@ -4,12 +4,12 @@
  * ```
  *  this broker                                  peer
  *   link   ── control: votes, heartbeats, acks, requests ────────►  acceptor
- *          ◄─ answers, pongs ──
+ *          ◄─ responses, pongs ──
  *          ── bulk: appends, snapshots ──────────────────────────►
  *   acceptor ◄── control, bulk ───────────────────────────────── link
  * ```
- * All messages for one peer that are sent in one turn of the event loop are one frame for each connection: heartbeats of a
- * thousand Raft groups are one frame. See docs/peer-protocol.md.
+ * All messages for one peer that are sent in one turn of the event loop are one frame for each connection: heartbeats
+ * of a thousand Raft groups are one frame. See docs/peer-protocol.md.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -30,9 +30,9 @@ import { PLAIN_SOCKETS, type SocketFactory } from './socket-factory.ts'
 
 export interface TcpPeersOptions {
   readonly host: string
-  /** 0 takes any free one. */
+  /** 0 selects any free port. */
   readonly port: number
-  /** Who this broker is; asked for every handshake. Its broker id never changes. */
+  /** Returns this broker's identity; called for every handshake. Its broker id never changes. */
   readonly identity: () => PeerIdentity
   readonly logger: Logger
   /** Default: the clock of this process. */
@@ -100,7 +100,7 @@ export class TcpPeers implements PeerNetwork {
     if (context === null || this.#isClosed) return
     for (const link of [...this.#links.values()]) {
       const route = this.#routes.get(link.brokerId)
-      if (route === undefined) this.#drop(link, 'it is no peer any more')
+      if (route === undefined) this.#drop(link, 'it is no longer a peer')
       else queueMicrotask(() => this.#update(context, link, route))
     }
     for (const [brokerId, route] of this.#routes) {
@@ -187,7 +187,7 @@ export class TcpPeers implements PeerNetwork {
     })
   }
 
-  /** A broker may have other addresses now, or be another process than the connected one. */
+  /** Handles a broker whose addresses have changed, or whose registered process is not the connected one. */
   #update({ listener }: PeerContext, link: PeerLink, route: PeerRoute): void {
     link.reroute(route)
     const peer = link.session?.peer ?? null

@@ -1,4 +1,7 @@
-/** Brokers that know each other by their certificates: who gets in, who does not, and the way from plain connections to TLS. */
+/**
+ * Brokers that authenticate each other with certificates: accepted and rejected peers, and the migration from plaintext
+ * to TLS.
+ */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { connect } from 'node:tls'
@@ -31,7 +34,7 @@ function ofBroker(brokerId: number, { clusterId = CLUSTER, days = 1, by = author
   return issueBrokerCertificate(by, { brokerId, clusterId, hosts: ['127.0.0.1'], days })
 }
 
-/** Not that of a broker, unless it is in the names. */
+/** A certificate that is not a broker's, unless its names include one. */
 function ofOther(
   commonName: string,
   hosts: readonly string[] = [],
@@ -125,8 +128,8 @@ test('brokers with their certificates exchange messages of every size, requests 
   assert.deepEqual(await two.peers.request(1, 'echo', body, 5000), body)
 })
 
-test('whoever cannot prove to be the broker of its hello is refused, and both sides say why', async (t) => {
-  // Those that are refused leave no socket behind, which would count.
+test('a peer that cannot prove the identity in its hello is rejected, and both sides log why', async (t) => {
+  // Rejected peers must not leak sockets, which would count against the limit.
   const subject = await start(t, 1, { limits: { connectionsMax: 3 } })
   const cases: readonly [RegExp, KeyedCertificate | null][] = [
     [/says that it is broker 2, but its certificate is not for broker-2\.c\.stratalog/, ofBroker(3)],
@@ -234,7 +237,7 @@ test('one certificate for all brokers works only where that is set', async (t) =
   await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
 })
 
-test('who says nothing, or only half of a handshake, is closed in time', async (t) => {
+test('a peer that sends nothing, or half a handshake, is disconnected in time', async (t) => {
   const subject = await start(t, 1, { limits: { handshakeTimeoutMs: 200 } })
   for (const bytes of [Buffer.alloc(0), Buffer.from('16030100', 'hex')]) {
     const raw = await RawPeer.dial(subject.peers.address)

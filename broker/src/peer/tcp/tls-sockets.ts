@@ -1,8 +1,8 @@
 /**
- * Sockets between brokers with TLS, where each side shows a certificate that names it.
+ * Peer sockets with mTLS: each side presents a certificate that names it.
  *
- * For a change-over they also take, or open, connections without TLS. A broker that dials TLS never falls back to a connection
- * without it: whoever sits in between could bring that about.
+ * During a migration to TLS, plaintext connections can also be accepted or opened. A broker that dials with TLS never
+ * falls back to plaintext, because a man in the middle could force that downgrade.
  */
 
 import { constants, X509Certificate } from 'node:crypto'
@@ -33,7 +33,7 @@ export interface PeerCredentials {
 }
 
 export interface TlsSocketsOptions {
-  /** `accept`: takes connections with and without TLS, opens them without; `dial`: takes both, opens them with it; `required`: TLS only. */
+  /** `accept`: accepts TLS and plaintext, dials plaintext; `dial`: accepts both, dials TLS; `required`: TLS only. */
   readonly mode: 'accept' | 'dial' | 'required'
   /** Whether one certificate may serve all brokers of the cluster. */
   readonly isShared: boolean
@@ -66,13 +66,13 @@ export class TlsSockets implements SocketFactory {
     const server = createServer({
       ...this.#contextOptions(),
       requestCert: true,
-      // Decided in `#onSecure`, which can tell the other side why.
+      // Checked in `#onSecure`, which can send the reason to the peer.
       rejectUnauthorized: false,
       handshakeTimeout: timeoutMs,
     })
     server.on('secureConnection', (socket) => this.#onSecure(socket, listener))
     server.on('tlsClientError', (error: Error & { readonly reason?: string }, socket) => {
-      // OpenSSL's own words are in `reason`, without its codes and source files.
+      // `reason` has OpenSSL's message without its codes and source files.
       listener.onRefused(socket, `its TLS handshake failed: ${error.reason ?? error.message}`)
       socket.destroy()
     })
@@ -101,14 +101,14 @@ export class TlsSockets implements SocketFactory {
     return socket
   }
 
-  /** Where to connect to, and whose certificate must be there. */
+  /** The address to connect to, and the certificate expected there. */
   #target({ host, port }: PeerAddress, brokerId: number | null): ConnectionOptions {
     const { isShared } = this.#options
     const clusterId = this.#options.clusterId()
     if (brokerId !== null && clusterId !== null && !isShared) {
       return { host, port, servername: peerName(brokerId, clusterId) }
     }
-    // Which broker it is, its hello must say, and that is compared with the certificate.
+    // The broker id comes from the hello, and is then compared with the certificate.
     const checkServerIdentity: ConnectionOptions['checkServerIdentity'] = (_host, { raw }) =>
       isOfSomeBroker(new X509Certificate(raw), clusterId)
         ? undefined
@@ -120,7 +120,7 @@ export class TlsSockets implements SocketFactory {
   #onSecure(socket: TLSSocket, listener: AcceptedSockets): void {
     socket.on('error', () => socket.destroy())
     const certificate = socket.getPeerX509Certificate()
-    // Without a certificate `authorized` may still be true: in a session that is resumed.
+    // In a resumed session, `authorized` may be true without a certificate.
     if (certificate === undefined) refuse(socket, 'it has no certificate', listener)
     else if (!socket.authorized) {
       refuse(socket, `its certificate is not accepted: ${socket.authorizationError}`, listener)
@@ -135,7 +135,7 @@ export class TlsSockets implements SocketFactory {
 
   #contextOptions(): SecureContextOptions {
     const { cert, key, ca } = this.#options.credentials.current
-    // Every handshake looks at the certificates: no session is resumed.
+    // Session resumption is disabled, so every handshake verifies the certificates.
     return { cert, key, ca, minVersion: 'TLSv1.3', secureOptions: constants.SSL_OP_NO_TICKET }
   }
 }
