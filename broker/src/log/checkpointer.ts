@@ -33,7 +33,7 @@ import { type Segment, scanFrom } from './segment.ts'
 import type { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 const SCAN_ALL: ScanStart = scanFrom(0)
-/** Written as soon as it is encoded, so one does for all logs. */
+/** Shared by all logs, because it is written as soon as it is encoded. */
 const RECOVERY_SLOT = Buffer.alloc(RECOVERY_SLOT_BYTES)
 
 export class Checkpointer {
@@ -44,14 +44,17 @@ export class Checkpointer {
   #generation: number
   #scan: ScanStart
   #writtenEpochVersion: number | null = null
-  /** Whether the folder exists, in whole or in part. */
+  /** Whether the directory exists, in whole or in part. */
   #isFolderBegun: boolean
-  /** Whether the folder is known to be whole. */
+  /** Whether the directory is known to be complete. */
   #isFolderMade: boolean
-  /** Whether the folder has a checkpoint, and so a log to write to. */
+  /** Whether the directory has a checkpoint, and so a log to write to. */
   #hasFiles: boolean
 
-  /** @param last the folder's checkpoint; null for an empty log without files. @param epochFileIsCurrent whether the epoch file equals the epoch cache. */
+  /**
+   * @param last the directory's checkpoint; null for an empty log without files. @param epochFileIsCurrent whether the
+   * epoch file equals the epoch cache.
+   */
   constructor(
     core: LogCore,
     inputs: Pick<RecoveryInputs, 'snapshots' | 'recoveryPointSequence'>,
@@ -73,7 +76,7 @@ export class Checkpointer {
     return this.#isFolderBegun
   }
 
-  /** Makes the files that the first write needs. Durable when it resolves. */
+  /** Creates the files that the first write needs. Durable when it resolves. */
   async makeFiles(): Promise<void> {
     if (this.#hasFiles) return
     await this.#makeFolder()
@@ -82,7 +85,7 @@ export class Checkpointer {
     await this.write(this.#scan, segments, null)
   }
 
-  /** Kept from the first flush on: a new string would be hashed anew for each look-up of the open file. */
+  /** Cached from the first flush on: a new string would be rehashed for each lookup of the open file. */
   get #recoveryPointPath(): string {
     this.#knownRecoveryPointPath ??= join(this.#core.directory, RECOVERY_POINT_FILE)
     return this.#knownRecoveryPointPath
@@ -105,9 +108,10 @@ export class Checkpointer {
   }
 
   /**
-   * Records the flushed end after each flush: recovery reports damage below it, and truncates a torn write above it.
-   * Durability: page cache, which takes microseconds; it survives a killed process, but not always a power loss.
-   * Without disk room the previous one stays, and the flush succeeds all the same.
+   * Records the flushed end after each flush: recovery reports corruption below it, and truncates a torn write above
+   * it.
+   * Durability: page cache, which takes microseconds; it survives a killed process, but not always a power loss. If the
+   * disk is full, the previous one stays and the flush still succeeds.
    */
   async writeRecoveryPoint(): Promise<void> {
     const core = this.#core
@@ -191,7 +195,7 @@ export class Checkpointer {
       redo,
     })
     const writes = [() => core.fileSystem.writeFileAtomic(join(core.directory, LOG_CHECKPOINT_FILE), checkpoint)]
-    // Recovery does without the epoch file of a new log.
+    // Recovery does not need the epoch file of a new log.
     if (isNew) writes.push(() => this.#writeEpochs())
     await runBounded(writes, writes.length, (write) => write())
     this.#generation++

@@ -5,7 +5,7 @@
  *  entry, 24 bytes   [ fingerprint: 4 words ][ offset + 1: low word, high word ]       offset + 1 = 0: a free entry
  * ```
  * The fingerprint of a key of up to 15 bytes is the key itself; that of a longer one is 120 bits of its SHA-256, so
- * that nobody can construct two keys with the same fingerprint. Source: Kafka SkimpyOffsetMap.
+ * that it is infeasible to construct two keys with the same fingerprint. Source: Kafka SkimpyOffsetMap.
  */
 import * as crypto from 'node:crypto'
 import { invariant } from '@stratalog/proto'
@@ -30,7 +30,7 @@ export class KeyMap {
   readonly keyCountMax: number
   #keyCount = 0
 
-  /** @param keyCountMax at least 1; the memory is allocated at once. */
+  /** @param keyCountMax at least 1; the memory is allocated up front. */
   constructor(keyCountMax: number) {
     this.keyCountMax = Math.max(1, keyCountMax)
     this.#slotCount = Math.ceil(this.keyCountMax / LOAD_MAX) + 1
@@ -41,7 +41,7 @@ export class KeyMap {
     return this.#keyCount
   }
 
-  /** Offsets of a key must ascend, and there must be room. */
+  /** Offsets of a key must ascend, and the map must not be full. */
   put(key: Buffer, offset: number): void {
     this.#setFingerprint(key)
     const at = this.#find()

@@ -8,7 +8,7 @@ import { FakeFileSystem } from '../testing/fake-file-system.ts'
 import { readAll } from '../testing/log-model.ts'
 import { LogTransactions } from './log-transactions.ts'
 
-/** Closes the active segment behind a record that stays, and compacts. */
+/** Closes the active segment after a record that stays, and compacts. */
 async function round(subject: CompactedLog, options: RoundOptions = {}, epoch = 1): Promise<void> {
   subject.push([{ key: 'the last one', value: 'x' }], epoch)
   await subject.log.flush()

@@ -5,10 +5,11 @@
  *  before   [100 emptied][101 marker][102..104 emptied][105 marker][106 record of 7][107 marker of 7]
  *  after    [100 ................................. 105 empty       ][106 record of 7][107 marker of 7]
  * ```
- * Otherwise each transaction would leave a header and a marker for ever. Runs have one leader epoch, so that no boundary of an epoch is lost.
- * A marker goes only after all batches of its transaction: those that an earlier round has emptied, and that are merged themselves. So
- * whoever reads from the start finds the marker of each transaction that is there.
- * Batches that the producer state remembers stay: a replica that copies the log must refuse the same repeats.
+ * Otherwise each transaction would leave a header and a marker indefinitely. Runs have one leader epoch, so that no
+ * boundary of an epoch is lost. A marker is removed only after all batches of its transaction: those that an earlier
+ * round has emptied, and that are merged themselves. So a consumer that reads from the start finds the marker of each
+ * transaction that remains. Batches that the producer state remembers stay: a replica that copies the log must reject
+ * the same duplicates.
  * Invariant: the batches of a round come in the order of the log, from its first segment on.
  */
 import {
@@ -49,7 +50,7 @@ interface Run {
 export class BatchMerger {
   /** Base offsets. */
   readonly #remembered: ReadonlySet<number>
-  /** Producers of a transaction of which a batch stays, up to here. */
+  /** Producers whose current transaction has a batch that is kept. */
   readonly #open = new Set<number>()
   #run: Run | null = null
 

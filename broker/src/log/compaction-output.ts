@@ -1,5 +1,5 @@
 /**
- * Writes the compacted file of a segment beside the original, then replaces the original by it.
+ * Writes the compacted file of a segment next to the original, then replaces the original with it.
  *
  * The new file's name ends in `.tmp` until then: a start after a crash deletes it.
  */
@@ -72,7 +72,7 @@ export class CompactionOutput {
       await this.#close()
       if (await fileSystem.exists(this.path)) await fileSystem.remove(this.path)
     } catch {
-      // The folder was deleted or the disk fails: the caller has the first error.
+      // The directory was deleted or the disk is failing: the caller reports the first error.
     }
   }
 
@@ -87,10 +87,10 @@ export class CompactionOutput {
  * Replaces a sealed segment's file by a compacted one. After a crash the segment has one of the two.
  *
  * ```
- *  checkpoint: the file may be either ── old indexes removed ── rename ── folder synced ── new indexes ── checkpoint
+ *  checkpoint: the file may be either ── old indexes removed ── rename ── directory synced ── new indexes ── checkpoint
  * ```
- * The next start tells the two files apart by their sizes; either is valid. Missing indexes are rebuilt when needed. Runs
- * in a step of the writer loop; readers that used both files start again (LogCore.holds).
+ * The next start tells the two files apart by their sizes; either is valid. Missing indexes are rebuilt when needed.
+ * Runs in a step of the writer loop; readers that used both files start again (LogCore.holds).
  * @param old segment of the log. @param output has the same offsets, and is synced.
  *
  * Durable when it resolves. Errors: LOG_DISK_FULL, with nothing changed; those of the file system, after which the log
@@ -139,7 +139,7 @@ async function removeAbortedIndex({ fileSystem }: LogCore, { abortedIndex }: Seg
 
 /** Writes to the checkpoint that the segment's file may be the old or the new one. */
 async function recordReplacement(checkpointer: Checkpointer, old: Segment, fresh: Segment): Promise<void> {
-  // Files of one size cannot be told apart.
+  // Files of equal size cannot be distinguished.
   const maxTimestamp =
     fresh.sizeBytes === old.sizeBytes ? Math.max(fresh.maxTimestamp, old.maxTimestamp) : fresh.maxTimestamp
   old.replacement = { sizeBytes: fresh.sizeBytes, maxTimestamp }

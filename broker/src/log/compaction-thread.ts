@@ -40,7 +40,7 @@ export class CompactionThread implements CompactionEngine {
   async map(chunk: CompactionChunk): Promise<MappedChunk> {
     const sent = sentChunk(chunk)
     const reply = await this.#ask({ kind: 'map', chunk: sent }, [sent.bytes.buffer as ArrayBuffer])
-    invariant(reply.kind === 'mapped', () => `a request to map is answered with ${reply.kind}`)
+    invariant(reply.kind === 'mapped', () => `a request to map got the reply ${reply.kind}`)
     return reply.mapped
   }
 
@@ -49,7 +49,7 @@ export class CompactionThread implements CompactionEngine {
     const sent = sentChunk(request)
     const ends = { end, tombstonesEnd, mergeEnd }
     const reply = await this.#ask({ kind: 'filter', chunk: sent, ends }, [sent.bytes.buffer as ArrayBuffer])
-    invariant(reply.kind === 'filtered', () => `a request to filter is answered with ${reply.kind}`)
+    invariant(reply.kind === 'filtered', () => `a request to filter got the reply ${reply.kind}`)
     const { bytes, filtered } = reply
     return { ...filtered, bytes: bytes === null ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) }
   }

@@ -6,9 +6,9 @@
  *  2. filter   every batch from the log start to the mapped end: removes a record if the map has a later one of its key,
  *              and merges batches that an earlier round has emptied
  * ```
- * Records of aborted transactions are removed, and never replace others. Batches are checked as when they are read: a damaged one must not get a valid CRC. Records without a key stay, and so
- * do batches whose records cannot be decoded. No I/O. Runs in its own thread in production (compaction-thread.ts), on
- * the calling one in simulations.
+ * Records of aborted transactions are removed, and never replace others. Batches are checked as when they are read: a
+ * corrupt one must not get a valid CRC. Records without a key stay, and so do batches whose records cannot be decoded.
+ * No I/O. Runs in its own thread in production (compaction-thread.ts), on the calling one in simulations.
  */
 import { isStratalogError } from '@stratalog/proto'
 import {
@@ -30,7 +30,7 @@ import { BatchMerger, type MergedRun } from './compaction-merge.ts'
 /** Consecutive whole batches. */
 export interface CompactionChunk {
   readonly bytes: Buffer
-  /** Of the first batch. */
+  /** Base offset of the first batch. */
   readonly baseOffset: number
   /** The first batch has this leader epoch or a later one; 0 if unknown. */
   readonly leastEpoch: number
@@ -79,7 +79,7 @@ export class ChunkFault extends Error {
   readonly reason: string
 
   constructor(offset: number, at: number, reason: string) {
-    super(`the batch at offset ${offset} is damaged: ${reason}`)
+    super(`the batch at offset ${offset} is corrupt: ${reason}`)
     this.offset = offset
     this.at = at
     this.reason = reason
@@ -88,7 +88,7 @@ export class ChunkFault extends Error {
 
 /**
  * One round at a time: `begin`, `map` for each chunk of the dirty part, `filter` for each chunk of the log, `end`.
- * Errors: {@link ChunkFault} for a damaged batch.
+ * Errors: {@link ChunkFault} for a corrupt batch.
  */
 export interface CompactionEngine {
   begin(start: RoundStart): void | Promise<void>
@@ -190,7 +190,7 @@ export class InlineCompactionEngine implements CompactionEngine {
   }
 }
 
-/** Without its records, which nobody is shown; null if it has none, or if they cannot be read. */
+/** Returns the batch without its records, which no reader may see; null if it has none or they cannot be decoded. */
 function emptied(bytes: Buffer, at: number, tally: { removedCount: number }): Buffer | null {
   const filtered = unlessUnreadable(() => filterBatch(bytes, at, () => false))
   if (filtered === UNREADABLE || filtered === null) return null
@@ -227,7 +227,7 @@ function keyedRecords(bytes: Buffer, at: number): readonly { readonly key: Buffe
   return records === UNREADABLE ? [] : records
 }
 
-/** The CRC is valid, so a decoding error means that the producer sent bytes that are no records. */
+/** The CRC is valid, so a decoding error means that the producer sent bytes that are not records. */
 function unlessUnreadable<T>(decode: () => T): T | typeof UNREADABLE {
   try {
     return decode()

@@ -309,7 +309,7 @@ test('a full disk fails the round, and the log stays usable', async () => {
   await fill(subject, 30)
   for (let free = 0; free < 4_000; free += 97) {
     disk.diskFullAfterBytes(free)
-    // While it replaces a file the log waits for room.
+    // While it replaces a file the log waits for disk space.
     const relief = setTimeout(() => disk.diskFullAfterBytes(Number.POSITIVE_INFINITY), 20)
     try {
       await subject.compact()

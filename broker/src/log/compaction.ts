@@ -6,19 +6,21 @@
  *  2. filter  [ log start ......... mappedEnd )     segment after segment, oldest first, each replaced when it is done
  *  3. record  cleanedEnd = mappedEnd
  * ```
- * The log is the Raft log, so a batch keeps base offset, last offset, leader epoch and producer. If it loses all records, its
- * header remains until a later round merges it with its neighbours (compaction-merge.ts), once all replicas have them. Replicas that
- * compact at different times have different batches then: raft-storage.ts splits merged ones where another replica needs that.
- * Segments are not merged. Records of aborted transactions go in the first round that meets them.
+ * The log is the Raft log, so a batch keeps base offset, last offset, leader epoch and producer. If it loses all
+ * records, its header remains until a later round merges it with its neighbours (compaction-merge.ts), once all
+ * replicas have them. Replicas that compact at different times have different batches then: raft-storage.ts splits
+ * merged ones where another replica needs that. Segments are not merged. Records of aborted transactions are removed in
+ * the first round that reaches them.
  *
- * Invariant: nothing changes at or above the committed and durable end, nor in the active segment, and damaged batches are
- * never rewritten.
- * Invariant: a tombstone is removed only after an earlier round had it in its map, so no older record of its key is left, and
- * only if all replicas have it, so that none keeps a deleted record. The same holds for markers of transactions.
- * Invariant: the last data record of the log stays, tombstone or not, so that the visible end follows a record that readers get.
- * Runs in parallel to the writer loop and readers; only replacing a file and recording the cleaned end are steps of the
- * writer loop. After a crash some segments are compacted and the cleaned end is unchanged: the next round does the
- * rest. Memory: one or two chunks, and the map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
+ * Invariant: nothing changes at or above the committed and durable end, nor in the active segment, and corrupt batches
+ * are never rewritten.
+ * Invariant: a tombstone is removed only after an earlier round had it in its map, so no older record of its key is
+ * left, and only if all replicas have it, so that none keeps a deleted record. The same holds for markers of
+ * transactions.
+ * Invariant: the last data record of the log stays, tombstone or not, so that the visible end follows a record that
+ * readers get. Runs in parallel to the writer loop and readers; only replacing a file and recording the cleaned end are
+ * steps of the writer loop. After a crash some segments are compacted and the cleaned end is unchanged: the next round
+ * does the rest. Memory: one or two chunks, and the map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
  */
 import { invariant, type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf } from '@stratalog/proto/records'
@@ -42,7 +44,9 @@ export interface CompactionRound {
   readonly committedEnd: Offset
   /** End of what every replica has on disk (exclusive): tombstones and empty batches at or above it stay. */
   readonly replicatedEnd: number
-  /** Whether that still holds below `end` for those to which this replica sends its log: others may have joined. Default yes. */
+  /**
+   * Whether that still holds below `end` for all followers of this replica, as new ones may have joined. Default true.
+   */
   readonly isReplicated?: (end: number) => boolean
   /** Base offsets of batches that are not merged with others. Null: none are merged. */
   readonly remembered: ReadonlySet<number> | null
@@ -64,7 +68,7 @@ export interface CompactionReport {
 
 const CHUNK_BYTES = 1024 * 1024
 
-/** What a round does to a segment. */
+/** The work of a round on one segment. */
 interface FilterPass {
   readonly mappedEnd: Offset
   /** Its tombstones have expired. */
@@ -222,7 +226,7 @@ export class Compaction {
       // Retention has deleted the segment.
       if (!this.#core.segments.includes(segment)) return
       await this.#writer.guard(() => replaceSegment(this.#core, this.#checkpointer, segment, output))
-      // It may have waited for room on the disk, as others do.
+      // The writer may be waiting for disk space, which the replacement has freed.
       this.#writer.wake()
       this.#totals.replacedCount++
       this.#totals.bytesBefore += segment.sizeBytes
@@ -286,7 +290,7 @@ export class Compaction {
 
   /** The CRC does not cover the epoch, and the compaction thread can only check that epochs ascend. */
   async #checkEpoch(segment: Segment, buffer: Buffer, at: number, offset: number): Promise<void> {
-    // Those of deleted batches are forgotten, also if the log begins in the middle of a segment.
+    // Epochs of deleted batches are forgotten, also if the log begins in the middle of a segment.
     if (offset < this.#core.logStartOffset) return
     const epoch = this.#core.epochs.epochAt(toOffset(offset))
     const stamped = leaderEpochOf(buffer, at)
@@ -313,10 +317,10 @@ export class Compaction {
     }
   }
 
-  /** Fails the round. Reads the segment again first, which reports the damage unless it was only a bad read. */
+  /** Fails the round. Reads the segment again first, which reports the corruption unless it was only a bad read. */
   async #fault(segment: Segment, offset: number, reason: string): Promise<never> {
     this.#assertRunning()
-    // The damage may lie before the place where it was noticed.
+    // The corruption may begin before the position where it was detected.
     if (this.#core.segments.includes(segment)) await this.#reader.check(segment.baseOffset, toOffset(offset))
     throw new LogCompactionError(segment.logPath, offset, reason)
   }

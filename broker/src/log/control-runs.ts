@@ -8,7 +8,7 @@
 import type { Offset } from '@stratalog/proto'
 import { lowerBound } from './lower-bound.ts'
 
-/** Of committed ones; bounded because every checkpoint stores all runs. */
+/** Limit on committed runs, because every checkpoint stores all runs. */
 const RUN_COUNT_MAX = 32
 
 /** Offsets [start, end). */

@@ -1,25 +1,26 @@
 /**
- * Takes what a follower writes in bulk out of the page cache, behind its newest bytes.
+ * Evicts a follower's bulk writes from the page cache, except for the newest bytes.
  *
- * Consumers read from leaders, yet with three copies two thirds of a broker's writes are those of followers. Without them the cache
- * holds three times as much for consumers that are behind, and the next writes get the same pages again instead of new ones,
- * which a virtual machine may first have to get from its host. Slow logs are left alone: all of them may fit.
+ * Consumers read from leaders, yet with a replication factor of 3, two thirds of a broker's writes are follower writes.
+ * Without them the cache holds three times as much for lagging consumers, and later writes reuse the same pages instead
+ * of new ones, which a virtual machine may first have to get from its host. Slow logs are not evicted, because they may
+ * fit entirely.
  */
 import type { LogCore } from './log-core.ts'
 import type { Segment } from './segment.ts'
 
 const MIB = 1024 * 1024
-/** Bytes dropped at once, at multiples of this, as the kernel drops only whole folios. */
+/** Bytes dropped per call, aligned to this size, because the kernel drops only whole folios. */
 const STEP_BYTES = 2 * MIB
-/** What may not be synced yet, and so cannot be dropped: one group of writes. More would make reused pages cold. */
+/** Bytes that may be unsynced and so cannot be dropped: one write group. Keeping more would make reused pages cold. */
 const KEPT_BYTES = 4 * MIB
-/** A log that grows at least so fast is written in bulk. */
+/** Minimum growth rate at which a log counts as written in bulk. */
 const BULK_BYTES_PER_MS = (4 * MIB) / 1000
 
 export class CopyPages {
   readonly #core: LogCore
   #segment: Segment | null = null
-  /** In `#segment`: what is below was dropped, or stays. */
+  /** Position in `#segment` below which pages were already dropped or are kept. */
   #position = 0
   #atMs = 0
 

@@ -2,15 +2,15 @@
  * Tracks deletion requests in the log and the offset below which records were deleted.
  *
  * A request is a RECORDS_DELETED control batch. It takes effect when it is committed: records below its offset are
- * hidden from readers. Disk room is freed afterwards, by whole segments.
+ * hidden from readers. Disk space is freed afterwards, by whole segments.
  * ```
  *  log start (a batch boundary)      readable from                    the request, appended, then committed
  *  v                                 v                                v
  *  [ batch | batch deleted in part   :   records                   |CTRL| ...
  * ```
  * Invariant: {@link DeletionRequests.deletedEnd} never decreases, as committed deletions are final.
- * Invariant: segments are deleted only below it, so a request that is truncated again has deleted nothing.
- * Changed by the writer loop only; {@link DeletionRequests.takeEffect} may be called at any time.
+ * Invariant: segments are deleted only below it, so a request that is truncated again has deleted nothing. Changed by
+ * the writer loop only; {@link DeletionRequests.takeEffect} may be called at any time.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { decodeBatchSync, decodeControlRecord, isControl, lastOffsetOf } from '@stratalog/proto/records'
@@ -55,7 +55,7 @@ export class DeletionRequests {
     if (request !== null) this.#requests.push(request)
   }
 
-  /** Records below `beforeOffset` are deleted for good. @returns whether that changed anything. */
+  /** Records below `beforeOffset` are deleted permanently. @returns whether that changed anything. */
   takeEffect(beforeOffset: number): boolean {
     if (beforeOffset <= this.#deletedEnd) return false
     this.#deletedEnd = beforeOffset

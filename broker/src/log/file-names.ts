@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { type SegmentFileKind, segmentFileName } from '@stratalog/proto/segment-files'
 
-/** Marks a partition folder whose deletion has begun. A start deletes such folders. */
+/** Marks a partition directory whose deletion has begun. Such directories are deleted at startup. */
 export const DELETED_DIRECTORY_SUFFIX = '.deleted'
 
 export function segmentFilePath(directory: string, offset: number, kind: SegmentFileKind): string {

@@ -69,7 +69,7 @@ test('segments can be deleted on a disk without a free byte', async () => {
 test('segments whose deletion failed for lack of room are deleted by the next call', async () => {
   const { fileSystem, log } = await filledLog(0)
   const { segments } = log
-  // Deleting their indexes frees nothing either, as if other programs took the room.
+  // Deleting their indexes frees nothing either, as if other programs took the space.
   fileSystem.diskFullAfterBytes(0)
   const start = toOffset(segments.at(-2)!.baseOffset)
   await assert.rejects(log.deleteTo(start), { code: 'LOG_DISK_FULL' })

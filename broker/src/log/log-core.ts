@@ -33,10 +33,10 @@ export interface StateSnapshot {
   readonly bytes: Buffer
 }
 
-/** Whether a log takes appends, else why not. */
+/** Whether a log accepts appends, and if not, why. */
 export type LogState =
   | { readonly kind: 'open' }
-  /** No disk room, file handles or memory: appends are refused, flushes wait until a write succeeds; reads work. */
+  /** No disk space, file handles or memory: appends are refused, flushes wait until a write succeeds; reads work. */
   | { readonly kind: 'disk-full'; readonly error: LogDiskFullError }
   /** Final: nothing more is acknowledged; durable data can be read. */
   | { readonly kind: 'failed'; readonly error: LogIoError }
@@ -53,14 +53,14 @@ export interface RecoveryReport {
 
 export interface LogListener {
   onStateChange?(state: LogState): void
-  /** A read found damage below the flushed end: the replica must stop serving. */
+  /** A read found corruption below the flushed end: the replica must stop serving. */
   onDamage?(error: LogSegmentCorruptError): void
   onRecovered?(report: RecoveryReport): void
   /** @param writtenEndOffset end of what is in the page cache (exclusive). */
   onWritten?(writtenEndOffset: Offset, sizeBytes: number): void
   /** @param flushedEndOffset end of what is durable (exclusive). */
   onFlushed?(flushedEndOffset: Offset): void
-  /** Makes the folder of an unwritten log when the first write needs it, durably. Called again after an error. */
+  /** Durably creates the directory of an unwritten log before the first write. Called again after an error. */
   makeFolder?(): Promise<void>
 }
 
@@ -81,9 +81,12 @@ export interface DerivedState {
 }
 
 export interface PartitionLogOptions {
-  /** `<topic>-<partition>` folder; created if missing. */
+  /** `<topic>-<partition>` directory; created if missing. */
   readonly directory: string
-  /** The log was never written and has no folder: the listener makes it later. Default false: it is made at once. */
+  /**
+   * The log was never written and has no directory: the listener creates it later. Default false: it is created
+   * immediately.
+   */
   readonly isUnwritten?: boolean
   readonly fileSystem: FileSystem
   readonly config: LogConfig
@@ -93,7 +96,7 @@ export interface PartitionLogOptions {
   readonly tails?: TailCacheBudget
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
   readonly listener?: LogListener
-  /** End of the log that is known to be flushed: bad bytes below it are damage, not a torn write. Default 0. */
+  /** End of the log that is known to be flushed: bad bytes below it are corruption, not a torn write. Default 0. */
   readonly knownFlushedEnd?: number
   /**
    * A write or sync has failed in this process: everything beyond the flushed end is truncated, even if the page cache
@@ -118,7 +121,7 @@ export class LogCore {
   deletions: DeletionRequests = new DeletionRequests()
   /** Null before the first batch of a transaction. */
   transactions: LogTransactions | null = null
-  /** As far as the log's owner has said (exclusive). */
+  /** Exclusive end of the committed batches, as reported by the log's owner. */
   committedEnd: Offset = toOffset(0)
   readonly tail: TailCache
   config: LogConfig
@@ -143,7 +146,7 @@ export class LogCore {
   readonly indexWork: SerialQueue = new SerialQueue()
   /** Target of a running truncation or restart, during which nothing may be appended; else null. */
   truncatingTo: Offset | null = null
-  /** Set when the log starts to close: operations fail instead of waiting for disk room. */
+  /** Set when the log starts to close: operations fail instead of waiting for disk space. */
   closing = false
   #state: LogState = OPEN
 
@@ -169,13 +172,13 @@ export class LogCore {
     return this.segments[this.segments.length - 1]!
   }
 
-  /** Adds what the batch at `at`, which now ends the log, says of epochs, transactions and the log itself. */
+  /** Updates epochs, transactions and the log's own state for the batch at `at`, which now ends the log. */
   follow(buffer: Buffer, at: number, start: Offset, end: Offset): void {
     this.epochs.assign(toLeaderEpoch(leaderEpochOf(buffer, at)), start)
     const isOfTransaction = isTransactional(buffer, at)
     if (isOfTransaction) {
       this.transactions ??= new LogTransactions()
-      // Kafka's clients need the marker behind aborted records, to move past them.
+      // Kafka's clients need the marker after aborted records, to move past them.
       if (this.transactions.append(buffer, at) !== null) return
     }
     if (!isControl(buffer, at)) return
@@ -221,7 +224,7 @@ export class LogCore {
     return this.segments.includes(segment)
   }
 
-  /** Repeats the operation while it fails for lack of room, file handles or memory, unless the log is closing. */
+  /** Retries the operation while it fails for lack of disk space, file handles or memory, unless the log is closing. */
   async retryWhileFull<T>(operation: () => Promise<T>): Promise<T> {
     for (;;) {
       try {

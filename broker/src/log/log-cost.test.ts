@@ -90,7 +90,8 @@ test('a start reads the checkpoint, and after a crash the batches since, not the
     const crashed = clean.crash({ keep: 'none' })
     const { log: recovered } = await open(crashed)
     assert.equal(recovered.logEndOffset, count + 5)
-    // The scanned batches are durable and recorded. There is no checkpoint yet, as a thousand logs may start at once.
+    // The scanned batches are durable and recorded. There is no checkpoint yet, as a thousand logs may start
+    // concurrently.
     assert.ok(crashed.counters.syncs <= 1, `${crashed.counters.syncs} syncs`)
     assert.ok(crashed.counters.writes <= 2, `${crashed.counters.writes} writes`)
     costs.push(crashed.counters)

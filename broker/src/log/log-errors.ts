@@ -19,7 +19,7 @@ export type LogErrorCode =
 
 export abstract class LogError extends Error {
   abstract readonly code: LogErrorCode
-  /** What an operator should do. */
+  /** The recommended operator action. */
   abstract readonly hint: string
 }
 
@@ -35,7 +35,7 @@ export class LogIoError extends LogError {
   }
 }
 
-/** No disk room, file handles or memory. Appends fail and flushes wait until a write succeeds; reads work. */
+/** No disk space, file handles or memory. Appends fail and flushes wait until a write succeeds; reads work. */
 export class LogDiskFullError extends LogError {
   override readonly name = 'LogDiskFullError'
   readonly code = 'LOG_DISK_FULL'
@@ -59,11 +59,11 @@ export class LogSegmentCorruptError extends LogError {
   override readonly name = 'LogSegmentCorruptError'
   readonly code = 'LOG_SEGMENT_CORRUPT'
   readonly hint =
-    'Synced data is damaged: check the disk and run `stratalog segment verify`. Other replicas, if any, replace this one.'
+    'Synced data is corrupt: check the disk and run `stratalog segment verify`. Other replicas, if any, replace this one.'
   readonly path: string
   /** First offset that is not trusted. */
   readonly offset: number
-  /** Of the damaged batch in the file, in bytes. */
+  /** Byte position of the corrupt batch in the file. */
   readonly position: number
   readonly reason: string
 
@@ -108,7 +108,7 @@ export class LogFlushSupersededError extends LogError {
 export class LogCompactionError extends LogError {
   override readonly name = 'LogCompactionError'
   readonly code = 'LOG_COMPACTION_FAILED'
-  readonly hint = 'Compaction is retried. If it keeps failing, run `stratalog segment verify` on the folder.'
+  readonly hint = 'Compaction is retried. If it keeps failing, run `stratalog segment verify` on the directory.'
 
   constructor(path: string, offset: number, reason: string) {
     super(`${path} could not be compacted at offset ${offset}: ${reason}`)

@@ -66,15 +66,15 @@ export interface TimestampHit {
   readonly leaderEpoch: LeaderEpoch
 }
 
-/** Where a read has ended. */
+/** The position at which a read ended. */
 interface Continuation {
   readonly segment: Segment
   readonly position: number
-  /** Of the log; another one makes it worthless. */
+  /** The log's truncation count at that time; a later truncation invalidates the position. */
   readonly truncationCount: number
 }
 
-/** As many readers go on where they were without the index, and without the batch before. */
+/** Number of readers that can resume at their last position without using the index or rereading the previous batch. */
 const CONTINUATIONS_MAX = 16
 
 export class LogReader {
@@ -115,7 +115,7 @@ export class LogReader {
 
   async offsetForTimestamp(timestampMs: number, endOffset: Offset): Promise<TimestampHit | null> {
     const core = this.#core
-    // The active segment grows meanwhile: what it gets is searched last.
+    // The active segment may grow meanwhile: its new batches are searched last.
     let searchedEnd = core.logStartOffset
     for (const segment of core.segments) {
       const end = toOffset(Math.min(segment.endOffset, endOffset))
@@ -178,7 +178,7 @@ export class LogReader {
     }
   }
 
-  /** Reads the batches from `from` to `last` (inclusive) to find damage. */
+  /** Reads the batches from `from` to `last` (inclusive) to find corruption. */
   async check(from: Offset, last: Offset): Promise<void> {
     const { logStartOffset, flushedEndOffset } = this.#core
     const start = toOffset(Math.max(from, logStartOffset))
@@ -318,8 +318,8 @@ export class LogReader {
       return null
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      // The producer sent bytes that are no records (the log checks batches, not records): the batch's own timestamp is
-      // the best answer.
+      // The producer sent bytes that are not records (the log checks batches, not records): the batch's own timestamp
+      // is the best estimate.
       const offset = Math.max(baseOffsetOf(bytes, position), this.#core.readableFrom)
       return { offset: toOffset(offset), timestamp: maxTimestampOf(bytes, position), leaderEpoch }
     }

@@ -5,7 +5,7 @@
  * ```
  *  sealed segments   | scan segment                              (later segments, after a crash while rolling)
  *  trusted: stat only| trusted    ^ scan.offset ... verified ... ^ flushed end ... verified ... ^ first invalid byte
- *                                  damage here is an error          damage here is a torn write: truncated
+ *                                  bad bytes here are an error      bad bytes here are a torn write: truncated
  * ```
  * Invariant: afterwards every scanned batch is valid; epoch cache, indexes and control runs match the log; all of it is
  * durable. Running it twice gives the same log.
@@ -41,7 +41,7 @@ const REWRITE_BYTES = 1024 * 1024
 const RESCANNED_BYTES_MAX = 8 * 1024 * 1024
 
 /**
- * What must be written before the first append, when the producer state is rebuilt: a `checkpoint`; only the
+ * The write that is due before the first append, when the producer state is rebuilt: a `checkpoint`; only the
  * `recovery-point`, if the scanned part is short; or `nothing`.
  */
 export type DueWrite = 'checkpoint' | 'recovery-point' | 'nothing'
@@ -52,7 +52,7 @@ export interface RecoveredLog {
   readonly report: RecoveryReport
 }
 
-/** Fills `core`. Errors: LOG_SEGMENT_CORRUPT for damage below the flushed end; those of the file system. */
+/** Fills `core`. Errors: LOG_SEGMENT_CORRUPT for corruption below the flushed end; those of the file system. */
 export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
   const { directory, fileSystem } = core
   if (core.options.isUnwritten === true) return emptyLog(core, new StateSnapshotFiles(directory, fileSystem, []))
@@ -85,7 +85,7 @@ class Recovery {
   #scannedBytes = 0
   /** Position in each segment, by base offset, from which batches may not be synced. */
   readonly #unsyncedFrom = new Map<Offset, number>()
-  /** File names changed: a checkpoint, whose folder sync makes them durable, is due. */
+  /** File names changed: a checkpoint, whose directory sync makes them durable, is due. */
   #namesChanged = false
   /** The age of some records is unknown: it counts from this start, which the checkpoint must record. */
   #isAgeUnknown = false
@@ -102,7 +102,7 @@ class Recovery {
   async run(): Promise<RecoveredLog> {
     const core = this.#core
     const checkpoint = this.#checkpoint
-    // A process killed between a checkpoint's rename and its folder sync leaves names in the page cache only.
+    // A process killed between a checkpoint's rename and its directory sync leaves names in the page cache only.
     if (this.#inputs.recoveryPoint === null) await core.fileSystem.syncDirectory(core.directory)
     await this.#redo()
     await this.#removeLeftovers()
@@ -136,9 +136,9 @@ class Recovery {
   }
 
   /**
-   * Whether the folder needs a new checkpoint: names that are not durable, segments that are not sealed, index entries
-   * that are not trusted, an epoch file that contradicts the log, and above all a truncation that the next start would
-   * repeat.
+   * Whether the directory needs a new checkpoint: names that are not durable, segments that are not sealed, index
+   * entries that are not trusted, an epoch file that contradicts the log, and above all a truncation that the next
+   * start would repeat.
    */
   async #mustCheckpoint(): Promise<boolean> {
     const { redo, generation } = this.#checkpoint
@@ -196,7 +196,7 @@ class Recovery {
       const reason = `the file has ${sizeBytes} bytes, ${sealed.sizeBytes} were sealed`
       throw new LogSegmentCorruptError(path, sealed.baseOffset, Math.min(sizeBytes, sealed.sizeBytes), reason)
     }
-    // The folder was copied here, and the age of its records is unknown.
+    // The directory was copied here, and the age of its records is unknown.
     if (trusted.newestMs === undefined && trusted.sealedAtMs === 0) this.#isAgeUnknown = true
     segments.push(Segment.sealed(directory, trusted, openFiles, this.#core.options.clock.nowMs()))
   }
@@ -289,7 +289,7 @@ class Recovery {
     segment.newestMs = recoveryPoint.times.newestMs
   }
 
-  /** Truncates a torn write at the end, or reports damage; syncs what was scanned. @returns truncated bytes. */
+  /** Truncates a torn write at the end, or reports corruption; syncs what was scanned. @returns truncated bytes. */
   async #settleEnd(stop: ScanEnd): Promise<number> {
     const core = this.#core
     const { activeSegment, fileSystem } = core
@@ -349,7 +349,7 @@ class Recovery {
   /**
    * Syncs the scanned batches beyond the flushed end, which a killed process has left in the page cache.
    *
-   * They are written again first: if an earlier sync has failed, the kernel takes their pages for clean, and another
+   * They are written again first: if an earlier sync has failed, the kernel marks their pages as clean, and another
    * sync would succeed without writing them.
    */
   async #syncScanned(): Promise<void> {

@@ -1,11 +1,11 @@
 /**
- * Checks a log in the background: reads the batches below the flushed end piece by piece, so that damage is found while
- * other replicas are intact.
+ * Checks a log in the background: reads the batches below the flushed end piece by piece, so that corruption is found
+ * while other replicas are intact.
  *
  * It checks what a read checks (no gaps, epochs, CRCs), and that a segment ends where the next one begins. Indexes are
  * not checked: they can be rebuilt.
  *
- * Runs in parallel to writer loop and readers. Invariant: damage counts only if it is found twice, below what was
+ * Runs in parallel to writer loop and readers. Invariant: corruption counts only if it is found twice, below what was
  * flushed before the read, without a truncation or deletion in between. Logs are not read during a truncation. Memory:
  * the caller's buffer, which must hold a batch header.
  */
@@ -33,7 +33,7 @@ export interface ScrubCursor {
   readonly position: number
   /** See {@link LogCore.truncationCount}: after a truncation the segment is read again. */
   readonly truncationCount: number
-  /** Of the segment's file: after a compaction it is read again. */
+  /** Revision of the segment's file: after a compaction it is read again. */
   readonly revision: number
 }
 
@@ -43,7 +43,7 @@ export interface ScrubStep {
   readonly next: ScrubCursor | null
 }
 
-/** Reads that must find the damage. */
+/** Number of reads that must find the corruption. */
 const ATTEMPT_COUNT = 2
 export const SCRUB_ENDED: ScrubStep = { readBytes: 0, next: null }
 
@@ -156,7 +156,7 @@ class SegmentScrub {
 
   /** The CRC of a batch larger than the buffer is computed piece by piece. */
   async #checkLarge(file: FileHandle, filled: number): Promise<void> {
-    if (filled < RECORD_BATCH_OVERHEAD_BYTES) throw this.#damage(`${filled} bytes are no batch header`)
+    if (filled < RECORD_BATCH_OVERHEAD_BYTES) throw this.#damage(`${filled} bytes are too few for a batch header`)
     const buffer = this.#buffer
     const sizeBytes = this.#sizeAt(0)
     const place = placeFault(buffer, 0, this.#offset, this.#epoch())
@@ -193,7 +193,7 @@ class SegmentScrub {
   /** Continues after a valid batch, whose epoch must match the epoch cache. */
   #advance(at: number, sizeBytes: number): void {
     const epoch = leaderEpochOf(this.#buffer, at)
-    // Those of deleted batches are forgotten, also if the log begins in the middle of a segment.
+    // Epochs of deleted batches are forgotten, also if the log begins in the middle of a segment.
     const isKnown = this.#offset >= this.#core.logStartOffset
     if (isKnown && epoch !== this.#epoch()) throw this.#damage(`leader epoch is ${epoch}, not ${this.#epoch()}`)
     this.#offset = lastOffsetOf(this.#buffer, at) + 1

@@ -1,5 +1,5 @@
 /**
- * Which transactions of a log are not decided, and what readers of committed records may therefore not see yet.
+ * Tracks a log's undecided transactions, and so the last stable offset that limits readers of committed records.
  *
  * ```
  *  offset       100           120           140            160
@@ -7,9 +7,10 @@
  *  producer 9                 first batch ................ ... open
  *  last stable offset: 100 until the marker at 140 is committed, then 120
  * ```
- * Follows the headers of the log's batches. Ended transactions are kept until their marker is committed and written, so the state is exact
- * after a truncation to any offset that a log may be truncated to.
- * Invariant: a producer has one open transaction at most. Invariant: open ones ascend by first offset, ended ones by marker.
+ * Follows the headers of the log's batches. Ended transactions are kept until their marker is committed and written, so
+ * the state is exact after a truncation to any offset that a log may be truncated to.
+ * Invariant: a producer has one open transaction at most. Invariant: open ones ascend by first offset, ended ones by
+ * marker.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import {
@@ -26,7 +27,7 @@ import type { StoredTransaction } from '@stratalog/proto/segment-files'
 export interface OpenTransaction {
   readonly producerId: number
   readonly producerEpoch: number
-  /** Of its first batch here. */
+  /** Base offset of its first batch in this log. */
   readonly firstOffset: number
 }
 
@@ -38,13 +39,13 @@ interface EndedTransaction extends OpenTransaction {
 
 const NOT_ENDED = -1
 
-/** Made for the first batch of a transaction: most logs have none. */
+/** Created for the first batch of a transaction: most logs have none. */
 export class LogTransactions {
   /** By producer id. */
   #open = new Map<number, OpenTransaction>()
   #ended: EndedTransaction[] = []
 
-  /** @param stored of a checkpoint. */
+  /** @param stored the transactions in a checkpoint. */
   constructor(stored: readonly StoredTransaction[] = []) {
     for (const [producerId, producerEpoch, firstOffset, markerOffset] of stored) {
       const transaction = { producerId, producerEpoch, firstOffset }
@@ -85,7 +86,7 @@ export class LogTransactions {
     return aborted
   }
 
-  /** All transactions with records below it are decided, as far as a reader knows for whom the log ends at `endOffset`. */
+  /** The offset below which all transactions are decided, for a reader whose log ends at `endOffset`. */
   lastStableOffset(endOffset: Offset): Offset {
     let stable: number = endOffset
     for (const { firstOffset } of this.#open.values()) {
@@ -110,7 +111,7 @@ export class LogTransactions {
     if (count > 0) this.#ended = this.#ended.slice(count)
   }
 
-  /** The log was truncated at `endOffset`: what had ended behind it is open again. */
+  /** The log was truncated at `endOffset`: transactions that ended after it are open again. */
   truncateTo(endOffset: number): void {
     const reopened = this.#ended.filter(({ markerOffset }) => markerOffset >= endOffset)
     const open = [...this.#open.values(), ...reopened]
@@ -125,7 +126,7 @@ export class LogTransactions {
     )
   }
 
-  /** For a checkpoint from whose scan offset on the batches are read again. */
+  /** The transactions to store in a checkpoint; recovery rereads the batches from `scanOffset` on. */
   stored(scanOffset: number): readonly StoredTransaction[] {
     const ended = this.#ended.map((each) => {
       return { ...each, endedAt: each.markerOffset < scanOffset ? each.markerOffset : NOT_ENDED }

@@ -70,7 +70,7 @@ export class LogTrimming {
     return startIf(highWatermark) !== startIf(0)
   }
 
-  /** A new segment needs room: on a full disk the active one stays until older ones are deleted. */
+  /** A new segment needs space: on a full disk the active one stays until older ones are deleted. */
   async #rollIfRoom(): Promise<void> {
     if (this.#core.state.kind !== 'open') return
     try {

@@ -27,7 +27,7 @@ test('flushes that are requested during a sync share the next write and sync', a
   assert.equal(fileSystem.counters.syncs - before.syncs, 2)
 })
 
-test('a failed sync fails the log for good: nothing is acknowledged, no sync is repeated', async () => {
+test('a failed sync fails the log permanently: nothing is acknowledged, no sync is repeated', async () => {
   const { fileSystem, open, states } = await bench()
   const log = await open()
   appendBatches(log, 2)
@@ -55,7 +55,7 @@ test('after a failed sync the next start writes the batches again before it take
   appendBatches(log, 3)
   self.fileSystem.failNextDatasync()
   assert.equal(await code(log.flush()), 'LOG_IO_FAILED')
-  // The process restarts. The page cache still has the batches and takes them for clean.
+  // The process restarts. The page cache still has the batches and marks them as clean.
   self.fileSystem = self.fileSystem.kill()
   assert.equal((await open()).flushedEndOffset, 5)
   self.fileSystem = self.fileSystem.crash({ keep: 'none' })
@@ -68,7 +68,7 @@ test('batches that a start has scanned count as durable: the next start reports 
   const log = await open()
   appendBatches(log, 2)
   await log.flush()
-  // Three more batches are in the page cache when the process ends, and were not acknowledged.
+  // Three more batches are in the page cache when the process exits, and were not acknowledged.
   const [third] = appendBatches(log, 3)
   self.fileSystem.failNextDatasync()
   await code(log.flush())

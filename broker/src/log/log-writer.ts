@@ -6,7 +6,7 @@
  * and during the sync of the previous group, so that the disk is always syncing.
  * Invariant: a flush resolves only after the fdatasync of all batches before it (`replicated`: after their write).
  * Invariant: after a failed write or sync nothing is acknowledged and no sync is repeated. Only a write that failed for
- * lack of room, file handles or memory is repeated, after its bytes were truncated. Steps run one at a time in
+ * lack of disk space, file handles or memory is repeated, after its bytes were truncated. Steps run one at a time in
  * `core.steps`.
  */
 import { InvariantError, type Offset, toOffset } from '@stratalog/proto'
@@ -64,7 +64,7 @@ export class LogWriter {
     return flushed
   }
 
-  /** Starts writing pending batches, unless a write is running or waits for disk room. */
+  /** Starts writing pending batches, unless a write is running or waits for disk space. */
   wake(): void {
     if (this.#syncing) this.#writeDuringSync()
     if (this.#pumping || this.#core.state.kind !== 'open') return
@@ -202,7 +202,7 @@ export class LogWriter {
     )
   }
 
-  /** Writes the next group of pending batches, in a new segment if the active one has no room. */
+  /** Writes the next group of pending batches, in a new segment if the active one is full. */
   async #writeGroup(): Promise<void> {
     const core = this.#core
     if (this.#mustRoll()) {
@@ -273,7 +273,7 @@ export class LogWriter {
     if (!this.#isLengthDurable) await this.#syncActive()
     const next = Segment.empty(core.directory, core.activeSegment.endOffset, core.openFiles)
     await core.openFiles.create(next.logPath)
-    // The checkpoint's folder sync makes the new file's name durable too.
+    // The checkpoint's directory sync makes the new file's name durable too.
     await this.#checkpointer.sealActive(next)
     core.segments = [...core.segments, next]
   }
@@ -296,7 +296,7 @@ export class LogWriter {
     await core.options.flusher
       .run(() => file.datasync())
       .catch((cause: unknown) => {
-        // A lack of room is final here too: after the error the kernel takes the pages for clean, and another sync
+        // A lack of disk space is final here too: after the error the kernel marks the pages as clean, and another sync
         // would succeed without writing them.
         throw this.#fail(cause)
       })
@@ -339,7 +339,7 @@ export class LogWriter {
   #resolveWaiters(): void {
     const { truncatingTo } = this.#core
     const acknowledgedEnd = this.#acknowledgedEnd()
-    // Nobody may rely on offsets that are about to be truncated.
+    // Never acknowledge offsets that are about to be truncated.
     const end = truncatingTo !== null && truncatingTo < acknowledgedEnd ? truncatingTo : acknowledgedEnd
     let count = 0
     while (count < this.#waiters.length && this.#waiters[count]!.targetOffset <= end) count++

@@ -99,7 +99,7 @@ export class OpenFileCache {
     this.#close(entry)
   }
 
-  /** As {@link forget}, for all files and indexes of a folder: another folder may take its name. */
+  /** As {@link forget}, for all files and indexes of a directory, because another directory may take its name. */
   forgetFolder(directory: string): void {
     for (const path of [...this.#entries.keys()]) if (dirname(path) === directory) this.forget(path)
     this.indexes.forgetFolder(directory)
@@ -149,7 +149,10 @@ export class OpenFileCache {
   }
 }
 
-/** Files without a lease, least recently used first. Linked, as the first of a Map is found only behind all that were deleted. */
+/**
+ * Files without a lease, least recently used first. A linked list, because finding the first entry of a Map skips over
+ * all deleted ones.
+ */
 class IdleFiles {
   oldest: Entry | null = null
   #newest: Entry | null = null
@@ -217,7 +220,7 @@ class IndexCache {
     this.#sizeBytes -= known.length
   }
 
-  /** As {@link forget}, for all files of a folder. */
+  /** As {@link forget}, for all files of a directory. */
   forgetFolder(directory: string): void {
     this.#forgetCount++
     for (const path of [...this.#files.keys()]) if (dirname(path) === directory) this.#drop(path)

@@ -55,7 +55,7 @@ export class PartitionLog {
   }
 
   /**
-   * Recovers the log after a crash; creates the folder if needed.
+   * Recovers the log after a crash; creates the directory if needed.
    *
    * Reads a few small files and, after a crash, at most what was written since the last checkpoint; sealed segments are
    * not opened. Errors: LOG_SEGMENT_CORRUPT (the partition must not serve), LOG_IO_FAILED.
@@ -73,7 +73,7 @@ export class PartitionLog {
       options.listener?.onRecovered?.(report)
       return log
     } catch (error) {
-      // The caller may rename the folder and create another with its name.
+      // The caller may rename the directory and create another with its name.
       options.openFiles.forgetFolder(options.directory)
       if (error instanceof LogError || error instanceof InvariantError) throw error
       throw new LogIoError(options.directory, 'open', core.flushedEndOffset, error)
@@ -95,8 +95,8 @@ export class PartitionLog {
   }
 
   /**
-   * Where a reader at `offset` resumes: at {@link readableFrom} if only control batches were deleted in between, else
-   * at `offset`.
+   * The offset where a reader at `offset` resumes: at {@link readableFrom} if only control batches were deleted in
+   * between, else at `offset`.
    */
   resumeOffset(offset: number): number {
     const { readableFrom, controlRuns } = this.#core
@@ -168,7 +168,7 @@ export class PartitionLog {
   append(batches: readonly Buffer[]): void {
     const core = this.#core
     core.assertAppendable()
-    invariant(core.truncatingTo === null, 'append while a truncation is under way')
+    invariant(core.truncatingTo === null, 'append while a truncation is in progress')
     for (const batch of batches) {
       const baseOffset = baseOffsetOf(batch, 0)
       invariant(baseOffset === core.logEndOffset, () => `append at ${baseOffset}, the log ends at ${core.logEndOffset}`)
@@ -184,7 +184,7 @@ export class PartitionLog {
   /**
    * Resolves once everything appended before the call is durable (policy `replicated`: in the page cache, with a sync
    * within `backgroundSyncDelayMs`). Concurrent calls share one write and fdatasync.
-   * @returns the end (exclusive) up to which that holds. On a full disk it waits for room. Errors: LOG_IO_FAILED
+   * @returns the end (exclusive) up to which that holds. On a full disk it waits for space. Errors: LOG_IO_FAILED
    * (final), LOG_FLUSH_SUPERSEDED after a truncation, LOG_CLOSED.
    */
   flush(): Promise<Offset> {
@@ -218,7 +218,7 @@ export class PartitionLog {
     this.#core.tail.evictUnread(endOffset)
   }
 
-  /** A follower has written what its leader sent, which hardly anybody reads here. */
+  /** Called after a follower has written replicated batches, which are rarely read here. */
   onCopied(): void {
     this.dropUnread()
     if (!CopyPages.isNeededBy(this.#core)) return
@@ -277,9 +277,9 @@ export class PartitionLog {
   }
 
   /**
-   * Where the records below `endOffset` begin and end for clients of the Kafka protocol: without the control batches at
-   * either side. The start is never beyond the end, also if retention has deleted all but newer control batches; so
-   * neither goes back when the first record after them comes. O(1).
+   * The range of the records below `endOffset` for clients of the Kafka protocol: without the control batches at either
+   * side. The start is never beyond the end, also if retention has deleted all but newer control batches; so neither
+   * goes back when the first record after them comes. O(1).
    */
   recordRange(endOffset: Offset): { readonly start: Offset; readonly end: Offset } {
     const { readableFrom, controlRuns } = this.#core
@@ -289,11 +289,10 @@ export class PartitionLog {
 
   /**
    * Drops everything at or beyond `endOffset`, a batch boundary (asserted); nothing may be appended until it resolves.
-   * Flushes that wait for dropped batches reject at once; none completes later with an end beyond it.
+   * Flushes that wait for dropped batches reject immediately; none completes later with an end beyond it.
    *
-   * Durable when it resolves; on a full disk it waits for room. Errors: LOG_IO_FAILED, LOG_CLOSED.
-   * @param options.replay rebuilds the derived state, as at open.
-   * Default false: the caller adjusts its state itself.
+   * Durable when it resolves; on a full disk it waits for space. Errors: LOG_IO_FAILED, LOG_CLOSED.
+   * @param options.replay rebuilds the derived state, as at open. Default false: the caller adjusts its state itself.
    */
   async truncateTo(endOffset: Offset, options: { readonly replay?: boolean } = {}): Promise<void> {
     const core = this.#core
@@ -374,7 +373,7 @@ export class PartitionLog {
     return this.#trimming().dependsOnLeader(nowMs, highWatermark)
   }
 
-  /** What can be compacted below `committedEnd`, which is committed and durable. Cheap. */
+  /** Plans the compaction below `committedEnd`, which is committed and durable. Cheap. */
   compactionPlan(config: CompactionConfig, committedEnd: Offset): CompactionPlan {
     const { segments, cleanedEnd, logStartOffset, options } = this.#core
     const from = toOffset(Math.max(cleanedEnd, logStartOffset))
@@ -387,7 +386,7 @@ export class PartitionLog {
    */
   async compact(round: CompactionRound): Promise<CompactionReport> {
     const core = this.#core
-    invariant(this.#compaction === null, 'two rounds of compaction at once')
+    invariant(this.#compaction === null, 'two concurrent rounds of compaction')
     this.#core.assertReadable()
     if (core.closing) throw new LogClosedError(core.directory)
     const compaction = new Compaction(core, this.#checkpointer, this.#writer, this.#reader, round)
@@ -441,7 +440,7 @@ export class PartitionLog {
     })
   }
 
-  /** Deletes the folder, which is first renamed with the suffix `.deleted`: a later start completes the deletion. */
+  /** Deletes the directory, which is first renamed with the suffix `.deleted`: a later start completes the deletion. */
   async delete(): Promise<void> {
     const core = this.#core
     core.closing = true
@@ -462,7 +461,7 @@ export class PartitionLog {
   /** Rejects flushes beyond `endOffset`, then makes a change during which nothing may be appended. */
   async #withoutAppends(endOffset: Offset, change: () => Promise<void>): Promise<void> {
     const core = this.#core
-    invariant(core.truncatingTo === null, 'two truncations at once')
+    invariant(core.truncatingTo === null, 'two concurrent truncations')
     core.truncatingTo = endOffset
     this.#writer.supersede(endOffset)
     try {

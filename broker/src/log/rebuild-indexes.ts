@@ -5,7 +5,7 @@ import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import { Segment } from './segment.ts'
 
-/** Errors: LOG_SEGMENT_CORRUPT if the log itself is damaged; the index files are unchanged then. */
+/** Errors: LOG_SEGMENT_CORRUPT if the log itself is corrupt; the index files are unchanged then. */
 export async function rebuildIndexes(segment: Segment, core: LogCore): Promise<void> {
   const { directory, openFiles, config } = core
   const fresh = Segment.empty(directory, segment.baseOffset, openFiles)

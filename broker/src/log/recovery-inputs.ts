@@ -1,6 +1,6 @@
 /**
- * Reads the small files of a partition's folder before its log: the checkpoint, or an equivalent for a folder without
- * one (copied from Kafka, for example).
+ * Reads the small files of a partition's directory before its log: the checkpoint, or an equivalent for a directory
+ * without one (copied from Kafka, for example).
  */
 import { join } from 'node:path'
 import {
@@ -27,16 +27,16 @@ import { scanFrom } from './segment.ts'
 import { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 export interface RecoveryInputs {
-  /** Null for an empty folder. */
+  /** Null for an empty directory. */
   readonly checkpoint: LogCheckpoint | null
-  /** Known durable end: damage below it is an error. */
+  /** Known durable end: corruption below it is an error. */
   readonly flushedEndOffset: number
   /** The newest recovery point of the checkpoint's generation; null if there is none. */
   readonly recoveryPoint: RecoveryPoint | null
   readonly recoveryPointSequence: number
   /** Empty if the file is missing. */
   readonly epochFile: Buffer
-  /** Of `.log` files, ascending. */
+  /** Base offsets of the `.log` files, ascending. */
   readonly logBases: readonly number[]
   readonly indexBases: ReadonlySet<number>
   readonly snapshots: StateSnapshotFiles
@@ -61,7 +61,7 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
   const epochs = decodeEpochCheckpoint(epochFile)
   const checkpoint = written ?? (await synthesize(directory, fileSystem, logBases, stored.length > 0 ? null : epochs))
   const recoveryPoint = recovery.points.find((point) => point.generation === written?.generation) ?? null
-  // If the checkpoint is damaged, its generation is unknown, and the newest recovery point is the best estimate of what
+  // If the checkpoint is corrupt, its generation is unknown, and the newest recovery point is the best estimate of what
   // was durable.
   const newestPoint = written === null && stored.length > 0 ? recovery.points[0] : undefined
   const flushedEndOffset = (recoveryPoint ?? newestPoint)?.flushedEndOffset ?? 0
@@ -78,8 +78,8 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
 }
 
 /**
- * The checkpoint for a folder without one: all segments but the last count as sealed, the last is scanned.
- * @param epochs of the epoch file; null if it is unusable or the checkpoint was damaged: then everything is scanned.
+ * The checkpoint for a directory without one: all segments but the last count as sealed, the last is scanned.
+ * @param epochs of the epoch file; null if it is unusable or the checkpoint was corrupt: then everything is scanned.
  */
 async function synthesize(
   directory: string,

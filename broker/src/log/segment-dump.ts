@@ -1,8 +1,8 @@
 /**
  * Reads segment files for `stratalog segment dump`.
  *
- * Accepts a `.log`, `.index`, `.timeindex` or `.txnindex` file or a partition's folder, read only, also of a running broker: a batch
- * that is being written appears as the incomplete end of the last file.
+ * Accepts a `.log`, `.index`, `.timeindex` or `.txnindex` file or a partition's directory. Read-only, so it also works
+ * on a running broker: a batch that is being written appears as the incomplete end of the last file.
  */
 import { basename, dirname, join } from 'node:path'
 import { isStratalogError, toLeaderEpoch, toOffset } from '@stratalog/proto'
@@ -60,7 +60,7 @@ export type SegmentDumpEntry = { readonly path: string } & (
 type BatchEntry = Extract<SegmentDumpEntry, { kind: 'batch' }>
 
 export interface SegmentDumpOptions {
-  /** Default the real one. */
+  /** Default: the real file system. */
   readonly fileSystem?: FileSystem
   /** Also decodes records. Default false. */
   readonly records?: boolean
@@ -72,19 +72,19 @@ export interface SegmentPath {
   readonly kind: Exclude<SegmentFileKind, 'snapshot'>
 }
 
-/** The path is neither a segment file, nor an index, nor a folder with segments. */
+/** The path is neither a segment file, nor an index, nor a directory with segments. */
 export class NotASegmentError extends Error {
   override readonly name = 'NotASegmentError'
   readonly code = 'NOT_A_SEGMENT'
   readonly path: string
 
   constructor(path: string) {
-    super(`${path} is neither a .log or index file named by its base offset, nor a folder with such files`)
+    super(`${path} is neither a .log or index file named by its base offset, nor a directory with such files`)
     this.path = path
   }
 }
 
-/** The path itself, or the folder's files by base offset, `.log` first. Errors: NOT_A_SEGMENT; the file system's. */
+/** The path itself, or the directory's files by base offset, `.log` first. Errors: NOT_A_SEGMENT; the file system's. */
 export async function segmentPaths(path: string, fileSystem: FileSystem): Promise<SegmentPath[]> {
   const own = parseSegmentFileName(basename(path))
   if (own !== null && own.kind !== 'snapshot') return [{ path, baseOffset: own.offset, kind: own.kind }]
@@ -148,7 +148,7 @@ class LogDump {
   readonly #options: LogDumpOptions
   /** The offset at which the next batch should begin. */
   #offset: number
-  /** Where each epoch begins, ascending. */
+  /** Start of each epoch, ascending. */
   readonly #epochs: EpochEntry[] = []
   #isFlawless = true
 

@@ -74,7 +74,7 @@ class IndexFile<Entry> {
     this.#persistedCount = persistedCount
   }
 
-  /** Most partitions of a large cluster are silent, and need none. */
+  /** Computed on demand: most partitions of a large cluster are idle and never need it. */
   get path(): string {
     this.#path ??= segmentFilePath(this.#directory, this.baseOffset, this.#format.kind)
     return this.#path
@@ -99,8 +99,8 @@ class IndexFile<Entry> {
   }
 
   /**
-   * As {@link persist}, but after a truncation that leaves nothing in memory the file stays as it is: the last checkpoint may count on
-   * entries that are dropped by now.
+   * As {@link persist}, but after a truncation that leaves nothing in memory the file stays as it is: the last
+   * checkpoint may depend on entries that have since been dropped.
    */
   async persistTail(): Promise<void> {
     if (this.#tailCount > 0) await this.persist()
@@ -252,7 +252,7 @@ export class OffsetIndex extends IndexFile<OffsetIndexEntry> {
     return this.floorOf(offset - this.baseOffset)
   }
 
-  /** The first entry at or behind byte `position`, or null. */
+  /** The first entry at or after byte `position`, or null. */
   fromPosition(position: number): Promise<OffsetIndexEntry | null> {
     return this.ceilingOf(position, positionAt)
   }
@@ -262,7 +262,7 @@ export class OffsetIndex extends IndexFile<OffsetIndexEntry> {
     return this.floorOf(position, positionAt)
   }
 
-  /** Drops entries of batches that end at or behind `endOffset`. */
+  /** Drops entries of batches that end at or after `endOffset`. */
   truncateTo(endOffset: number): Promise<void> {
     return this.truncateToKey(endOffset - this.baseOffset)
   }
@@ -275,10 +275,10 @@ export class OffsetIndex extends IndexFile<OffsetIndexEntry> {
  * sealed segment has its largest timestamp.
  */
 export class TimeIndex extends IndexFile<TimeIndexEntry> {
-  /** Of the last entry, -1 for none; only for writers. */
+  /** Timestamp of the last entry, -1 for none; only for writers. */
   #lastTimestamp: number
 
-  /** @param persistedCount as of {@link OffsetIndex}. */
+  /** @param persistedCount as for {@link OffsetIndex}. */
   constructor(
     directory: string,
     baseOffset: number,
@@ -302,7 +302,7 @@ export class TimeIndex extends IndexFile<TimeIndexEntry> {
     return this.floorOf(timestamp)
   }
 
-  /** Drops entries of batches that end at or behind `endOffset`. */
+  /** Drops entries of batches that end at or after `endOffset`. */
   async truncateTo(endOffset: number): Promise<void> {
     for (let last = await this.last(); last !== null && last.lastOffset >= endOffset; last = await this.last()) {
       await this.truncateToKey(last.timestamp)
@@ -316,7 +316,7 @@ export class AbortedIndex extends IndexFile<AbortedTransaction> {
   /** Least first offset of all entries; infinite without one. */
   abortedFrom: number
 
-  /** @param persistedCount as of {@link OffsetIndex}. */
+  /** @param persistedCount as for {@link OffsetIndex}. */
   constructor(
     directory: string,
     baseOffset: number,
@@ -333,7 +333,7 @@ export class AbortedIndex extends IndexFile<AbortedTransaction> {
     this.abortedFrom = Math.min(this.abortedFrom, transaction.firstOffset)
   }
 
-  /** Those that have offsets in `[from, end)`, in the order of their markers. */
+  /** The aborted transactions with offsets in `[from, end)`, in the order of their markers. */
   async between(from: number, end: number): Promise<readonly AbortedTransaction[]> {
     if (this.abortedFrom >= end) return []
     const found: AbortedTransaction[] = []
@@ -348,7 +348,7 @@ export class AbortedIndex extends IndexFile<AbortedTransaction> {
     return found
   }
 
-  /** Drops entries whose marker is at or behind `endOffset`. */
+  /** Drops entries whose marker is at or after `endOffset`. */
   async truncateTo(endOffset: number): Promise<void> {
     await this.truncateToKey(endOffset)
     const kept = await this.between(0, Number.POSITIVE_INFINITY)

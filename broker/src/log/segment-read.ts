@@ -20,7 +20,7 @@ import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import type { ReadStart, Segment } from './segment.ts'
 
-/** Gives a reader its memory instead of the heap. What it gave before is not used any more. */
+/** Supplies read buffers instead of the heap. Each call invalidates the previous buffer. */
 export interface ReadMemory {
   /** @returns a buffer of exactly `bytes`, with any content. */
   take(bytes: number): Buffer
@@ -29,11 +29,11 @@ export interface ReadMemory {
 }
 
 export interface ReadOptions {
-  /** For what is read from files: the chunks are valid until it is used again. */
+  /** Memory for data read from files: the chunks are valid until it is reused. */
   readonly memory?: ReadMemory | null
   /** Consulted before memory is allocated for batches. If it refuses, the read returns no batches. */
   readonly admission?: ReadAdmission | null
-  /** Whoever gets the batches compares their CRC. */
+  /** Skips the CRC check, because the recipient of the batches verifies it. */
   readonly skipsCrc?: boolean
   /** The read ends with the batch that reaches this size, unless its limit ends it before. At least 1. */
   readonly enoughBytes?: number
@@ -55,7 +55,7 @@ export class SegmentRead {
   /** End of the whole batches; a write may be running after it. */
   readonly #limit: number
   #expectedBaseOffset: number | null = null
-  /** In the file, of what was found. */
+  /** File position at which the batches found end. */
   endPosition = 0
 
   constructor(core: LogCore, file: FileHandle, segment: Segment, query: Query) {
@@ -66,7 +66,7 @@ export class SegmentRead {
     this.#limit = segment.sizeBytes
   }
 
-  /** Exclusive, of what was found. */
+  /** Exclusive end offset of the batches found. */
   get end(): Offset {
     return toOffset(this.#expectedBaseOffset!)
   }
@@ -99,7 +99,7 @@ export class SegmentRead {
     return null
   }
 
-  /** Where the file is read to at first. */
+  /** The file position at which the first read ends. */
   async #readEnd(position: number): Promise<number> {
     const { maxBytes, enoughBytes } = this.#query
     const bytesMax = this.#withSearch(maxBytes)
@@ -110,7 +110,7 @@ export class SegmentRead {
     return this.#segment.readEnd(position, bytesMax)
   }
 
-  /** With what may lie between an entry of the index and the first batch that is wanted. */
+  /** Adds the bytes that may lie between an index entry and the first requested batch. */
   #withSearch(bytes: number): number {
     return Math.max(bytes, RECORD_BATCH_OVERHEAD_BYTES) + this.#core.config.indexIntervalBytes
   }
@@ -134,7 +134,7 @@ export class SegmentRead {
         nextBytes = sizeBytes
         if (done || at + sizeBytes > buffer.length) break
         this.#checkContent(buffer, at, position, sizeBytes)
-        // Checked last: a damaged last offset must not look like a batch that reaches too far.
+        // Checked last: a corrupt last offset must not look like a batch that reaches too far.
         done = lastOffset >= endOffset
         if (done) break
         if (first === -1) first = at
@@ -184,7 +184,7 @@ export class SegmentRead {
   }
 }
 
-/** Last offset of the batch at the start of `buffer`; null if it is damaged. */
+/** Last offset of the batch at the start of `buffer`; null if it is corrupt. */
 export function anchorOf(buffer: Buffer): number | null {
   try {
     return lastOffsetOf(buffer, 0)

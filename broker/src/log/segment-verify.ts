@@ -48,18 +48,18 @@ export interface SegmentVerdict {
 export interface VerifyReport {
   readonly sound: boolean
   readonly segments: readonly SegmentVerdict[]
-  /** Those of the segments, then those of the folder. */
+  /** Problems of the segments, then those of the directory. */
   readonly problems: readonly SegmentProblem[]
 }
 
 export interface SegmentVerifyOptions {
-  /** Default the real one. */
+  /** Default: the real file system. */
   readonly fileSystem?: FileSystem
 }
 
 /**
- * Verifies one segment, named by its `.log` or an index, or all of a folder.
- * Errors: NOT_A_SEGMENT; those of the file system. Faults of the files are in the answer.
+ * Verifies one segment, named by its `.log` or an index, or all in a directory.
+ * Errors: NOT_A_SEGMENT; those of the file system. Faults of the files are in the result.
  */
 export async function verifySegment(path: string, options: SegmentVerifyOptions = {}): Promise<VerifyReport> {
   const fileSystem = options.fileSystem ?? new NodeFileSystem()

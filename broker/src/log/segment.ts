@@ -22,7 +22,10 @@ export interface ReadStart {
   readonly position: number
   /** lastOffset of the batch at `position` according to the index; null if its base offset is known. */
   readonly anchorLastOffset: number | null
-  /** Of the batch at `position`, where a read has ended; absent: that of the segment, or to be found by the anchor. */
+  /**
+   * Base offset of the batch at `position`, where an earlier read ended. If absent, it is the segment's or is found
+   * from the anchor.
+   */
   readonly baseOffset?: number
 }
 
@@ -63,7 +66,7 @@ export class Segment {
   readonly #directory: string
   #logPath: string | null = null
   readonly #openFiles: OpenFileCache
-  /** Null until they are needed, if they are empty: most partitions of a large cluster are silent. */
+  /** Empty indexes are null until needed: most partitions of a large cluster are idle. */
   #offsetIndex: OffsetIndex | null
   #timeIndex: TimeIndex | null
   /** Null while no marker of the segment aborts a transaction: then it has no file. */
@@ -126,7 +129,7 @@ export class Segment {
     return new Segment(directory, openFiles, state, 0)
   }
 
-  /** The trusted part of a segment that recovery scans. @param nowMs as of {@link Segment.sealed}. */
+  /** The trusted part of a segment that recovery scans. @param nowMs as for {@link Segment.sealed}. */
   static trusted(directory: string, scan: ScanStart, openFiles: OpenFileCache, nowMs: number): Segment {
     const newestMs = scan.newestMs === undefined && scan.position > 0 ? nowMs : (scan.newestMs ?? null)
     return new Segment(directory, openFiles, { ...scan, newestMs }, 0)
@@ -217,8 +220,8 @@ export class Segment {
   }
 
   /**
-   * Where a read of about `bytes` from a batch at `position` on ends best: at the start of another batch or the end of the file, so that
-   * none is read in part and then again. Beyond `bytes` if the first batch is larger.
+   * Chooses where a read of about `bytes` from the batch at `position` ends: at the start of another batch or the end
+   * of the file, so that no batch is read partially and then again. Exceeds `bytes` if the first batch is larger.
    */
   async readEnd(position: number, bytes: number): Promise<number> {
     if (position + bytes >= this.sizeBytes) return this.sizeBytes
@@ -235,7 +238,7 @@ export class Segment {
     return (await this.offsetIndex.settle()) === 0 && (await this.offsetIndex.last()) === null
   }
 
-  /** Whether a sealed segment has lost the file that says what was aborted. */
+  /** Whether a sealed segment has lost its index of aborted transactions. */
   async lacksAbortedIndex(): Promise<boolean> {
     return this.sealedAtMs !== null && this.#abortedIndex !== null && (await this.#abortedIndex.settle()) === 0
   }
@@ -260,7 +263,10 @@ export class Segment {
     await this.#abortedIndex?.persist()
   }
 
-  /** After {@link rewindTo}, for a checkpoint: the next start reads only what lies behind its scan start, and finds no earlier marker. */
+  /**
+   * After {@link rewindTo}, for a checkpoint: the next start reads only what lies after its scan start, and finds no
+   * earlier marker.
+   */
   async persistKeptIndexes(): Promise<void> {
     await this.offsetIndex.persistTail()
     await this.timeIndex.persistTail()
@@ -356,7 +362,7 @@ export class Segment {
 
 /** Bytes from which a sealed segment should have index entries. */
 const INDEXED_BYTES_MIN = 256 * 1024
-/** Entries that are further apart say nothing of a batch's size: some are missing. */
+/** Index entries further apart than this do not indicate a batch's size, because some are missing. */
 const INDEXED_BATCH_BYTES_MAX = 16 * 1024 * 1024
 const SEGMENT_START: ReadStart = { position: 0, anchorLastOffset: null }
 

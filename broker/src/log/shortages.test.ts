@@ -1,7 +1,7 @@
 /**
- * Random commands on a log whose disk runs out of room again and again, for some files or for all.
+ * Random commands on a log whose disk runs out of space repeatedly, for some files or for all.
  *
- * Acknowledged batches are never lost, and the log resumes by itself once there is room.
+ * Acknowledged batches are never lost, and the log resumes by itself once there is space.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -19,7 +19,7 @@ import { PartitionLog } from './partition-log.ts'
 
 const SEED_COUNT = 25
 const COMMAND_COUNT = 60
-/** Turns of the event loop that suffice for all work that does not wait for room. */
+/** Turns of the event loop that suffice for all work that does not wait for disk space. */
 const TURNS_MAX = 500
 
 const CONFIG: LogConfig = {
@@ -83,7 +83,7 @@ class Run {
     })
   }
 
-  /** From now on some or all writes and new names fail for lack of room. */
+  /** From now on some or all writes and new names fail for lack of disk space. */
   async #runShort(): Promise<void> {
     const files = this.#oneOf(['/', '/', 'log-checkpoint', 'recovery-point', 'index'])
     const rate = this.#oneOf([1, 0.5, 0.1])
@@ -151,7 +151,7 @@ class Run {
     await assertHolds(this.#log, this.#model)
   }
 
-  /** Runs an operation that may fail for lack of room, or wait for it. */
+  /** Runs an operation that may fail for lack of disk space, or wait for it. */
   async #attempt(work: () => Promise<unknown>): Promise<void> {
     let isSettled = false
     const ended = work()

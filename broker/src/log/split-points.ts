@@ -2,9 +2,9 @@
  * Finds offsets at which a range of the log can be split for parallel readers: pieces of similar size, on batch
  * boundaries.
  *
- * The offset indexes have the positions, and the header of the batch there has its offset: a few bytes are read for each
- * piece, whatever its size. Where log and index contradict each other there is no split, so a piece may be larger than
- * requested; readers will report the damage.
+ * The offset indexes have the positions, and the header of the batch there has its offset: a few bytes are read for
+ * each piece, whatever its size. Where log and index contradict each other there is no split, so a piece may be larger
+ * than requested; readers will report the corruption.
  * ```
  *  bytes   |<-- target -->|<-- target -->|<-- target -->|<- rest ->|
  *  range   start ........ cut .......... cut .......... cut ...... end      cut: base offset of the batch at an index entry
@@ -23,9 +23,9 @@ export interface LogSplit {
   readonly startOffset: number
   /** Exclusive. */
   readonly endOffset: number
-  /** Of the segment files; at the ends of the range exact to an index entry. */
+  /** Size in the segment files; at the ends of the range, accurate to one index entry. */
   readonly sizeBytes: number
-  /** Of the batch with the start offset. */
+  /** Leader epoch of the batch with the start offset. */
   readonly leaderEpoch: number
 }
 
@@ -85,7 +85,7 @@ async function endPosition(segments: readonly Segment[], end: Offset): Promise<n
   return before + Math.min(last.sizeBytes, next?.position ?? last.sizeBytes)
 }
 
-/** The first indexed batch boundary at or behind a byte; null if there is none or the log contradicts the index. */
+/** The first indexed batch boundary at or after a byte; null if there is none or the log contradicts the index. */
 async function cutAt(core: LogCore, segment: Segment, position: number): Promise<Cut | null> {
   if (position <= 0) return { offset: segment.baseOffset, position: 0 }
   const entry = await segment.offsetIndex.fromPosition(position)

@@ -22,7 +22,7 @@ export class StateSnapshotFiles {
   /** Ascending. */
   #offsets: Offset[]
 
-  /** @param names of the files in the folder. */
+  /** @param names the files in the directory. */
   constructor(directory: string, fileSystem: FileSystem, names: readonly string[]) {
     this.#directory = directory
     this.#fileSystem = fileSystem
@@ -60,7 +60,7 @@ export class StateSnapshotFiles {
     return null
   }
 
-  /** @returns whether any were deleted; the caller syncs the folder. */
+  /** @returns whether any were deleted; the caller syncs the directory. */
   async removeBeyond(endOffset: number): Promise<boolean> {
     const before = this.#offsets.length
     for (const offset of this.#offsets.filter((candidate) => candidate > endOffset)) {

@@ -163,14 +163,14 @@ export class TailCache {
     if (end > this.#head) this.#dropFirst(end)
   }
 
-  /** Drops written batches, unless somebody has read the log recently. @param endOffset exclusive; default: all. */
+  /** Drops written batches, unless the log was read recently. @param endOffset exclusive; default: all. */
   evictUnread(endOffset?: Offset): void {
     if (this.#sparedCount > 0) this.#sparedCount--
     else if (endOffset === undefined) this.#dropFirst(this.#writtenEnd)
     else this.dropBelow(endOffset)
   }
 
-  /** Somebody reads the log, and may go on to its end. */
+  /** Defers eviction, because a reader is active and may continue to the end of the log. */
   spare(): void {
     this.#sparedCount = SPARED_COUNT
   }

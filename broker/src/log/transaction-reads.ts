@@ -1,4 +1,4 @@
-/** What readers must know of a log's transactions: up to where they are decided, and which were aborted. */
+/** The transaction state that readers of a log need: the last stable offset and the aborted transactions. */
 import { type Offset, toOffset } from '@stratalog/proto'
 import type { AbortedTransaction } from '@stratalog/proto/records'
 import type { LogCore } from './log-core.ts'
@@ -52,7 +52,7 @@ export class TransactionReads {
   async aborted(from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
     const { segments, transactions } = this.#core
     const found = new Map<number, AbortedTransaction>()
-    // Markers lie behind what they abort, maybe in later segments.
+    // Markers follow the records that they abort, possibly in later segments.
     for (const segment of segments.slice(Math.max(0, this.#core.segmentIndexAt(from)))) {
       if ((segment.abortedIndex?.abortedFrom ?? Number.POSITIVE_INFINITY) >= end) continue
       if (await segment.lacksAbortedIndex()) await this.#repair(segment)

@@ -1,7 +1,8 @@
 /**
- * How much has lately been written to a partition, from the dates and sizes of its segments. Pure.
+ * Estimates a partition's recent write rate from the timestamps and sizes of its segments. Pure.
  *
- * Every replica comes to about the same, whoever leads and however long it has been here, so that balancing by it does not change it.
+ * All replicas compute about the same value, regardless of leadership and of their age, so balancing by this rate does
+ * not change it.
  */
 
 export interface DatedSegment {
@@ -10,10 +11,13 @@ export interface DatedSegment {
   readonly maxTimestamp: number
 }
 
-/** Shorter ones would rise and fall with every burst. */
+/** A shorter window would fluctuate with every burst. */
 const WINDOW_MS = 3_600_000
 
-/** Bytes a second since the newest segment that ended at least an hour ago. Nothing if records are dated ahead. */
+/**
+ * Bytes per second since the newest segment that ended at least an hour ago. Zero if record timestamps are in the
+ * future.
+ */
 export function writtenBytesPerSecond(segments: readonly DatedSegment[], nowMs: number): number {
   let bytes = 0
   for (let i = segments.length - 1; i >= 0; i--) {

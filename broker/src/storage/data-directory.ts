@@ -1,10 +1,11 @@
 /**
- * Opens, checks and locks a broker's data folder.
- * Invariant: a refused folder is not changed. Invariant: at most one process has a folder open. LevelDB's lock ensures
- * that and ends with the process; `broker.pid` only says which process has it.
+ * Opens, validates and locks a broker's data directory.
+ * Invariant: a rejected directory is not modified.
+ * Invariant: at most one process has a directory open. LevelDB's lock ensures this and is released when the process
+ * exits; `broker.pid` only identifies the holder.
  *
- * Within a process the folders are counted here. LevelDB refuses a second store, too, but only after it has opened and closed the file of
- * the lock, and with that a process loses the lock that it had.
+ * Within a process, open directories are tracked here. LevelDB also rejects a second store, but only after opening and
+ * closing the lock file, which releases the lock that the process held.
  */
 import { randomUUID } from 'node:crypto'
 import { constants } from 'node:fs'
@@ -31,17 +32,17 @@ import { LevelStore } from './level-store.ts'
 /** Data format that this release reads and writes. */
 const DATA_FORMAT_VERSION = 1
 /**
- * Says which broker and cluster the folder belongs to, as `key=value` lines.
+ * Identifies the broker and cluster that own the directory, as `key=value` lines.
  *
- * Written at the first start; the cluster id and the founding id are added once they are known. The directory id identifies the data: a wiped
- * disk gets another, so that it is never taken for the voter it was (Kafka KIP-853).
+ * Written at the first start; the cluster id and the founding id are added once they are known. The directory id
+ * identifies the data: a wiped disk gets a new one, so that it is never mistaken for the voter it was (Kafka KIP-853).
  */
 const META_PROPERTIES_FILE = 'meta.properties'
 const PID_FILE = 'broker.pid'
 const STORE_FOLDER = 'level'
-/** Real paths of those that this process has open. */
+/** Real paths of the directories that this process has open. */
 const OPEN_FOLDERS = new Set<string>()
-/** Entries that file systems and people add to an empty folder. */
+/** Entries that file systems and people add to an empty directory. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['lost+found', '.DS_Store', '.gitkeep', '.gitignore'])
 
 export interface MetaProperties {
@@ -57,7 +58,7 @@ export interface MetaProperties {
 export interface DataDirectoryOptions {
   readonly path: string
   readonly brokerId: number
-  /** The expected cluster, also written into a new folder; null accepts any. */
+  /** The expected cluster, also written into a new directory; null accepts any. */
   readonly clusterId?: string | null
   /** Called before anything is read if a power loss may have lost unsynced writes and kept later ones. */
   readonly repairStore?: (store: KeyValueStore) => Promise<void>
@@ -66,7 +67,7 @@ export interface DataDirectoryOptions {
 export class DataDirectory {
   readonly path: string
   #properties: MetaProperties
-  /** Its lock is the folder's lock. */
+  /** Its lock is the directory's lock. */
   readonly store: KeyValueStore
   readonly #realPath: string
   /** The last write of the properties; never rejects. */
@@ -93,7 +94,7 @@ export class DataDirectory {
   }
 
   /**
-   * Checks the folder, initialises it if it is empty or missing, and locks it.
+   * Checks the directory, initialises it if it is empty or missing, and locks it.
    * Errors: StartupError `DATA_DIRECTORY_FOREIGN`, `_MISMATCH`, `_UNUSABLE`, `_IN_USE`.
    */
   static async open(options: DataDirectoryOptions): Promise<DataDirectory> {
@@ -115,7 +116,7 @@ export class DataDirectory {
     } catch (error) {
       if (ownPath !== null) OPEN_FOLDERS.delete(ownPath)
       if (error instanceof StartupError) throw error
-      throw new StartupError('DATA_DIRECTORY_UNUSABLE', `data folder ${path} cannot be used: ${messageOf(error)}`, {
+      throw new StartupError('DATA_DIRECTORY_UNUSABLE', `data directory ${path} cannot be used: ${messageOf(error)}`, {
         details: { path },
         cause: error,
       })
@@ -124,7 +125,7 @@ export class DataDirectory {
 
   /**
    * Stores the broker's cluster, unless it is stored.
-   * Durability: synced when it resolves. Errors: StartupError `DATA_DIRECTORY_MISMATCH` if the folder belongs to
+   * Durability: synced when it resolves. Errors: StartupError `DATA_DIRECTORY_MISMATCH` if the directory belongs to
    * another cluster.
    */
   async belongTo(clusterId: string): Promise<void> {
@@ -173,7 +174,7 @@ async function readProperties(path: string): Promise<MetaProperties | null> {
   return properties
 }
 
-/** Writes the properties of a new folder. If two processes do so at once, those of the first stay. */
+/** Writes the properties of a new directory. If two processes race, the first one wins. */
 async function initialise(options: DataDirectoryOptions): Promise<MetaProperties> {
   const { path } = options
   const properties = newMetaProperties(options.brokerId, options.clusterId ?? null)
@@ -205,11 +206,11 @@ function checkIdentity(options: DataDirectoryOptions, properties: MetaProperties
   return properties
 }
 
-/** These folders hold what checks the users' passwords. */
+/** Restricts access, because these directories hold the users' password verifiers. */
 async function keepPrivate(folders: readonly string[]): Promise<void> {
   for (const folder of folders) {
     await mkdir(folder, { recursive: true })
-    // Some volumes belong to another user, or know no modes.
+    // Some volumes belong to another user or do not support file modes.
     await chmod(folder, 0o700).catch(() => undefined)
   }
 }
@@ -226,11 +227,11 @@ async function openStore({ path, repairStore }: DataDirectoryOptions): Promise<K
   }
 }
 
-/** @param pid of the process that has it; empty if that is unknown. */
+/** @param pid the process that holds the lock; empty if unknown. */
 function inUse(path: string, pid: string, cause?: unknown): StartupError {
   const isOwn = pid === String(process.pid)
   const holder = pid === '' ? 'another process' : `process ${pid}${isOwn ? ', which is this one' : ''}`
-  return new StartupError('DATA_DIRECTORY_IN_USE', `data folder ${path} is in use by ${holder}`, {
+  return new StartupError('DATA_DIRECTORY_IN_USE', `data directory ${path} is in use by ${holder}`, {
     details: { path, ...(pid === '' ? {} : { pid }) },
     cause,
   })
@@ -248,13 +249,13 @@ async function syncFolder(path: string): Promise<void> {
 }
 
 function foreign(path: string, what: string): StartupError {
-  return new StartupError('DATA_DIRECTORY_FOREIGN', `folder ${path} is not a Stratalog data folder: ${what}`, {
+  return new StartupError('DATA_DIRECTORY_FOREIGN', `directory ${path} is not a Stratalog data directory: ${what}`, {
     details: { path },
   })
 }
 
 function mismatch(path: string, what: string): StartupError {
-  return new StartupError('DATA_DIRECTORY_MISMATCH', `data folder ${path} ${what}`, { details: { path } })
+  return new StartupError('DATA_DIRECTORY_MISMATCH', `data directory ${path} ${what}`, { details: { path } })
 }
 
 export function newMetaProperties(brokerId: number, clusterId: string | null): MetaProperties {

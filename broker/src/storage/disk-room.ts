@@ -1,19 +1,18 @@
 /**
- * Watches the free room of the data folder's disk and decides what may still be written.
+ * Monitors free space on the data directory's disk and decides what may still be written.
  *
  * ```
  *  free  ──────── ample ────────│── low ──│──────── reserve ────────│── exhausted ──│ 0
  *                               a warning  no client records         no replicated ones either: metadata, groups, store
  * ```
- * Freeing room takes room: a deletion is a batch in a log, a lower retention is a metadata record, and both write to
- * the key-value store. The reserve is kept for those.
- * The file system is queried once a second, and at once when the bytes accepted since could reach the next level.
- * Accepted bytes that are not written yet count as used. A level ends slightly above its limit, so that a disk at a
- * limit does not switch back and forth.
+ * Freeing space needs space: a deletion is a batch in a log, a lower retention is a metadata record, and both write to
+ * the key-value store. The reserve is kept for those. The file system is queried once per second, and immediately when
+ * the bytes accepted since could reach the next level. Accepted bytes that are not written yet count as used. A level
+ * ends slightly above its limit, so that a disk at a limit does not switch back and forth.
  */
 import type { DiskSpace } from './file-system.ts'
 
-/** From most to least room. */
+/** From most to least free space. */
 export const ROOM_LEVELS = ['ample', 'low', 'reserve', 'exhausted'] as const
 export type RoomLevel = (typeof ROOM_LEVELS)[number]
 
@@ -25,7 +24,7 @@ export interface RoomLimits {
 }
 
 export interface DiskRoomOptions {
-  /** Null if the file system cannot tell. May reject. */
+  /** Null if the file system does not report it. May reject. */
   readonly query: () => Promise<DiskSpace | null>
   readonly clock: { every(intervalMs: number, task: () => void): () => void }
   /** From the configuration; null: depends on the size of the disk. */
@@ -79,7 +78,7 @@ export class DiskRoom {
   #limits: RoomLimits | null = null
   /** Accepted and possibly not written. */
   #outstandingBytes = 0
-  /** Bytes accepted in this and the last interval: an upper bound of what can be outstanding. */
+  /** Bytes accepted in this and the last interval: an upper bound of the outstanding bytes. */
   #acceptedBytes = 0
   #acceptedBeforeBytes = 0
   /** Accepted bytes that the last query did not count as used. */

@@ -1,9 +1,9 @@
 /**
  * The port to the disk.
  *
- * Each method says what is durable when it returns, as the log's guarantees rest on that: writes reach the page cache,
- * `datasync` makes a file's bytes durable, `syncDirectory` makes names durable. Errors carry Node's `code` (ENOENT,
- * EEXIST, ENOSPC, EIO). `NodeFileSystem` and `FakeFileSystem`, which injects faults, both pass
+ * Each method documents what is durable when it returns, because the log's guarantees depend on it: writes reach the
+ * page cache, `datasync` makes a file's bytes durable, `syncDirectory` makes names durable. Errors carry Node's `code`
+ * (ENOENT, EEXIST, ENOSPC, EIO). `NodeFileSystem` and `FakeFileSystem`, which injects faults, both pass
  * file-system-conformance.ts.
  */
 
@@ -33,22 +33,25 @@ export interface FileHandle {
 
 export interface FileSystem {
   /**
-   * Names the time since the host has started: what was written since then can be read, on disk or not. Absent or
+   * Boot id of the host. Data written during the same boot is readable, whether or not it reached the disk. Absent or
    * empty if unknown.
    */
   readonly boot?: string
-  /** It limits how many syncs are under way, and shares them: callers ask for all at once. Default false. */
+  /**
+   * Whether the file system limits and shares the syncs in flight itself, so callers may request all of them
+   * concurrently. Default false.
+   */
   readonly queuesSyncs?: boolean
   open(path: string, options?: OpenOptions): Promise<FileHandle>
-  /** Sorted; ENOENT if the folder is missing. */
+  /** Sorted; ENOENT if the directory is missing. */
   readDirectory(path: string): Promise<string[]>
   /** With its parents; no error if it exists. Durability: none. */
   makeDirectory(path: string): Promise<void>
-  /** ENOENT if it is missing. Durable after {@link syncDirectory} of its folder. */
+  /** ENOENT if it is missing. Durable after {@link syncDirectory} of its directory. */
   remove(path: string): Promise<void>
   /** With its content; no error if it is missing. */
   removeDirectory(path: string): Promise<void>
-  /** Atomic; replaces `to`. Durable after {@link syncDirectory} of the folder. */
+  /** Atomic; replaces `to`. Durable after {@link syncDirectory} of the directory. */
   rename(from: string, to: string): Promise<void>
   exists(path: string): Promise<boolean>
   /** Bytes; ENOENT if it is missing. */
@@ -56,7 +59,7 @@ export interface FileSystem {
   readFile(path: string): Promise<Buffer>
   /**
    * After a crash the file has the old or the new content, whole.
-   * Durability: content and name are synced when it resolves (temporary file, fsync, rename, folder sync).
+   * Durability: content and name are synced when it resolves (temporary file, fsync, rename, directory sync).
    */
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void>
   syncDirectory(path: string): Promise<void>
@@ -74,7 +77,7 @@ export interface DiskSpace {
   readonly totalBytes: number
 }
 
-/** Of temporary files of {@link FileSystem.writeFileAtomic}; leftovers of a crash may be deleted. */
+/** Suffix of the temporary files of {@link FileSystem.writeFileAtomic}; those left by a crash may be deleted. */
 export const TEMPORARY_SUFFIX = '.tmp'
 
 /** Null for other errors. */
@@ -93,7 +96,7 @@ export async function readIfExists(fileSystem: FileSystem, path: string): Promis
   }
 }
 
-/** A temporary lack of disk room, file handles or memory. */
+/** A temporary lack of disk space, file handles or memory. */
 export type Shortage = 'disk' | 'files' | 'memory'
 
 const SHORTAGES: Readonly<Record<string, Shortage>> = {
@@ -104,7 +107,10 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
   ENOMEM: 'memory',
 }
 
-/** What the operation lacked; null for other failures. It can be repeated later, except `datasync`, which never can. */
+/**
+ * The resource that the operation lacked; null for other failures. The operation can be retried later, except for
+ * `datasync`.
+ */
 export function shortageOf(error: unknown): Shortage | null {
   return SHORTAGES[fileErrorCode(error) ?? ''] ?? null
 }

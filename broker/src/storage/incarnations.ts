@@ -1,19 +1,19 @@
 /**
- * Names each start of a broker on a data folder, so that a restored backup of the folder is recognised.
+ * Gives each start of a broker on a data directory an id, so that a restored backup of the directory is detected.
  *
- * Each start creates a random name, stores it and registers with it at the cluster. The folder must have the name that
- * was registered last; a restored backup lacks it. A counter would not do: a backup that is started twice has a greater
- * one than the original. A backup remains undetected only if the running brokers have not seen any later start.
+ * Each start generates a random id, stores it and registers it with the cluster. The directory must contain the last
+ * registered id; a restored backup lacks it. A counter would not work: a backup that is started twice has a higher
+ * count than the original. A backup remains undetected only if the running brokers have not seen any later start.
  */
 import { invariant } from '@stratalog/proto'
 import type { KeyValueStore } from './key-value-store.ts'
 
 const KEY = 'local/runs'
 const NAME_BYTES = 6
-/** Remembered names: another broker may be that many registrations behind. */
+/** Number of ids kept: another broker may be that many registrations behind. */
 const RUN_COUNT_MAX = 64
 
-/** @returns the names of the folder's last starts, this one last. Durable when it resolves. Errors: the store's. */
+/** @returns the ids of the directory's last starts, this one last. Durable when it resolves. Errors: the store's. */
 export async function newIncarnation(store: KeyValueStore, randomBytes: (count: number) => Buffer): Promise<string[]> {
   const row = await store.get(KEY)
   const earlier: unknown = row === null ? [] : JSON.parse(row.toString())

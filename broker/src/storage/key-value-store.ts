@@ -45,7 +45,7 @@ export class StoreError extends Error {
   override readonly name = 'StoreError'
   readonly code: StoreErrorCode
   readonly path: string
-  /** What an operator should do. */
+  /** The recommended operator action. */
   readonly hint: string
   /** The cause is temporary, such as a full disk: call {@link KeyValueStore.reopen}, then repeat the write. */
   readonly retriable: boolean

@@ -104,7 +104,7 @@ test('a store in use is refused with STORE_LOCKED', async () => {
   await assert.rejects(LevelStore.open(join(folder, 'store')), (error) => {
     assert.ok(error instanceof StoreError)
     assert.equal(error.code, 'STORE_LOCKED')
-    assert.match(error.hint, /another data folder/)
+    assert.match(error.hint, /another data directory/)
     return true
   })
   await store.close()

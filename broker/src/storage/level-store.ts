@@ -22,9 +22,9 @@ const ITERATE_AHEAD_BYTES = 1 << 20
 /** The first page is small, as many readers want only a few rows. */
 const PAGE_ROWS = { first: 32, max: 1024 }
 
-/** Written to test for room, see {@link checkRoomToReopen}. LevelDB ignores files with unknown names. */
+/** Written to test for free space, see {@link checkRoomToReopen}. LevelDB ignores files with unknown names. */
 const TRIAL_FILE = 'room-to-reopen'
-/** Room for the manifest, the new log and folder entries. */
+/** Space for the manifest, the new log and directory entries. */
 const SPARE_BYTES = 128 * 1024
 const VALUE_VERSION = 1
 const VALUE_OVERHEAD_BYTES = 5
@@ -137,7 +137,7 @@ export class LevelStore implements KeyValueStore {
     }
   }
 
-  /** If there is no room to reopen, the old handle stays open for reading. */
+  /** If there is not enough disk space to reopen, the old handle stays open for reading. */
   async #reopen(): Promise<void> {
     await this.#writing
     if (this.#isClosed) throw this.#failed('open', new Error('it is closed'))
@@ -160,7 +160,7 @@ export class LevelStore implements KeyValueStore {
     const former = this.#handle
     this.#handle = null
     await former?.close()
-    // A missing folder must not be created again: the votes in it would be forgotten.
+    // A missing directory must not be created again: the votes in it would be lost.
     this.#handle = await openHandle(this.path, false)
   }
 
@@ -178,7 +178,7 @@ export class LevelStore implements KeyValueStore {
   #failed(what: 'read' | 'write' | 'open', error: unknown): StoreError {
     return new StoreError('STORE_FAILED', `cannot ${what} the store in ${this.path}: ${reason(error)}`, {
       path: this.path,
-      hint: 'Check the disk (space, health). The store is reopened automatically, and takes writes once that works.',
+      hint: 'Check the disk (space, health). The store is reopened automatically, and accepts writes once that succeeds.',
       cause: error,
       retriable: !this.#isClosed,
     })
@@ -203,13 +203,13 @@ function openError(path: string, error: unknown): StoreError {
   if (code === 'LEVEL_LOCKED') {
     return new StoreError('STORE_LOCKED', `the store in ${path} is in use by another process`, {
       path,
-      hint: 'A data folder serves one broker process. Stop the other one, or choose another data folder.',
+      hint: 'A data directory serves one broker process. Stop the other one, or choose another data directory.',
       cause,
     })
   }
   return new StoreError('STORE_OPEN_FAILED', `cannot open the store in ${path}: ${reason(cause)}`, {
     path,
-    hint: 'Check that the folder is readable and writable and that the disk has room; a damaged store must be restored.',
+    hint: 'Check that the directory is readable and writable and that the disk has free space; a corrupt store must be restored.',
     cause,
     retriable: code === 'LEVEL_IO_ERROR' && !/no such file/i.test(reason(cause)),
   })
@@ -220,7 +220,7 @@ function reason(error: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
 
-/** Bytes of LevelDB's logs, oldest first; empty if there is no folder. */
+/** Bytes of LevelDB's logs, oldest first; empty if there is no directory. */
 async function logSizes(path: string): Promise<number[]> {
   const names = await readdir(path).catch(() => [])
   const logs = names
@@ -234,7 +234,7 @@ async function removeTrial(path: string): Promise<void> {
 }
 
 /**
- * Resolves if there is room to reopen the store. Errors: those of the file system, mostly ENOSPC.
+ * Resolves if there is enough disk space to reopen the store. Errors: those of the file system, mostly ENOSPC.
  *
  * When LevelDB opens, it writes the content of its logs into a table and creates a log and a manifest. On a full disk
  * that fails, and then nothing can be read either. So a file of that size is written, synced and deleted first: the
@@ -256,7 +256,7 @@ async function checkRoomToReopen(path: string): Promise<void> {
  * ```
  * 0 version int8 = 1   1 crc uint32 (CRC-32C of key and payload)   5 payload
  * ```
- * The key is part of the checksum, so a value that turns up under another key is damage as well.
+ * The key is part of the checksum, so a value that appears under another key is also detected as corrupt.
  */
 export function sealValue(key: string, payload: Buffer): Buffer {
   const sealed = Buffer.allocUnsafe(VALUE_OVERHEAD_BYTES + payload.length)
@@ -282,6 +282,6 @@ function checksum(key: string, payload: Buffer): number {
 function corrupt(path: string, key: string, what: string): StoreError {
   return new StoreError('STORE_VALUE_CORRUPT', `the value of ${key} in ${path} ${what}`, {
     path,
-    hint: 'The store is damaged. Restore the data folder from a copy, or replace this broker by an empty one.',
+    hint: 'The store is corrupt. Restore the data directory from a backup, or replace this broker with an empty one.',
   })
 }

@@ -1,17 +1,17 @@
-/** A data folder in memory, for brokers that keep nothing. */
+/** An in-memory data directory, for brokers without persistence. */
 import { type DataDirectory, type MetaProperties, newMetaProperties } from './data-directory.ts'
 import type { FileSystem } from './file-system.ts'
 import { MemoryFileSystem } from './memory-file-system.ts'
 import { MemoryRoom } from './memory-room.ts'
 import { MemoryStore } from './memory-store.ts'
 
-/** What a broker needs of a data folder. */
+/** The part of a data directory that a broker uses. */
 export interface BrokerDirectory
   extends Pick<
     DataDirectory,
     'path' | 'properties' | 'metadataPath' | 'topicsPath' | 'store' | 'belongTo' | 'storeFoundingId' | 'close'
   > {
-  /** Its files, where they are not on the disk. */
+  /** The directory's file system, if it is not on disk. */
   readonly fileSystem?: FileSystem
 }
 
@@ -23,7 +23,7 @@ export class MemoryDirectory implements BrokerDirectory {
   readonly store: MemoryStore
   #properties: MetaProperties
 
-  /** @param bytesMax of all data together. */
+  /** @param bytesMax limit on the total size of all data. */
   constructor(bytesMax: number, brokerId: number) {
     const room = new MemoryRoom(bytesMax)
     this.fileSystem = new MemoryFileSystem(room)

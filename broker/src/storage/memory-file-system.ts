@@ -1,7 +1,8 @@
 /**
- * Files in memory, for brokers that keep nothing: gone with the process, and full at a given size.
+ * An in-memory file system with a size limit, for brokers without persistence. Its files are lost when the process
+ * exits.
  *
- * Nothing can be lost while the process lives, so a sync has nothing to do.
+ * Nothing can be lost while the process runs, so syncs are no-ops.
  */
 import { dirname } from 'node:path/posix'
 import type { DiskSpace, FileHandle, FileSystem, OpenOptions } from './file-system.ts'
@@ -11,7 +12,7 @@ import type { MemoryRoom } from './memory-room.ts'
 interface Entry {
   readonly file: MemoryFile
   openCount: number
-  /** It has no name any more, and ends with its last handle. */
+  /** The file was unlinked, and is freed when its last handle closes. */
   isRemoved: boolean
 }
 

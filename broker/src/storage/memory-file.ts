@@ -31,7 +31,7 @@ export class MemoryFile {
     return Math.max(0, end - position)
   }
 
-  /** @returns false when the room did not last: a beginning may be written. */
+  /** @returns false if the memory limit was reached; a prefix may have been written. */
   write(bytes: Uint8Array, position: number): boolean {
     for (let done = 0; done < bytes.length; ) {
       const at = position + done
@@ -56,7 +56,7 @@ export class MemoryFile {
     this.#length = length
   }
 
-  /** Gives the memory back: nobody reads the file any more. */
+  /** Frees the memory of a file that has no more readers. */
   free(): void {
     this.#release(this.#blocks)
     this.#blocks = []

@@ -1,4 +1,4 @@
-/** Memory that the data of a broker may take, shared by its files and its key-value store. */
+/** The memory budget of an in-memory broker, shared by its files and its key-value store. */
 import type { DiskSpace } from './file-system.ts'
 
 export class MemoryRoom {
@@ -13,7 +13,7 @@ export class MemoryRoom {
     return { freeBytes: Math.max(0, this.#bytesMax - this.#usedBytes), totalBytes: this.#bytesMax }
   }
 
-  /** @returns false when there is not so much, and nothing is taken. */
+  /** @returns false, without reserving anything, if fewer than `bytes` are available. */
   take(bytes: number): boolean {
     if (this.#usedBytes + bytes > this.#bytesMax) return false
     this.#usedBytes += bytes

@@ -1,14 +1,17 @@
-/** A key-value store in memory, for brokers that keep nothing: gone with the process, and full at a given size. */
+/**
+ * An in-memory key-value store with a size limit, for brokers without persistence. Its data is lost when the process
+ * exits.
+ */
 import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from './key-value-store.ts'
 import type { MemoryRoom } from './memory-room.ts'
 
-/** What a row takes beside its key and value, about. */
+/** Approximate overhead of a row in addition to its key and value. */
 const ROW_BYTES = 200
 
 export class MemoryStore implements KeyValueStore {
   readonly #room: MemoryRoom
   readonly #rows = new Map<string, Buffer>()
-  /** All keys in order; null after keys have come or gone. */
+  /** All keys in order; null after keys were added or removed. */
   #keys: string[] | null = []
 
   constructor(room: MemoryRoom) {
@@ -32,7 +35,7 @@ export class MemoryStore implements KeyValueStore {
       const before = this.#rows.get(key)
       if (before !== undefined) this.#room.giveBack(sizeOf(key, before))
       if ((before !== undefined) !== (operation.kind === 'put')) this.#keys = null
-      // Senders may use their buffer again.
+      // Copied, because callers may reuse their buffer.
       if (operation.kind === 'put') this.#rows.set(key, Buffer.from(operation.value))
       else this.#rows.delete(key)
     }

@@ -19,9 +19,9 @@ import { QuickCalls } from './quick-calls.ts'
 import type { Sync, SyncQueue } from './sync-queue.ts'
 
 /**
- * Most bytes in one write to the page cache: its folios then have at most 512 KiB. Linux finds larger ones by clearing or
- * claiming memory that was not in use: 4 MiB at once took 1.0 s of system time for each GB and 10 times as long as
- * the same in pieces of 512 KiB, which took 0.28 (ext4, Linux 6.18, a guest whose free pages are reported to its host).
+ * Maximum bytes per write to the page cache, which keeps its folios at 512 KiB or less. Linux allocates larger ones by
+ * clearing or claiming unused memory: writes of 4 MiB took 1.0 s of system time per GB and 10 times as long as writes
+ * of 512 KiB, which took 0.28 s (ext4, Linux 6.18, a guest that reports free pages to its host).
  */
 const WRITE_BYTES_MAX = 1024 * 1024 - 1
 
@@ -31,12 +31,12 @@ const QUICK_BYTES_MAX = 16 * 1024
 /** Shared by all file systems of the process, as they share its main thread. */
 const quick: QuickCalls = new QuickCalls()
 
-/** Linux makes a new one at each start of the host. */
+/** Linux generates a new id at each boot. */
 const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id'
 
-/** Syncs of all that is on one device. */
+/** The sync queue for all files on one device. */
 export interface DeviceSyncs {
-  /** As `stat` has it. */
+  /** Device number as reported by `stat`. */
   readonly device: number
   readonly queue: SyncQueue
 }
@@ -45,10 +45,10 @@ export class NodeFileSystem implements FileSystem {
   readonly boot: string = bootId()
   readonly dropPages: DropPages | undefined
   readonly #syncs: DeviceSyncs | null
-  /** By path, of folders that are being synced. */
+  /** Directory syncs in progress, by path. */
   readonly #folderSyncs = new Map<string, GatheredRuns>()
 
-  /** @param syncs null: every file is synced by itself, at once. */
+  /** @param syncs null: every file is synced separately and immediately. */
   constructor(syncs: DeviceSyncs | null = null, dropPages?: DropPages) {
     this.#syncs = syncs
     this.dropPages = dropPages
@@ -118,7 +118,7 @@ export class NodeFileSystem implements FileSystem {
       else await file.write([bytes], 0)
       await file.datasync()
     } catch (error) {
-      // The unfinished file takes room that others need.
+      // The unfinished file occupies space that others need.
       await fs.promises.unlink(temporary).catch(() => undefined)
       throw error
     } finally {
@@ -128,7 +128,10 @@ export class NodeFileSystem implements FileSystem {
     await this.syncDirectory(dirname(path))
   }
 
-  /** Calls that come while the folder is synced share the next sync: a thousand new partitions are a thousand names in one folder. */
+  /**
+   * Calls made during a sync of the directory share the next one: 1,000 new partitions are 1,000 entries in one
+   * directory.
+   */
   async syncDirectory(path: string): Promise<void> {
     const syncs = this.#folderSyncs.get(path) ?? new GatheredRuns(() => this.#syncFolder(path))
     this.#folderSyncs.set(path, syncs)
@@ -154,7 +157,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async #syncFolder(path: string): Promise<void> {
-    // Windows cannot sync a folder and need not.
+    // Windows cannot sync a directory and does not need to.
     if (process.platform === 'win32') return
     const folder = await this.#open(path, fs.constants.O_RDONLY)
     try {

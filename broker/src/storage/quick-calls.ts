@@ -1,18 +1,18 @@
 /**
- * Makes small calls to the disk on the main thread as long as they return at once, which they do while the kernel has in memory what
- * they need: microseconds each. Through the thread pool each takes a tenth of a millisecond of processor time, and a partition needs
- * twenty to be opened or written for the first time.
+ * Runs small disk calls synchronously on the main thread as long as they are fast. They take microseconds while the
+ * kernel has the data cached. Through the thread pool each costs 0.1 ms of CPU time, and opening a partition or writing
+ * to it for the first time takes twenty calls.
  *
- * After a slow call the others go through the pool for a while, many side by side: the disk has to be read, or is busy. When a turn of the
- * event loop has become long, calls wait for the next one.
+ * A slow call means that the disk has to be read or is busy, so for a while calls run concurrently in the pool. When a
+ * turn of the event loop has run long, calls wait for the next one.
  */
 import { performance } from 'node:perf_hooks'
 
-/** Of one call. Other processes on a busy machine delay it by up to 3 ms. */
+/** Duration at which a call counts as slow. Other processes on a busy machine delay a call by up to 3 ms. */
 const SLOW_MS = 5
-/** Until calls are tried on the main thread again. */
+/** Time until calls are tried on the main thread again. */
 const PAUSE_MS = 50
-/** Of calls, and all between them, in one turn of the event loop. */
+/** Time budget per turn of the event loop for calls and the work between them. */
 const TURN_MS = 10
 
 export interface QuickCallsOptions {

@@ -1,15 +1,15 @@
 /**
- * A key-value store that repeats failed writes until they succeed.
+ * A key-value store that retries failed writes until they succeed.
  *
  * ```
- *  batch ─> waiting ─> one write at a time ──ok──> answered
+ *  batch ─> waiting ─> one write at a time ──ok──> resolved
  *              ^              │ failed
  *              └──── reopened, after growing pauses ───┘
  * ```
  * Callers need not handle a full or failing disk, but must not acknowledge anything that depends on a write before it
- * is answered. Waiting batches share one write and sync.
+ * has resolved. Waiting batches share one write and sync.
  * Invariant: batches take effect in the order of the calls, including failed ones. Invariant: after a failed write the
- * store is reopened, and everything that was answered without a sync is written again, before anything else.
+ * store is reopened, and everything that resolved without a sync is written again, before anything else.
  */
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -21,7 +21,7 @@ export interface RecoveringStoreOptions {
   readonly clock: { schedule(delayMs: number, task: () => void): () => void }
   /** Called with the error when a write fails, and with null when writes work again. */
   readonly onFailure: (error: StoreError | null) => void
-  /** The store cannot recover: the process must end. Called once. */
+  /** The store cannot recover: the process must exit. Called once. */
   readonly onLost: (error: unknown) => void
 }
 
@@ -58,7 +58,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   readonly #readers: (() => void)[] = []
   #waiting: WaitingBatch[] = []
   #writing: Promise<void> | null = null
-  /** Answered writes that may not be synced. */
+  /** Resolved writes that may not be synced. */
   #unsynced: StoreOperation[] = []
   #unsyncedBytes = 0
   /** The last write failed with it: the store must be reopened. */
@@ -174,7 +174,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     this.#noteUnsynced(sync ? [] : operations, sync ? 0 : sizeBytes)
   }
 
-  /** Also repeats writes that were answered without a sync, as the failure may have lost them. */
+  /** Also repeats writes that resolved without a sync, as the failure may have lost them. */
   async #reopen(): Promise<void> {
     const { store } = this.#options
     await store.reopen()
@@ -249,7 +249,7 @@ function sizeOf(operations: readonly StoreOperation[]): number {
   return sizeBytes
 }
 
-/** The store of a broker: failures are logged. @param onLost see {@link RecoveringStoreOptions}. */
+/** Wraps a broker's store and logs its failures. @param onLost see {@link RecoveringStoreOptions}. */
 export function coreStore(
   store: KeyValueStore,
   clock: Clock,

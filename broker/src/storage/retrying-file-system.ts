@@ -1,9 +1,10 @@
 /**
- * Repeats calls that failed for lack of file handles or memory until they succeed.
+ * Retries calls that failed for lack of file handles or memory until they succeed.
  *
- * EMFILE, ENFILE and ENOMEM say nothing about the disk: the call had no effect and works once other files are closed.
- * Without the retries they would count as disk errors and end healthy replicas. Calls on open files need no handle and
- * are not repeated. Neither is a call whose `fdatasync` failed: the error is reported once, so a retry would hide the loss.
+ * EMFILE, ENFILE and ENOMEM do not indicate a disk fault: the call had no effect and works once other files are closed.
+ * Without the retries they would count as disk errors and fail healthy replicas. Calls on open files need no handle and
+ * are not repeated. Neither is a call whose `fdatasync` failed: the error is reported once, so a retry would hide the
+ * loss.
  */
 import { pauseOn } from '../runtime/clock.ts'
 import { type DiskSpace, type FileSystem, type Shortage, shortageOf } from './file-system.ts'
@@ -78,7 +79,7 @@ export class RetryingFileSystem implements FileSystem {
     }
   }
 
-  /** Repeats the call with growing pauses. */
+  /** Retries the call with backoff. */
   async #wait<T>(operation: () => Promise<T>, first: unknown): Promise<T> {
     const { clock, release, onShortage } = this.#options
     if (++this.#waitingCount === 1) onShortage(shortageOf(first) === 'memory' ? 'memory' : 'files', first)

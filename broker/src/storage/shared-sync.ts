@@ -26,7 +26,7 @@ export const FILE_SYSTEMS: ReadonlySet<number> = new Set([0xef53, 0x58465342])
 export function openSharedSync(folder: string, syncFileSystem: SyncFileSystem): SharedSync | null {
   if (process.platform !== 'linux' || !reportsAllSyncErrors(release())) return null
   if (!FILE_SYSTEMS.has(fs.statfsSync(folder).type)) return null
-  // Open as long as the process: its errors begin here.
+  // Stays open for the life of the process: it reports errors that occur from this point on.
   const descriptor = fs.openSync(folder, fs.constants.O_RDONLY)
   return {
     device: fs.fstatSync(descriptor).dev,

@@ -1,4 +1,4 @@
-/** Checks the key-value store of a data folder that no broker uses, such as a copy, without changing it. */
+/** Checks the key-value store of a data directory that no broker uses, such as a copy, without changing it. */
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +9,8 @@ import { LevelStore } from './level-store.ts'
 /**
  * Opens a temporary copy, as opening changes the files, and reads every row.
  *
- * @param dataDir of a broker. @returns why the store cannot be used, or null. Errors: those of the file system.
+ * @param dataDir a broker's data directory. @returns why the store cannot be used, or null. Errors: those of the file
+ * system.
  */
 export async function verifyStore(dataDir: string): Promise<string | null> {
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-store-'))
