@@ -12,7 +12,7 @@ import type { HardState, InitialState, RaftStorage, Snapshot } from './core/stor
 export interface MemoryStorageOptions {
   /** Default: no members, as for a node that joins. */
   readonly confState?: ConfState
-  /** Where the log begins. Default 0. */
+  /** Start of the log. Default 0. */
   readonly start?: Position
   /** Term just before the start. Default 0. */
   readonly startTerm?: Term

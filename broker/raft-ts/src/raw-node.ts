@@ -1,8 +1,8 @@
 /**
- * The public face of raft-ts: one node of one Raft group, as a synchronous state machine.
+ * The public API of raft-ts: one node of one Raft group, as a synchronous state machine.
  *
- * Inputs are calls (a tick, a message, a proposal, a finished write); outputs gather in a {@link Ready}. There is no I/O,
- * clock, timer, promise or chance in here. The shell's loop:
+ * Inputs are calls (a tick, a message, a proposal, a finished write); outputs are collected in a {@link Ready}. There
+ * is no I/O, clock, timer, promise or randomness. The shell's loop:
  *
  * ```
  * on every event: node.tick() | node.step(m) | node.propose(p) | node.persisted(request) | node.applied(position)
@@ -61,7 +61,7 @@ export class RawNode<D> {
     return this.#raft.log.lastEnd()
   }
 
-  /** True while this node leads; it may serve clients once {@link Ready.leaderReady} has said so. */
+  /** True while this node leads; it may serve clients once {@link Ready.leaderReady} is set. */
   get isLeader(): boolean {
     return this.#raft.role === 'leader'
   }
@@ -76,12 +76,12 @@ export class RawNode<D> {
     return this.#raft.log.committed
   }
 
-  /** Up to where this node's own log is known to be durable. */
+  /** Position up to which this node's log is known to be durable. */
   get persistedPosition(): Position {
     return persistedPosition(this.#raft)
   }
 
-  /** What a leader knows of the members, in order of id; empty on others. Allocates. */
+  /** The leader's progress for each member, ordered by id; empty on other nodes. Allocates. */
   get progress(): readonly ProgressStatus[] {
     return progressOfMembers(this.#raft)
   }
@@ -100,12 +100,12 @@ export class RawNode<D> {
     return this.#raft.quiescent
   }
 
-  /** The leader waits for some followers to confirm that they are quiescent, and does not ask the others. */
+  /** Whether the leader is waiting for some followers to confirm quiescence, and sends nothing to the others. */
   get hushing(): boolean {
     return this.#raft.hushTicks > 0
   }
 
-  /** Lets one tick of time pass. */
+  /** Advances time by one tick. */
   tick(): void {
     tick(this.#raft)
   }
@@ -116,7 +116,7 @@ export class RawNode<D> {
     startElection(this.#raft, this.#raft.options.preVote ? 'pre-vote' : 'vote')
   }
 
-  /** As when its election timeout is over, unless a leader is known. */
+  /** Acts as if the election timeout had expired, unless a leader is known. */
   standNow(): void {
     const raft = this.#raft
     if (raft.leaderId !== NO_NODE && !raft.tracker.isLost(raft.leaderId)) return
@@ -125,7 +125,7 @@ export class RawNode<D> {
     tick(raft)
   }
 
-  /** Starts the election that `mayStand` has refused, now that there is room. @returns false if it is not needed any more. */
+  /** Starts the election that `mayStand` deferred. @returns false if it is no longer needed. */
   standAfterWait(): boolean {
     return standAfterWait(this.#raft)
   }
@@ -196,7 +196,7 @@ export class RawNode<D> {
     reportUnreachable(this.#raft, id)
   }
 
-  /** Whether `id` currently takes no entries; entries in flight to it count as lost. */
+  /** Sets whether `id` currently accepts no entries; entries in flight to it count as lost. */
   holdOff(id: NodeId, isHeldOff: boolean): void {
     const peer = this.#raft.tracker.get(id)
     if (peer === undefined || peer.heldOff === isHeldOff) return
@@ -218,12 +218,12 @@ export class RawNode<D> {
     reportSnapshot(this.#raft, id, ok)
   }
 
-  /** A follower forgets its leader, so that it can vote for another at once. */
+  /** A follower forgets its leader, so that it can vote for another immediately. */
   forgetLeader(): void {
     forgetLeader(this.#raft)
   }
 
-  /** Entries that storage answered with `pending` can be read now. */
+  /** Reports that entries for which storage returned `pending` can be read now. */
   storageReady(): void {
     storageReady(this.#raft)
   }

@@ -1,8 +1,8 @@
 /**
  * Voter sets and the changes to them, as data: what travels in config entries, snapshots and storage.
  *
- * A change of one voter is applied at once (dissertation 4.1); more than one, or a change that asks for it, goes through a
- * joint configuration in which both majorities must agree (dissertation 4.3).
+ * A change of one voter is applied directly (dissertation 4.1); more than one, or a change that asks for it, goes
+ * through a joint configuration in which both majorities must agree (dissertation 4.3).
  */
 import type { NodeId } from './ids.ts'
 
@@ -33,7 +33,7 @@ export interface ConfChange {
 /** A membership configuration. Sets are sorted and free of duplicates. */
 export interface ConfState {
   readonly voters: readonly NodeId[]
-  /** Empty unless the configuration is joint: the majority that is on its way out. */
+  /** Empty unless the configuration is joint: the outgoing voters. */
   readonly votersOutgoing: readonly NodeId[]
   readonly learners: readonly NodeId[]
   /** Voters of the outgoing set that become learners when the joint configuration is left. */

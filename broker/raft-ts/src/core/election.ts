@@ -13,7 +13,7 @@ import { broadcastAppend, broadcastHeartbeat } from './replication.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts'
 import { successionTicks } from './succession.ts'
 
-/** How an election comes about: ask first, campaign, or campaign because the leader said so. */
+/** The kind of election: a pre-vote, a regular vote, or one requested by the leader for a transfer. */
 export type CampaignKind = 'pre-vote' | 'vote' | 'transfer'
 
 /** Starts an election unless this node leads, cannot lead, or has a committed change of membership to apply first. */
@@ -41,8 +41,8 @@ function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
   const lastEnd = raft.log.lastEnd()
   const lastTerm = raft.log.lastTerm()
   const request = kind === 'pre-vote' ? 'pre-vote-request' : 'vote-request'
-  // Votes are asked for with a log that a crash cannot take back: they may arrive after it, and would then elect a node
-  // that has less than they were cast for.
+  // Request votes only once the log is durable. Votes may arrive after a crash, and would otherwise elect a node with a
+  // shorter log than they were cast for.
   const held = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())
   for (const id of raft.tracker.ids) {
     if (!isVoter(raft.confState, id)) continue
@@ -77,7 +77,7 @@ function respond<D>(raft: Raft<D>, type: VoteResponseMessage['type'], to: NodeId
     group: raft.group,
     from: raft.id,
     to,
-    // A release that does not know provisional votes takes one for a rejection, whose term is a real one.
+    // A release without provisional votes treats one as a rejection, so it must carry a real term.
     term: isProvisional && type === 'pre-vote-response' ? term - 1 : term,
     granted: granted && !isProvisional,
     commit: committed,
@@ -91,10 +91,10 @@ function commitTerm<D>(raft: Raft<D>): Term {
 }
 
 /**
- * Takes over the commit position of whoever sends a vote, if this log has the very entry that ends there.
+ * Adopts the commit position in a vote request or response, if this log has the same entry at that position.
  *
- * A node whose log holds a committed change of membership, but does not know that it is committed, campaigns among the
- * wrong voters, perhaps in vain for ever. A candidate that learns of such a change gives up, to apply it first.
+ * A node whose log holds a committed membership change, but that does not know it is committed, campaigns among the
+ * wrong voters and may never win. A candidate that learns of such a change abandons its campaign to apply it first.
  */
 export function learnCommit<D>(raft: Raft<D>, message: VoteRequestMessage | VoteResponseMessage): void {
   const { commit, commitTerm: term } = message
@@ -119,7 +119,7 @@ export function handleVoteRequest<D>(raft: Raft<D>, message: VoteRequestMessage)
   if (mayVote && !granted && isLeaderLost(raft)) standNext(raft)
   if (raft.tracing) traceVote(raft, message, granted ? 'vote-cast' : 'vote-rejected')
   const type = preVote ? 'pre-vote-response' : 'vote-response'
-  // A grant carries the term asked for, which in a pre-vote is not this node's; a rejection tells this node's term.
+  // A grant carries the term asked for, which in a pre-vote is not this node's; a rejection carries this node's term.
   respond(raft, type, message.from, granted ? message.term : raft.term, granted)
   if (granted && !preVote) {
     raft.electionElapsed = 0
@@ -185,7 +185,7 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
       campaign(raft, 'vote')
     } else {
       becomeLeader(raft)
-      // Without an entry of its own to send, it announces its leadership at once.
+      // Without an entry of its own to send, it announces its leadership immediately.
       if (!raft.readyAtOnce) broadcastAppend(raft)
       else if (!hush(raft, raft.tracker.members)) broadcastHeartbeat(raft)
     }

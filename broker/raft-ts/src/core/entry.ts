@@ -8,7 +8,7 @@
 import type { ConfChange } from './conf-change.ts'
 import type { Position, Term } from './ids.ts'
 
-/** What an entry is for: the application's data, the first entry of a new leader, or a change of membership. */
+/** The purpose of an entry: application data, the first entry of a new leader, or a membership change. */
 export type EntryKind = 'data' | 'leader' | 'config'
 
 /** One entry. Never changed once made; shared by reference between log, messages and persist requests. */
@@ -28,7 +28,7 @@ export interface Entry<D> {
   readonly change: ConfChange | null
 }
 
-/** What each entry adds to its payload when sizes are compared with limits: a header's worth. */
+/** Header overhead added to each entry's payload when sizes are compared with limits. */
 export const ENTRY_OVERHEAD_BYTES = 16
 
 /** Size of an entry as limits count it. */

@@ -30,7 +30,7 @@ export function stepFollower<D>(raft: Raft<D>, message: Message<D>): StepResult 
       return ACCEPTED
     case 'timeout-now':
       if (raft.tracing) raft.trace({ kind: 'timeout-now-received', peer: message.from })
-      // At the leader's request: without a pre-vote, and other nodes may leave the leader at once.
+      // Requested by the leader: no pre-vote, and other nodes may abandon the leader immediately.
       startElection(raft, 'transfer')
       return ACCEPTED
     case 'read-response':
@@ -137,7 +137,7 @@ export function handleHeartbeat<D>(raft: Raft<D>, message: HeartbeatMessage): St
     return ACCEPTED
   }
   if (message.commit > raft.log.lastEnd()) {
-    const detail = `told to commit ${message.commit}, but this log ends at ${raft.log.lastEnd()}: was it lost?`
+    const detail = `asked to commit ${message.commit}, but this log ends at ${raft.log.lastEnd()}: was it lost?`
     return { kind: 'refused', reason: 'impossible', detail }
   }
   commitAsTold(raft, message.commit)
@@ -152,7 +152,7 @@ function answerHeartbeat<D>(raft: Raft<D>, to: number, readRound: number): void 
 /** Becomes quiescent if this log equals the leader's; otherwise answers, which wakes the leader. */
 export function handleQuiesce<D>(raft: Raft<D>, message: QuiesceMessage): void {
   const log = raft.log
-  // A node that does not know its group yet has to be told, even if there are no entries.
+  // A node that does not know its group's members must receive them, even if there are no entries.
   const same = raft.confState.voters.length > 0 && log.lastEnd() === message.end && log.lastTerm() === message.endTerm
   // A quiescent leader has committed all of its log.
   if (same) log.commitTo(message.end)
@@ -186,7 +186,7 @@ function reportLongerLog<D>(raft: Raft<D>, message: QuiesceMessage): void {
   })
 }
 
-/** Forgets its leader, so that it can vote for another at once. */
+/** Forgets its leader, so that it can vote for another immediately. */
 export function forgetLeader<D>(raft: Raft<D>): void {
   if (raft.role !== 'follower') return
   if (raft.options.readOnly === 'lease') {

@@ -18,7 +18,7 @@ export type Position = number
 /** Election term; integer 0..2^31-1, 0 = before any election. */
 export type Term = number
 
-/** "Nobody" inside the core; public types say `null`. */
+/** "No node" inside the core; public types use `null`. */
 export const NO_NODE: NodeId = -1
 
 /** Largest term: terms travel as int32 in the formats that embed Raft (Kafka's leader epoch). */

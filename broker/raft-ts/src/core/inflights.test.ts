@@ -32,7 +32,7 @@ test('it knows the ends in flight, also after wrapping around', () => {
   assert.equal(window.endAtOrBelow(120), 0)
 })
 
-test('after a setback the window opens anew, one more with each message that arrives', () => {
+test('after a setback the window reopens, growing by one with each message that arrives', () => {
   const window = new Inflights(4, Number.POSITIVE_INFINITY)
   window.narrow()
   let end = 0

@@ -158,11 +158,11 @@ function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejecte
 }
 
 /**
- * A follower has entries, while this log was empty when it told the follower to be quiescent. They are not committed, or
- * this node would not have been elected. The leader's entry, which it did without at its election, replaces them.
+ * A follower has entries, although this log was empty when it sent `quiesce`. They are not committed, or this node
+ * would not have been elected. The leader's entry, which was skipped at the election, replaces them.
  */
 function replaceLongerLog<D>(raft: Raft<D>, peer: Progress): void {
-  // What was appended meanwhile replaces them as well.
+  // Entries appended in the meantime replace them as well.
   if (raft.log.lastEnd() > raft.termStart) return
   peer.flowPaused = false
   appendLeaderEntry(raft)
@@ -178,7 +178,7 @@ function handleHeartbeatResponse<D>(raft: Raft<D>, peer: Progress, message: Hear
   let isProbeOnItsWay = peer.state === 'probe' && peer.flowPaused && !peer.mayRepeatProbe()
   peer.flowPaused = false
   if (raft.ticks - peer.handOverAt >= raft.options.electionTicks) {
-    // A hand-over is one small message, of which nobody reports the loss.
+    // A hand-over is one small message, and its loss is not reported.
     peer.pendingSnapshot = 0
     peer.becomeProbe()
     // The probe was lost, or is still on a slow link: ask again without entries.

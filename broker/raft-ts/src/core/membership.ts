@@ -82,8 +82,8 @@ export function simpleChange(confState: ConfState, steps: readonly ConfChangeSte
 }
 
 /**
- * What is wrong with a given configuration, or null. An empty one is valid, for a node that does not know the members
- * yet.
+ * Describes the defect of a configuration, or returns null. An empty one is valid, for a node that does not know the
+ * members yet.
  */
 export function confStateDefect(confState: ConfState): string | null {
   const { voters, votersOutgoing, learners, learnersNext } = confState

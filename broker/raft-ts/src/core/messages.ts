@@ -78,7 +78,7 @@ export interface QuiesceMessage extends Envelope {
   readonly type: 'quiesce'
   readonly end: Position
   readonly endTerm: Term
-  /** The leader waits for an `append-accepted`, which tells it that the follower is there. */
+  /** The leader expects an `append-accepted`, which confirms that the follower is alive. */
   readonly answer?: true
 }
 

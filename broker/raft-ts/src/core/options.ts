@@ -35,20 +35,20 @@ export interface RaftOptions<D> {
   /** Reads waiting for confirmation; refused above as `overloaded`. Default 100,000. */
   maxPendingReads?: number
   /**
-   * How soon this node stands for election: 10 at once, lower values later, 0 only after `campaign()` or a transfer (a
-   * node that is being drained). Never delays a vote. Default 10.
+   * How soon this node campaigns: 10 without delay, lower values later, 0 only after `campaign()` or a transfer (a node
+   * that is being drained). Never delays a vote. Default 10.
    */
   priority?: number
   /**
-   * `unless-empty`: a leader elected over an empty log may serve at once. It appends an entry of its own only if a follower
-   * that it tells to be quiescent has a longer log. Default `always`.
+   * `unless-empty`: a leader elected over an empty log may serve immediately. It appends an entry of its own only if a
+   * follower to which it sends `quiesce` has a longer log. Default `always`.
    */
   leaderEntry?: 'always' | 'unless-empty'
   /** `positions`: Ready.committed carries only config entries, and nothing is read back. Default `entries`. */
   committed?: 'entries' | 'positions'
   /**
-   * What a follower below the log start receives: the application's snapshot, or only the start position. Default
-   * `snapshot`.
+   * The catch-up data for a follower below the log start: the application's snapshot, or only the start position.
+   * Default `snapshot`.
    */
   catchUp?: 'snapshot' | 'start-position'
   /**
@@ -70,8 +70,8 @@ export interface RaftOptions<D> {
    */
   commitNews?: 'at-once' | 'carried'
   /**
-   * Ticks for which a peer needs no heartbeat after an append or a heartbeat, unless there is a commit position or a read
-   * to tell. 0..electionTicks-1. Default 0: each gets one every `heartbeatTicks`.
+   * Ticks for which a peer needs no heartbeat after an append or a heartbeat, unless there is a commit position or a
+   * read to send. 0..electionTicks-1. Default 0: each gets one every `heartbeatTicks`.
    */
   contactTicks?: number
   /**
@@ -100,7 +100,7 @@ export interface RaftOptions<D> {
    */
   mayStand?: () => boolean
   /**
-   * Whether a loss of power now would take entries that were reported as persisted. Only entries with data may be
+   * Whether a loss of power now would lose entries that were reported as persisted. Only entries with data may be
    * reported so early, never a hard state, a truncation, a snapshot or a membership change. Default: never.
    */
   mayForget?: () => boolean
@@ -188,7 +188,7 @@ export function resolveOptions<D>(options: RaftOptions<D>): ResolvedOptions<D> {
   return resolved
 }
 
-/** Of the node that was created last. */
+/** Settings of the most recently created node. */
 let latest: Settings | null = null
 
 /** Equal settings are one object: a host may have thousands of groups. */

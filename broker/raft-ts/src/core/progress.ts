@@ -26,7 +26,7 @@ export class Progress {
   heardAt: number
   /** No appends until the next answer: a probe is out, or the window is full. */
   flowPaused = false
-  /** The replica has no room for entries: it gets only empty appends and snapshots. */
+  /** The replica has no disk space for entries: it gets only empty appends and snapshots. */
   heldOff = false
   /** It is sent each commit position by itself, also with `commitNews: 'carried'`. */
   wantsCommits = false
@@ -47,7 +47,7 @@ export class Progress {
   readRound = 0
   /** The entries to send next are being loaded from storage. */
   awaitsStorage = false
-  /** It was told to be quiescent, and has not answered. */
+  /** It was sent `quiesce` and has not responded. */
   hushed = false
   /** The replica is recovering and waits for an answer to this round; 0 if not. */
   recoveryRound = 0
@@ -86,7 +86,7 @@ export class Progress {
 
   /**
    * The replica has lost entries: nothing is known to match, and it is probed from `hint` on. Unless it answers the
-   * latest probe, only once a tick, or repeated messages would breed ever more.
+   * latest probe, only once a tick, or repeated messages would multiply.
    * @returns false for a replica that needs no append now.
    */
   restart(rejected: Position, hint: Position, recoveryRound: number, tick: number): boolean {

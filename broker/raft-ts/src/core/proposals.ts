@@ -59,7 +59,7 @@ export function maybeAutoLeave<D>(raft: Raft<D>): void {
   if (result.kind === 'accepted' && raft.tracing) raft.trace({ kind: 'auto-leave-started' })
 }
 
-/** What is wrong with a given change, or null. */
+/** Describes the defect of a change, or returns null. */
 export function changeDefect(change: ConfChange): string | null {
   if (typeof change !== 'object' || change === null || !Array.isArray(change.steps)) return 'not a change of membership'
   if (!['auto', 'implicit', 'explicit'].includes(change.transition)) return `transition ${String(change.transition)}`
@@ -131,8 +131,8 @@ function changeConflict<D>(raft: Raft<D>, change: ConfChange): string | null {
 }
 
 /**
- * Removing live voters while others are down can leave a group without a majority for good. So a smaller voter set is
- * accepted only if a majority of it answered within two election timeouts; new voters count as alive.
+ * Removing live voters while others are down can leave a group without a majority permanently. So a smaller voter set
+ * is accepted only if a majority of it answered within two election timeouts; new voters count as alive.
  */
 function losesQuorum<D>(raft: Raft<D>, next: ConfState): boolean {
   const removes = raft.confState.voters.some((id) => !next.voters.includes(id))

@@ -16,16 +16,17 @@ import type { Progress } from './progress.ts'
 import type { Raft } from './raft.ts'
 import { successionTicks } from './succession.ts'
 
-/** A leader has so long to present itself to a follower that can be reached again. */
+/** Ticks that a leader has to contact a follower that has become reachable again. */
 const LEADER_NEWS_TICKS = 2
-/** How long a leader waits for answers of quiescent followers before it begins with heartbeats: busy hosts take that long. */
+/** Ticks that a leader waits for responses to `quiesce` before it starts heartbeats: busy hosts can take that long. */
 const HUSH_TICKS = 5
 
 /** Leader, at each heartbeat interval. Returns whether the group became quiescent. */
 export function maybeQuiesce<D>(raft: Raft<D>): boolean {
   const { quiesceAfterTicks } = raft.options
   if (quiesceAfterTicks === 0) return false
-  // Thousands of new groups would keep a host busy for as long as one that may get the next entry at any moment.
+  // An empty group quiesces immediately: thousands of new groups would otherwise keep a host busy for the whole idle
+  // period.
   const after = raft.log.lastEnd() === 0 ? 0 : quiesceAfterTicks
   if (raft.ticks - raft.activeAt < after || !idle(raft)) return false
   quiesce(raft)
@@ -51,9 +52,9 @@ function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
 }
 
 /**
- * Leader without anything to bring to these followers: tells them to be quiescent, and becomes so itself when all have
- * answered. That takes two messages for each instead of eight, which counts when thousands of groups elect a leader, or
- * get back a follower. @returns false if the group never becomes quiescent.
+ * Sends `quiesce` to followers that are up to date; the leader becomes quiescent when all have responded. This takes
+ * two messages per follower instead of eight, which matters when thousands of groups elect a leader or regain a
+ * follower. @returns false if the group never becomes quiescent.
  */
 export function hush<D>(raft: Raft<D>, followers: readonly Progress[]): boolean {
   if (raft.options.quiesceAfterTicks === 0) return false
@@ -69,7 +70,7 @@ export function hush<D>(raft: Raft<D>, followers: readonly Progress[]): boolean 
   return true
 }
 
-/** Whether a message only says that a follower is quiescent, too. */
+/** Whether a message only confirms that a follower is quiescent too. */
 export function isHushAnswer<D>(raft: Raft<D>, message: Message<D>): boolean {
   if (message.type !== 'append-accepted' || raft.hushTicks === 0 || message.term !== raft.term) return false
   return raft.tracker.get(message.from)?.hushed === true && message.end === raft.log.lastEnd()
@@ -99,7 +100,7 @@ function idle<D>(raft: Raft<D>): boolean {
   if (raft.pendingReads.length > 0 || raft.transferTarget !== NO_NODE || isJoint(raft.confState)) return false
   for (const peer of raft.tracker.members) {
     if (peer.id === raft.id || raft.tracker.isLost(peer.id)) continue
-    // Who has an entry that woke the group was heard since.
+    // The peer must have responded since the wake-up; acknowledging a newer entry (checked below) proves that too.
     if (peer.heardAt <= raft.wokenAt && end <= raft.wokenEnd) return false
     if (raft.ticks - peer.heardAt > raft.options.electionTicks) return false
     // The message that makes it quiescent also tells it that all is committed.
@@ -139,8 +140,9 @@ export function peerFound<D>(raft: Raft<D>, id: NodeId): void {
 }
 
 /**
- * Without a leader, as after the start of a whole cluster, the voters stand in an order instead of after a random wait as soon as a
- * majority can be reached. A leader that is there has a few ticks to say so, and pre-votes do not harm it.
+ * Without a leader, as after a whole cluster starts, voters campaign in a fixed order as soon as a majority is
+ * reachable, instead of after a random timeout. An existing leader has a few ticks to announce itself, and pre-votes do
+ * not disrupt it.
  */
 function standSoon<D>(raft: Raft<D>): void {
   if (!raft.promotable() || !raft.tracker.quorumInSight()) return

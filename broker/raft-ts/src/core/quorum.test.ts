@@ -17,7 +17,7 @@ test('what a majority has reached is the greatest value that enough have', () =>
   )
 })
 
-test('nobody to ask agrees with everything', () => {
+test('an empty voter set agrees with everything', () => {
   assert.equal(reachedByMajority([]), Number.POSITIVE_INFINITY)
   assert.equal(voteResult([], new Map()), 'won')
 })

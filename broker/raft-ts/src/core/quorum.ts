@@ -1,8 +1,8 @@
 /**
  * Majorities, single and joint.
  *
- * Invariant: any two majorities of one voter set share a voter; a joint decision needs a majority of both of its halves,
- * so it shares a voter with every decision of either. An empty half agrees with everything (it has nobody to ask).
+ * Invariant: any two majorities of one voter set share a voter; a joint decision needs a majority of both of its
+ * halves, so it shares a voter with every decision of either. An empty half agrees with everything (it has no voters).
  */
 import type { NodeId } from './ids.ts'
 

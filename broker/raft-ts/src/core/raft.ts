@@ -1,11 +1,12 @@
 /**
  * The state of one node of one group, and operations that all roles share.
  *
- * Its behaviour is in one file per role (`follower`, `leader`; candidates in `step`) and per concept (`replication`, `election`,
- * `proposals`, `configuration`, `read-index`, `snapshots`, `quiescence`).
+ * Its behaviour is in one file per role (`follower`, `leader`; candidates in `step`) and per concept (`replication`,
+ * `election`, `proposals`, `configuration`, `read-index`, `snapshots`, `quiescence`).
  * Invariant: `term` never decreases; `vote` is set at most once per term; `log.committed` never decreases. Invariant: a
  * message that makes a promise (a vote, an accepted append) stays in `afterPersist` until the state behind it is
- * durable; everything in `messages` may leave at once. Single-threaded, synchronous, without clock, randomness or I/O.
+ * durable; everything in `messages` may be sent immediately. Single-threaded, synchronous, without clock, randomness or
+ * I/O.
  */
 import type { ConfState } from './conf-change.ts'
 import { type GroupId, NO_NODE, type NodeId, type Position, type Term } from './ids.ts'
@@ -35,9 +36,9 @@ interface UncommittedSpan {
 
 /** State of a node that recovers. */
 export interface Recovery {
-  /** Names this life of the node; > 0. */
+  /** Identifies this incarnation of the node; > 0. */
   readonly round: number
-  /** What it must have, by the leader of `term`; null while no leader has said. */
+  /** The log end that it must reach, according to the leader of `term`; null until a leader has sent one. */
   target: { readonly term: Term; readonly end: Position } | null
   /** Up to where its log matches that of the leader of `matchedTerm`. */
   matched: Position
@@ -70,13 +71,13 @@ export class Raft<D> {
   heartbeatElapsed = 0
   /** Ticks without a message of the leader until this node campaigns; random for each role. */
   electionTimeout = 0
-  /** Pre-candidate in place of a lost leader: how often it still asks again at the next tick. */
+  /** Pre-candidate after the leader was lost: remaining repeats of the pre-vote, one per tick. */
   preVoteRepeats = 0
   priority: number
 
   /** Leader: end of the log at its election. Later entries are of its own term. */
   termStart: Position = 0
-  /** Leader: elected over an empty log without an entry of its own, so it may serve at once. */
+  /** Leader: elected over an empty log without an entry of its own, so it may serve immediately. */
   readyAtOnce = false
   /** Leader: target of a running transfer. */
   transferTarget: NodeId = NO_NODE
@@ -107,7 +108,7 @@ export class Raft<D> {
   recovery: Recovery | null = null
   /** No timers run: the group is idle and every log is equal. */
   quiescent = false
-  /** Leader: ticks that it has waited for answers of followers that it told to be quiescent; 0 if it waits for none. */
+  /** Leader: ticks spent waiting for responses to `quiesce`; 0 if none is outstanding. */
   hushTicks = 0
   /** Tick count at the last proposal, read or change of role. */
   activeAt = 0
@@ -152,12 +153,12 @@ export class Raft<D> {
     return this.readyAtOnce || this.log.committed > this.termStart
   }
 
-  /** What all messages to `to` begin with. */
+  /** The fields common to all messages to `to`. */
   envelope(to: NodeId): Envelope {
     return { group: this.group, from: this.id, to, term: this.term }
   }
 
-  /** Queues a message that may leave at once. */
+  /** Queues a message that may be sent immediately. */
   send(message: Message<D>): void {
     this.messages.push(message)
   }

@@ -1,5 +1,5 @@
 /**
- * What `RawNode.ready()` returns: the work that the caller has to do for the node.
+ * The result of `RawNode.ready()`: the work that the caller has to do for the node.
  *
  * Order for the caller: send `messages`, write `persist` (in the background), apply `committed`. Several persist
  * requests may be running; they complete in order.
@@ -17,7 +17,7 @@ export interface SoftState {
   readonly term: Term
 }
 
-/** What a persist request confirms once it is done. Checked on completion by term, not only by position. */
+/** The log end that a persist request confirms once it is done. Checked on completion by term, not only by position. */
 export interface Attestation {
   /** The node's term when the request was created: an older one confirms no entries. */
   readonly nodeTerm: Term
@@ -69,7 +69,7 @@ export interface ReadState {
 export interface Ready<D> {
   readonly softState: SoftState | null
   readonly persist: PersistRequest<D> | null
-  /** May be sent at once, also during persist requests. */
+  /** May be sent immediately, also during persist requests. */
   readonly messages: readonly Message<D>[]
   readonly committed: Committed<D> | null
   readonly readStates: readonly ReadState[]

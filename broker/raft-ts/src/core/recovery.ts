@@ -1,5 +1,6 @@
 /**
- * A node that may lack entries which it has acknowledged: they were only in memory when its host lost power.
+ * Recovery of a node that may lack entries which it has acknowledged: they were only in memory when its host lost
+ * power.
  *
  * ```
  *  recovering follower                             leader
@@ -11,12 +12,13 @@
  * granted: then the log of the leader is at least as complete as each of those that are left. So acknowledged entries
  * are lost only if a majority of the voters forgets them before one of these has recovered.
  *
- * The end of the leader's log covers all that the node has acknowledged: to this leader, because it got the entries from
- * it; to earlier ones, because an elected leader has what is or will be committed of theirs. An answer to an earlier
- * life of the node does not count, as the leader's log may have been shorter: hence the round, drawn at each start.
+ * The end of the leader's log covers all that the node has acknowledged: to this leader, because it got the entries
+ * from it; to earlier ones, because an elected leader has what is or will be committed of theirs. A response to an
+ * earlier incarnation of the node does not count, as the leader's log may have been shorter: hence the round, drawn at
+ * each start.
  *
- * A node that finds no leader for `recoveryTicks` goes on with what it has, or a group that has lost a voter for good
- * would never have a leader again.
+ * A node that finds no leader for `recoveryTicks` continues with what it has, or a group that has permanently lost a
+ * voter would never have a leader again.
  */
 import type { NodeId, Position } from './ids.ts'
 import type { AppendMessage } from './messages.ts'
@@ -28,12 +30,12 @@ export function newRecovery(random: () => number): Recovery {
   return { round: 1 + Math.floor(random() * ROUND_MAX), target: null, matched: 0, matchedTerm: 0, ticks: 0 }
 }
 
-/** Whether the present leader has said what this node must have. */
+/** Whether the current leader has sent the log end that this node must reach. */
 export function hasTarget<D>({ recovery, term }: Raft<D>): boolean {
   return recovery !== null && recovery.target?.term === term
 }
 
-/** A leader's append may answer this node's question. */
+/** Records the recovery target if a leader's append carries one. */
 export function noteTarget<D>(raft: Raft<D>, { recovery: answer, term }: AppendMessage<D>): void {
   const { recovery } = raft
   if (recovery === null || answer === undefined || answer.round !== recovery.round) return
@@ -50,7 +52,7 @@ export function noteMatch<D>(raft: Raft<D>, end: Position): void {
   maybeRecover(raft)
 }
 
-/** Ends the recovery once the node has again, written, all that it may have acknowledged. */
+/** Ends the recovery once the node has again written everything that it may have acknowledged. */
 export function maybeRecover<D>(raft: Raft<D>): void {
   const { recovery, term, log } = raft
   const target = recovery?.target
@@ -70,7 +72,7 @@ export function tickRecovery<D>(raft: Raft<D>): void {
   if (++recovery.ticks >= options.recoveryTicks) endRecovery(raft, 'no-leader')
 }
 
-/** Follower, at a heartbeat: asks the leader what it must have. */
+/** Follower, on a heartbeat: requests the recovery target from the leader. */
 export function askForTarget<D>(raft: Raft<D>, to: NodeId): void {
   const { recovery, log } = raft
   if (recovery === null) return

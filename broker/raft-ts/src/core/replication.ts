@@ -85,7 +85,7 @@ function sendAppendOf<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, wi
   if (prevTerm < 0) return sendSnapshot(raft, peer)
   let entries: readonly Entry<D>[] = []
   // A full window gets only empty appends: if all messages in flight were lost, the rejection frees it. A peer without
-  // room still answers where its log ends, and learns the commit position.
+  // disk space still reports where its log ends, and learns the commit position.
   if (withEntries && !peer.heldOff && (peer.state !== 'replicate' || !peer.inflights.full())) {
     const found = log.slice(prev, log.lastEnd(), raft.options.maxBytesPerMessage)
     if (found === 'compacted') return sendSnapshot(raft, peer)

@@ -37,7 +37,7 @@ function reset<D>(raft: Raft<D>, term: Term): void {
   raft.activeAt = raft.ticks
 }
 
-/** Follows `leaderId` (or nobody yet) at `term`. */
+/** Follows `leaderId` (or no leader yet) at `term`. */
 export function becomeFollower<D>(raft: Raft<D>, term: Term, leaderId: NodeId): void {
   reset(raft, term)
   raft.role = 'follower'

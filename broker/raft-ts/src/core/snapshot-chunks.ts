@@ -80,7 +80,7 @@ export class SnapshotSender {
   }
 }
 
-/** Assembles chunks. An unfinished state is kept for ever: create a new receiver when it is abandoned. */
+/** Assembles chunks. An unfinished state is kept indefinitely: create a new receiver when it is abandoned. */
 export class SnapshotReceiver {
   readonly #bytesMax: number
   #position: Position = 0

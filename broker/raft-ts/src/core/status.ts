@@ -1,4 +1,4 @@
-/** The inner state of a node, for operators and tests. Allocates. */
+/** The internal state of a node, for operators and tests. Allocates. */
 import type { ConfState } from './conf-change.ts'
 import { NO_NODE, type NodeId, type Position, type Term } from './ids.ts'
 import type { Progress, ProgressState } from './progress.ts'
@@ -33,7 +33,9 @@ export interface Status {
   readonly leaderReady: boolean
   readonly startPosition: Position
   readonly endPosition: Position
-  /** Up to where this node's own log is known to be durable; 0 while a snapshot that replaces it is being written. */
+  /**
+   * Position up to which this node's log is known to be durable; 0 while a snapshot that replaces it is being written.
+   */
   readonly persistedPosition: Position
   readonly commit: Position
   readonly applied: Position
@@ -42,7 +44,7 @@ export interface Status {
   readonly transferTarget: NodeId | null
   readonly uncommittedBytes: number
   readonly quiescent: boolean
-  /** It may lack entries that it has acknowledged, and its vote makes no majority; see recovery.ts. */
+  /** It may lack entries that it has acknowledged, and its vote does not count towards a majority; see recovery.ts. */
   readonly recovering: boolean
   /** Empty except on leaders; ordered by id. */
   readonly progress: readonly ProgressStatus[]
@@ -71,7 +73,9 @@ export function statusOf<D>(raft: Raft<D>): Status {
   }
 }
 
-/** Up to where this node's own log is known to be durable; 0 while a snapshot that replaces it is being written. */
+/**
+ * Position up to which this node's log is known to be durable; 0 while a snapshot that replaces it is being written.
+ */
 export function persistedPosition<D>({ log }: Raft<D>): Position {
   return log.unstable.snapshot === null ? Math.min(log.unstable.from, log.lastEnd()) : 0
 }

@@ -16,7 +16,7 @@ import type { Raft } from './raft.ts'
 import { ACCEPTED, type StepResult } from './results.ts'
 import { becomeFollower } from './roles.ts'
 
-/** @param message validated, or of this node itself. */
+/** @param message validated, or sent by this node itself. */
 export function step<D>(raft: Raft<D>, message: Message<D>): StepResult {
   if (message.type !== 'quiesce' && !isLateVote(raft, message) && !isHushAnswer(raft, message)) raft.wake()
   if (isVote(message)) learnCommit(raft, message)
@@ -72,7 +72,7 @@ function isVote<D>(message: Message<D>): message is VoteRequestMessage | VoteRes
   }
 }
 
-/** Votes that arrive after the election are no reason to look after the followers. */
+/** Votes that arrive after the election are no reason to wake the group. */
 function isLateVote<D>({ role, term }: Raft<D>, message: Message<D>): boolean {
   const isAnswer = message.type === 'vote-response' || message.type === 'pre-vote-response'
   return isAnswer && role === 'leader' && message.term <= term

@@ -9,7 +9,7 @@ import type { ConfState } from './conf-change.ts'
 import type { Entry } from './entry.ts'
 import type { NodeId, Position, Term } from './ids.ts'
 
-/** What a node must remember besides its log. `term` and `vote` must be synced, `commit` need not be. */
+/** The state that a node persists in addition to its log. `term` and `vote` must be synced, `commit` need not be. */
 export interface HardState {
   readonly term: Term
   /** The node that got this node's vote in `term`. */
@@ -30,7 +30,7 @@ export interface Snapshot<D = unknown> {
   readonly data: D | null
 }
 
-/** What {@link RaftStorage.initialState} answers. */
+/** The result of {@link RaftStorage.initialState}. */
 export interface InitialState<D> {
   /** Null for a node that has never run. */
   readonly hardState: HardState | null
@@ -55,7 +55,7 @@ export interface RaftStorage<D> {
   initialState(): InitialState<D>
   /**
    * Entries from boundary `from` (inclusive) to boundary `to` (exclusive), at most `maxBytes` but always at least one.
-   * They may be fewer than would fit: those that are in memory, say.
+   * Fewer than would fit may be returned, for example only those in memory.
    *
    * @returns `compacted` when `from` lies below {@link startPosition}; `pending` when they must be loaded first: call
    * `RawNode.storageReady()` once they are.
@@ -68,13 +68,13 @@ export interface RaftStorage<D> {
    * @returns `compacted` below the start, `unavailable` past the end.
    */
   termAt(position: Position): Term | 'compacted' | 'unavailable'
-  /** Where the log begins: the end of what was compacted away or handed over, 0 if nothing was. */
+  /** Start of the log: the end of what was compacted away or handed over, 0 if nothing was. */
   startPosition(): Position
-  /** Where the log ends. */
+  /** End of the log. */
   endPosition(): Position
   /**
    * The greatest entry boundary at or below `position`; the start and the end of the log are boundaries. A storage that
-   * would have to read its log to know may answer with a lower one, if it says so in {@link boundaries}.
+   * would have to read its log to know may return a lower one, if it declares that in {@link boundaries}.
    */
   boundaryAtOrBelow(position: Position): Position
   /**
@@ -83,7 +83,7 @@ export interface RaftStorage<D> {
    */
   readonly boundaries?: 'all' | 'some'
   /**
-   * The newest snapshot (for a plain log its start, with `data` null); `unavailable` to be asked again later. Its
+   * The newest snapshot (for a plain log its start, with `data` null); `unavailable` makes the core retry later. Its
    * configuration is the one in force at its position. Never called during `RawNode.applyConfChange`.
    */
   snapshot(): Snapshot | 'unavailable'

@@ -1,14 +1,14 @@
 /**
- * The order in which voters stand for election when their leader's node is lost.
+ * The order in which voters campaign when their leader's node is lost.
  *
  * All learn of the loss at about the same time, so random timeouts would only prolong the time without a leader:
  * without this order a quarter of the failures took more than 0.7 s. The order follows from the group's id and the
- * configuration, without messages. The first voter stands at its next tick; each later one leaves its predecessors time
- * to be elected. A voter that refuses one of them for lack of entries waits no longer. The hash of the group's id
+ * configuration, without messages. The first voter campaigns at its next tick; each later one leaves its predecessors
+ * time to be elected. A voter that refuses one of them for lack of entries waits no longer. The hash of the group's id
  * varies the order, so that the groups of a lost node get different leaders.
  *
- * Safety does not depend on it: voters with different configurations may stand together. Those that split the votes
- * between them stand in this order again.
+ * Safety does not depend on it: voters with different configurations may campaign at the same time. Those that split
+ * the votes between them campaign in this order again.
  */
 import type { ConfState } from './conf-change.ts'
 import type { GroupId, NodeId } from './ids.ts'
@@ -17,7 +17,7 @@ import { invariant } from './invariant.ts'
 /** Ticks between two voters: enough for an election with votes written to disk. */
 const STEP_TICKS = 3
 
-/** Ticks until voter `id` stands for election in place of `lost`: 1 for the first. */
+/** Ticks until voter `id` campaigns in place of `lost`: 1 for the first. */
 export function successionTicks(
   group: GroupId,
   { voters, votersOutgoing }: ConfState,
@@ -26,8 +26,9 @@ export function successionTicks(
 ): number {
   const heirs = [...new Set([...voters, ...votersOutgoing])].filter((voter) => voter !== lost).sort((a, b) => a - b)
   const place = heirs.indexOf(id)
-  invariant(place >= 0, () => `node ${id} is no voter, or the lost one`)
-  // The remainder of a large number is a float to V8. In a node's timer it would change the layout of all nodes, and discard the code for it.
+  invariant(place >= 0, () => `node ${id} is not a voter, or is the lost one`)
+  // V8 represents the remainder of a large number as a float. In a node's timer, that would change the layout of all
+  // nodes and deoptimize their code.
   const turn = ((place + hashOf(String(group))) % heirs.length) | 0
   return 1 + STEP_TICKS * turn
 }

@@ -8,12 +8,12 @@ import { tickRecovery } from './recovery.ts'
 import { broadcastHeartbeat } from './replication.ts'
 
 /**
- * How often voters that do not answer a pre-vote are asked again, at one tick after the other: they may notice the loss of the leader's
- * node some ticks later, if it stands still without closing its connections.
+ * Number of times that a pre-vote is resent, once per tick, to voters that have not responded. They may detect the loss
+ * of the leader some ticks later if it hangs without closing its connections.
  */
 const REPEAT_COUNT = 5
 
-/** Neither works nor allocates in a quiescent group. */
+/** Does no work and no allocation in a quiescent group. */
 export function tick<D>(raft: Raft<D>): void {
   if (raft.quiescent) return
   raft.ticks++
@@ -34,7 +34,7 @@ function tickElection<D>(raft: Raft<D>): void {
   stand(raft)
 }
 
-/** The host has room for an election that it has refused. @returns whether it begins: a leader may be known by now. */
+/** Starts an election that the host had deferred. @returns whether it starts: a leader may be known by now. */
 export function standAfterWait<D>(raft: Raft<D>): boolean {
   if (raft.quiescent || raft.role === 'leader' || raft.priority === 0 || !raft.promotable()) return false
   if (raft.electionElapsed < raft.options.electionTicks) return false

@@ -37,7 +37,7 @@ export class Tracker {
     this.#inflightBytesMax = inflightBytesMax
   }
 
-  /** Of the running election. */
+  /** Votes of the current election. */
   get votes(): ReadonlyMap<NodeId, boolean> {
     return this.#votes ?? NO_VOTES
   }
@@ -104,7 +104,7 @@ export class Tracker {
       progress.learner = learner
       members.push(progress)
     }
-    // Without the room that a growing list keeps: a host may have thousands of groups.
+    // Copied to drop the spare capacity of a grown array: a host may have thousands of groups.
     this.members = members.slice()
     this.#incoming = confState.voters.map((id) => this.get(id)!)
     this.#outgoing = confState.votersOutgoing.map((id) => this.get(id)!)
@@ -140,7 +140,7 @@ export class Tracker {
     return this.confState.voters.length === 1 && this.confState.votersOutgoing.length === 0
   }
 
-  /** Only the first answer of a voter counts. */
+  /** Only the first response of a voter counts. */
   recordVote(id: NodeId, granted: boolean, provisional: boolean): void {
     if (this.votes.has(id)) return
     this.#votes ??= new Map()
@@ -155,7 +155,9 @@ export class Tracker {
     this.#provisional = null
   }
 
-  /** Provisional votes make no majority, but together with those of all other voters they decide. */
+  /**
+   * Provisional votes do not count towards a majority, but they decide an election in which all voters have granted.
+   */
   voteResult(): VoteResult {
     const { voters, votersOutgoing } = this.confState
     const result = jointVoteResult(voters, votersOutgoing, this.votes)

@@ -159,7 +159,7 @@ export class UnstableLog<D> {
     const entries = this.#entries
     let low = this.#head
     let high = entries.length - 1
-    // Finds entries of one index each, and the newest entry, at once.
+    // Finds entries of one index each, and the newest entry, without a search.
     const guess = low + (position - this.from) - 1
     if (guess <= high && entries[guess]!.end === position) return guess
     if (entries[high]!.base < position) return high

@@ -20,7 +20,7 @@ export function validateMessage<D>(raft: Raft<D>, message: Message<D>): StepResu
   if (message.from === raft.id) return refused('malformed', 'from this node itself')
   if (!isTerm(message.term) || message.term === 0) return refused('term-out-of-range', `term ${String(message.term)}`)
   if (isResponse(message) && !raft.tracker.has(message.from)) {
-    return refused('unknown-peer', `${message.from} is no member`)
+    return refused('unknown-peer', `${message.from} is not a member`)
   }
   const defect = defectOf(message)
   return defect === null ? ACCEPTED : refused('malformed', defect)
@@ -32,7 +32,7 @@ function refused(reason: Refusal['reason'], detail: string): StepResult {
   return { kind: 'refused', reason, detail }
 }
 
-/** Answers count only from members. Requests count from any node, as this one may not know a new member yet. */
+/** Responses count only from members. Requests count from any node, as this one may not know a new member yet. */
 function isResponse<D>(message: Message<D>): boolean {
   switch (message.type) {
     case 'append-accepted':
@@ -125,7 +125,7 @@ function context(value: unknown): string | null {
 /** Entries must continue `prev` without gaps, with terms that neither decrease nor exceed the sender's. */
 function entriesDefect<D>(message: Extract<Message<D>, { type: 'append' }>): string | null {
   const { entries } = message
-  if (!Array.isArray(entries)) return 'entries are no list'
+  if (!Array.isArray(entries)) return 'entries are not a list'
   let end = message.prev
   let last = message.prevTerm
   if (last > message.term) return `term ${last} before the entries is later than the sender's`

@@ -1,4 +1,6 @@
-/** What the paper does not have: spans, snapshots and start-position hand-over, priority, quiescence, empty-log leaders. */
+/**
+ * Extensions to the Raft paper: spans, snapshots and start-position hand-over, priority, quiescence, empty-log leaders.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { confStateOf } from '../core/conf-change.ts'
@@ -93,7 +95,7 @@ test('a start-position hand-over brings the present configuration, and replays o
   assert.equal(group.at(3).storage.startPosition(), 2)
 })
 
-test('a node of priority 0 votes but does not campaign until told to', () => {
+test('a node of priority 0 votes but does not campaign until requested', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { priority: 0 } })
   group.tickAll(100)
   assert.equal(group.leader(), null)
@@ -149,7 +151,7 @@ test('when the shell loses the leader of a silent group, another is elected', ()
   assert.ok([2, 3].includes(group.leader()!))
 })
 
-test('followers of a lost leader stand in order: one at the next tick, and who refuses it for its log at the one after', () => {
+test('followers of a lost leader campaign in order: one at the next tick, and a voter that rejects its log at the tick after', () => {
   const lose = (group: MemoryGroup): void => {
     group.isolate(1)
     for (const id of [2, 3]) group.at(id).node.peerLost(1)
@@ -270,7 +272,7 @@ test('an idle group does without a follower that is gone, and looks after it whe
   const isSilent = (id: number) => group.at(id).node.status().quiescent
   group.isolate(3)
   for (const id of [1, 2]) group.at(id).node.peerLost(3)
-  assert.ok(isSilent(1) && isSilent(2), 'its loss wakes nobody')
+  assert.ok(isSilent(1) && isSilent(2), 'its loss wakes no node')
   group.propose(1, 'a')
   group.settle()
   group.tickAll(40)

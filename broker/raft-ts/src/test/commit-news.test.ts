@@ -1,4 +1,4 @@
-/** How followers hear of a new commit position: by itself, or carried by what is sent anyway. */
+/** How followers learn of a new commit position: in a separate message, or piggybacked on the next one. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryGroup } from '../testing/memory-group.ts'
@@ -51,7 +51,7 @@ test('a follower that is named gets each commit by itself, until the leader chan
   assert.deepEqual(commitsOf(group), [5, 4, 4])
 })
 
-test('a change of the members is told at once all the same', () => {
+test('the commit of a membership change is still sent immediately', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: CARRIED })
   group.elect(1)
   group.tickAll()

@@ -63,7 +63,7 @@ test('§5.2 a follower that hears nothing for an election timeout starts an elec
   )
 })
 
-test('§5.2 election timeouts are drawn from [n, 2n) anew for each election', () => {
+test('§5.2 election timeouts are drawn from [n, 2n) again for each election', () => {
   const draws = [0, 0.999_999, 0.5]
   let next = 0
   const random = (): number => draws[next++ % draws.length]!
@@ -145,7 +145,7 @@ test('§5.2 a candidate that hears of a leader of its own term follows it', () =
   assert.deepEqual([group.at(1).node.status().role, group.at(1).node.leaderId], ['follower', 2])
 })
 
-test('§5.2 split votes: nobody wins, and a later election at a higher term settles it', () => {
+test('§5.2 split votes: no candidate wins, and a later election at a higher term settles it', () => {
   const group = new MemoryGroup({ voters: [1, 2], raft: NO_PRE_VOTE })
   group.at(1).node.campaign()
   group.at(2).node.campaign()

@@ -48,7 +48,7 @@ test('§5.3 the leader itself counts only once its own write is durable', () => 
   assert.equal(node.commit, 2)
 })
 
-test('§5.3 a leader may commit by two others while its own write is under way', () => {
+test('§5.3 a leader may commit by two others while its own write is in flight', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.propose(1, 'a')

@@ -1,4 +1,4 @@
-/** Nodes that have forgotten entries which they acknowledged from memory: what their votes are worth, and how they recover. */
+/** Nodes that lost entries which they had acknowledged from memory: how their votes count, and how they recover. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryGroup } from '../testing/memory-group.ts'
@@ -25,7 +25,7 @@ function withLaggard(): MemoryGroup {
   return group
 }
 
-test('a follower that has forgotten elects nobody together with one that never knew', () => {
+test('a follower that lost an entry cannot elect a leader together with one that never had it', () => {
   const group = withLaggard()
   losePower(group, 2, 1)
   group.heal()
@@ -82,7 +82,7 @@ test('an only voter leads at once', () => {
   assert.equal(group.at(1).node.recovering, false)
 })
 
-test('after a while the rest of a group goes on without the one that may know more', () => {
+test('after a while the rest of a group continues without the node that may have more entries', () => {
   const group = withLaggard()
   losePower(group, 2, 1)
   group.heal()

@@ -1,4 +1,4 @@
-/** Bugs that simulation found in this core, each boiled down to what it takes. */
+/** Minimal reproductions of bugs that simulation found in the core. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { confStateOf } from '../core/conf-change.ts'
@@ -50,7 +50,7 @@ test('a new member is caught up by a snapshot that was taken before it was one',
   assert.deepEqual(group.at(3).node.status().confState.voters, [1, 2, 3])
 })
 
-/** A snapshot made when asked for, as an application does that keeps none ready; the position moves entry by entry. */
+/** Creates snapshots on demand, like an application that keeps none ready; the position advances entry by entry. */
 function snapshotOnDemand(member: MemoryMember): () => Snapshot {
   return () => {
     const { confState, confPosition = 0 } = member.storage.initialState()
@@ -109,7 +109,7 @@ test('a leader brings up a follower though storage has forgotten where entries e
 })
 
 test('a follower that has forgotten where entries end still replaces its tail', () => {
-  // Node 3 led term 1 and wrote two entries that nobody else has; the others went on in term 2.
+  // Node 3 led term 1 and wrote two entries that no other node has; the others continued in term 2.
   const logs = { 1: [1, 2], 2: [1, 2], 3: [1, 1, 1] }
   const state = (term: Term) => ({ term, vote: null, commit: 0 })
   const group = new MemoryGroup({ voters: [1, 2, 3], logs, hardStates: { 1: state(2), 2: state(2), 3: state(1) } })

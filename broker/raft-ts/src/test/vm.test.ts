@@ -1,5 +1,5 @@
 /**
- * The core runs in an empty context: no Node module, timer, clock, chance or promise is within its reach.
+ * The core runs in an empty context: no Node module, timer, clock, randomness or promise is available.
  *
  * Its files are bundled by hand (types stripped, imports inlined as functions) and evaluated where nothing but the
  * language exists, with Date, Math.random and Promise taken away. There a group of three elects, commits and reads.

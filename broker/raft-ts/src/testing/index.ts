@@ -1,4 +1,7 @@
-/** Tools for testing what is built on raft-ts: the storage conformance suite, a group in memory, simulations, planted bugs. */
+/**
+ * Tools for testing code built on raft-ts: the storage conformance suite, an in-memory group, simulation and mutation
+ * testing.
+ */
 export { type BugHunt, checkBug, type HuntResult, huntBug, huntSeeds, huntThrown } from './harness/bug-hunt.ts'
 export { type BugTests, testPlantedBugs } from './harness/bug-tests.ts'
 export { type HuntCommand, runHuntCommand } from './harness/hunt-command.ts'

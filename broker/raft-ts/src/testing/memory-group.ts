@@ -1,6 +1,6 @@
 /**
- * A whole group in memory, driven by hand: every write is durable at once, messages wait until they are delivered, time
- * passes when told to. For tests that say exactly what happens; the simulator is for those that do not.
+ * An in-memory Raft group driven by the test: writes are durable immediately, messages are queued until delivered, and
+ * time advances only on request. Use it for exact scenarios, and the simulator for randomized ones.
  */
 import { type ConfState, confStateOf } from '../core/conf-change.ts'
 import type { Entry } from '../core/entry.ts'
@@ -13,7 +13,7 @@ import type { TraceEvent } from '../core/trace.ts'
 import { MemoryStorage } from '../memory-storage.ts'
 import { RawNode } from '../raw-node.ts'
 
-/** One node of a {@link MemoryGroup} and all that it has said so far. */
+/** One node of a {@link MemoryGroup} and its outputs so far. */
 export interface MemoryMember {
   readonly id: NodeId
   node: RawNode<string>
@@ -26,11 +26,11 @@ export interface MemoryMember {
   readonly trace: TraceEvent[]
 }
 
-/** What a group is made of. */
+/** The nodes of a group and their initial state. */
 export interface MemoryGroupOptions {
   readonly voters: readonly NodeId[]
   readonly learners?: readonly NodeId[]
-  /** Further nodes that exist, but are no members yet. */
+  /** Further nodes that exist, but are not members yet. */
   readonly spares?: readonly NodeId[]
   /** For every node; times default to 10 ticks for an election and 1 for a heartbeat. */
   readonly raft?: Partial<RaftOptions<string>>
@@ -67,7 +67,7 @@ function drawsOf(seed: number): () => number {
 /** Nodes, and the messages between them. */
 export class MemoryGroup {
   readonly members: Map<NodeId, MemoryMember> = new Map()
-  /** Messages on their way, oldest first. */
+  /** Messages in flight, oldest first. */
   queue: Message<string>[] = []
   readonly #options: MemoryGroupOptions
   readonly #confState: ConfState
@@ -109,7 +109,7 @@ export class MemoryGroup {
     return this.at(id).node.propose({ length, bytes: data.length, data })
   }
 
-  /** Handles everything a node wants done, with its writes durable at once. Messages are queued. */
+  /** Handles all Readys of a node, with writes durable immediately. Messages are queued. */
   pump(id: NodeId): void {
     const member = this.at(id)
     while (member.node.hasReady()) this.handle(member, member.node.ready())
@@ -135,7 +135,7 @@ export class MemoryGroup {
     node.applied(ready.committed.to)
   }
 
-  /** Delivers what is queued and pumps, until nothing moves. */
+  /** Delivers queued messages and pumps until no work is left. */
   settle(): void {
     for (let round = 0; round < 10_000; round++) {
       for (const id of this.members.keys()) this.pump(id)
@@ -157,7 +157,7 @@ export class MemoryGroup {
     }
   }
 
-  /** Loses the queued messages that `which` chooses. */
+  /** Drops the queued messages that `which` selects. */
   drop(which: (message: Message<string>) => boolean = () => true): void {
     this.queue = this.queue.filter((message) => !which(message))
   }
@@ -172,7 +172,7 @@ export class MemoryGroup {
     this.#cut.clear()
   }
 
-  /** Lets ticks pass at one node, pumping after each. */
+  /** Ticks one node, pumping after each tick. */
   tick(id: NodeId, count = 1): void {
     for (let i = 0; i < count; i++) {
       this.at(id).node.tick()
@@ -180,7 +180,7 @@ export class MemoryGroup {
     }
   }
 
-  /** Lets ticks pass everywhere, settling after each. */
+  /** Ticks all nodes, settling after each tick. */
   tickAll(count = 1): void {
     for (let i = 0; i < count; i++) {
       for (const id of this.members.keys()) this.tick(id)

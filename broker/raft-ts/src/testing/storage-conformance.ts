@@ -1,8 +1,8 @@
 /**
  * The conformance suite for a RaftStorage: what the core relies on, as named checks that any test runner can run.
  *
- * A storage is tried through a {@link StorageDriver}, which also knows how to write to it and how to restart it. Checks
- * use only entries that a Raft core would write.
+ * A storage is tested through a {@link StorageDriver}, which also knows how to write to it and how to restart it.
+ * Checks use only entries that a Raft core would write.
  */
 import { type ConfState, confStateOf } from '../core/conf-change.ts'
 import { type Entry, entrySizeBytes } from '../core/entry.ts'
@@ -69,7 +69,7 @@ export function storageConformance<D>(harness: StorageHarness<D>): StorageCheck[
     check('replaced entries stay replaced after a restart', restartAfterReplace),
     check('below a compacted start everything is compacted, but for the term at it', compaction),
     check('a start-position hand-over empties the log and begins it there', handOver),
-    check('appending goes on after a hand-over and a restart', appendAfterHandOver),
+    check('appending continues after a hand-over and a restart', appendAfterHandOver),
     check('a snapshot with state comes back', snapshotState),
   ]
 }
@@ -230,7 +230,7 @@ async function limits<D>(log: Trial<D>): Promise<void> {
   await log.append(...entries)
   expectEqual((await log.read(0, 3, 0)).length, 1, 'entries within 0 bytes')
   const { length } = await log.read(0, 3, entrySizeBytes(entries[0]!) * 2)
-  // Fewer than would fit are an answer, too: those that are in memory.
+  // Returning fewer than would fit is valid, for example only those in memory.
   expect(length === 1 || length === 2, `entries within the size of two are ${length}`)
   await log.expectLog(...entries)
 }

@@ -1,8 +1,9 @@
 /**
- * `pnpm bench`: the speed of the core alone, so that a broker's cost can be told from the library's.
+ * `pnpm bench`: measures the core alone, to separate the library's cost from the broker's.
  *
- * A group of three in memory, writes durable at once, messages handed over by reference: proposals a second with 1, 16 and
- * 256 in flight; then 10,000 idle groups ticking, with heartbeats and silent. `--cpu-prof` of node gives the profile.
+ * Runs a group of three in memory, with writes durable immediately and messages passed by reference: proposals per
+ * second with 1, 16 and 256 in flight; then 10,000 idle groups ticking, with heartbeats and quiescent. Use Node's
+ * `--cpu-prof` for a profile.
  */
 import { confStateOf } from '../../core/conf-change.ts'
 import type { Message } from '../../core/messages.ts'
@@ -12,7 +13,7 @@ import { RawNode } from '../../raw-node.ts'
 
 const PAYLOAD = new Uint8Array(1024)
 
-/** Milliseconds of processor time that this process has used: a busy machine does not count against it. */
+/** CPU time of this process in ms, which excludes the load of other processes. */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1000
@@ -47,7 +48,7 @@ class Trio {
     return this.nodes[0]!.node
   }
 
-  /** Handles all that there is to do. */
+  /** Handles all pending work. */
   settle(): void {
     for (;;) {
       for (const bench of this.nodes) this.#pump(bench)
@@ -58,7 +59,7 @@ class Trio {
     }
   }
 
-  /** Lets a tick pass everywhere. */
+  /** Ticks every node. */
   tick(): void {
     for (const { node } of this.nodes) node.tick()
     for (const { node } of this.nodes) {

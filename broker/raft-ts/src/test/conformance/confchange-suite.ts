@@ -22,14 +22,14 @@ const ERRORS: Record<MembershipError, string> = {
 
 const KINDS = { v: 'add-voter', l: 'add-learner', r: 'remove', u: 'update' } as const
 
-/** Reads `v1 l2 r3 u4`. The scripts' node 0 means "never mind". */
+/** Reads `v1 l2 r3 u4`. The scripts' node 0 means "ignore this step". */
 export function parseSteps(text: string): ConfChangeStep[] {
   const words = text.split(/\s+/).filter((word) => word !== '')
   const steps = words.map((word) => ({ kind: KINDS[word[0] as keyof typeof KINDS], id: Number(word.slice(1)) }))
   return steps.filter((step) => step.id !== 0)
 }
 
-/** One script's state: each command works on what the last one left. */
+/** The state of one script: each command works on the result of the previous one. */
 export class ConfChangeSuite {
   readonly #tracker: Tracker = new Tracker(confStateOf([]), 10, Number.POSITIVE_INFINITY)
   #lastIndex = 0

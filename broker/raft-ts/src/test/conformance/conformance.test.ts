@@ -1,4 +1,4 @@
-/** etcd/raft's 41 scripts as a test: every directive must agree but for log lines. */
+/** etcd/raft's 41 scripts as a test: every directive must match, except for log lines. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runScripts, scriptsDirectory } from './score.ts'

@@ -1,4 +1,4 @@
-/** A whole Ready in the words of etcd/raft's scripts. */
+/** Formats a Ready as etcd/raft's scripts print it. */
 import type { Message } from '../../core/messages.ts'
 import type { Ready } from '../../core/ready.ts'
 import {

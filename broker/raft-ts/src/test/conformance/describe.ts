@@ -1,4 +1,7 @@
-/** raft-ts's messages, entries and states in the words of etcd/raft's scripts. Positions of one-index entries are indexes. */
+/**
+ * Formats raft-ts's messages, entries and states as etcd/raft's scripts print them. Positions of one-index entries are
+ * indexes.
+ */
 import type { ConfChange, ConfState } from '../../core/conf-change.ts'
 import type { Entry } from '../../core/entry.ts'
 import type { Message } from '../../core/messages.ts'
@@ -131,7 +134,7 @@ export function describeMessage(message: Message<string>, indent = ''): string {
   return text
 }
 
-/** The message that etcd would send to its append thread; with `responses`, what it is to answer. */
+/** The message that etcd would send to its append thread; with `responses`, the responses that the thread sends. */
 export function describeAppendWork(id: number, request: PersistRequest<string>, responses: readonly string[]): string {
   const { hardState } = request
   let text = `${id.toString(16)}->AppendThread MsgStorageAppend Term:${hardState?.term ?? 0} Log:0/0`

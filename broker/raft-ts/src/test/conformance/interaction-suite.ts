@@ -35,7 +35,7 @@ import { describeReady } from './describe-ready.ts'
 import { Output } from './output.ts'
 import type { ScriptNode } from './script-node.ts'
 
-/** Something on its way to a node: a message, or word from its own storage threads. */
+/** A pending delivery to a node: a message, or a response from its own storage threads. */
 interface Delivery {
   readonly to: number
   /** Local deliveries are never dropped. */
@@ -370,7 +370,7 @@ function toOthers(node: ScriptNode, ready: Ready<string>): Message<string>[] {
   return (ready.persist?.responses ?? []).filter((message) => message.to !== node.id)
 }
 
-/** What etcd's `Advance` does: own responses first, then what became durable, then what was applied. */
+/** Emulates etcd's `Advance`: own responses first, then what became durable, then what was applied. */
 function advance(node: ScriptNode, ready: Ready<string>): void {
   if (ready.persist !== null) {
     node.builder.release()

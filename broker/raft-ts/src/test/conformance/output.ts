@@ -1,4 +1,4 @@
-/** What a script's commands print: text, indented blocks, and log lines of a level that is shown. */
+/** Collects the output of a script's commands: text, indented blocks, and log lines at the enabled level. */
 import { LEVELS, type LogLine } from './render-trace.ts'
 
 /** A buffer with a log level; at level `none` nothing is kept. */

@@ -1,9 +1,12 @@
-/** The quorum scripts: commit positions and votes of single and joint majorities, with etcd's chart of who has what. */
+/**
+ * The quorum scripts: commit positions and votes of single and joint majorities, with etcd's chart of each voter's
+ * index.
+ */
 import type { NodeId } from '../../core/ids.ts'
 import { jointVoteResult, reachedByMajority, voteResult } from '../../core/quorum.ts'
 import { argOf, type Directive } from './datadriven.ts'
 
-/** Runs one directive; the answer is what the script expects to see. */
+/** Runs one directive and returns the output to compare with the script. */
 export function runQuorum(directive: Directive): string {
   const ids = (argOf(directive.args, 'cfg') ?? []).map(Number)
   const outgoingArg = argOf(directive.args, 'cfgj')

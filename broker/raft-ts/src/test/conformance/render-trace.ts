@@ -7,13 +7,13 @@ import { describeConfig, describeProgress, describeType } from './describe.ts'
 /** Levels of the scripts' `log-level`, in order. */
 export const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal', 'none'] as const
 
-/** A line and how important it is. */
+/** A log line and its level. */
 export interface LogLine {
   readonly level: 'DEBUG' | 'INFO' | 'WARN' | 'ERROR'
   readonly text: string
 }
 
-/** Lines for an event at node `id`; `raft` is null while that node is still being made. */
+/** Lines for an event at node `id`; `raft` is null while that node is still being constructed. */
 export function renderTrace(id: NodeId, raft: Raft<string> | null, event: TraceEvent): LogLine[] {
   const text = renderElection(id, event) ?? renderRest(id, event)
   if (text !== null) return [{ level: levelOf(event), text }]

@@ -18,7 +18,7 @@ export interface Failure {
   readonly actual: string
 }
 
-/** What came of a run. */
+/** The result of a run. */
 export interface Score {
   readonly scripts: number
   readonly directives: number
@@ -32,7 +32,10 @@ export function scriptsDirectory(): string | null {
   return process.env['RAFT_CONFORMANCE_DIR'] || null
 }
 
-/** Runs every script, or those whose name contains `filter`; `onInexact` hears of what is not equal to the byte. */
+/**
+ * Runs every script, or those whose name contains `filter`; `onInexact` is called for each output that is not
+ * byte-identical.
+ */
 export function runScripts(directory: string, filter = '', onInexact: (failure: Failure) => void = () => {}): Score {
   const failures: Failure[] = []
   let [scripts, directives, semantic, strict] = [0, 0, 0, 0]

@@ -1,6 +1,6 @@
 /**
- * One node of an interaction script: the core with its storage, driven the way etcd's harness drives its RawNode, either
- * synchronously (a Ready is stored and applied at once) or with separate append and apply work.
+ * One node of an interaction script: the core with its storage, driven the way etcd's harness drives its RawNode,
+ * either synchronously (a Ready is stored and applied immediately) or with separate append and apply work.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import { applyConfChange } from '../../core/configuration.ts'
@@ -37,7 +37,7 @@ export class ScriptNode {
   readonly storage: ScriptStorage
   readonly appendWork: PersistRequest<string>[] = []
   readonly applyWork: (readonly Entry<string>[])[] = []
-  /** What was printed last, to tell what changed. */
+  /** The last printed state, to detect changes. */
   shown: { role: string; leaderId: number | null; term: number; vote: number | null }
 
   constructor(

@@ -1,4 +1,4 @@
-/** All planted bugs. */
+/** All mutants of raft-ts. */
 import { ELECTION_MUTANTS } from './election-mutants.ts'
 import { LOG_MUTANTS } from './log-mutants.ts'
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'

@@ -1,6 +1,4 @@
-/**
- * Planted bugs in elections, terms and votes.
- */
+/** Mutants of elections, terms and votes. */
 import { type Mutant, plant } from './mutant.ts'
 
 /** See the file's header. */

@@ -1,6 +1,4 @@
-/**
- * Planted bugs in logs: what is appended, truncated, attested and committed.
- */
+/** Mutants of the log: appending, truncating, confirming and committing entries. */
 import { type Mutant, plant } from './mutant.ts'
 
 /** See the file's header. */

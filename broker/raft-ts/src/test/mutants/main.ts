@@ -1,4 +1,4 @@
-/** `pnpm mutants`: plants every bug in turn and prints which invariant catches it. */
+/** `pnpm mutants`: applies each mutant in turn and prints which invariant catches it. */
 import { runHuntCommand } from '../../testing/index.ts'
 import { MUTANT_HUNT } from './mutant-hunt.ts'
 

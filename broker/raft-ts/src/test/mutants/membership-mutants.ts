@@ -1,6 +1,4 @@
-/**
- * Planted bugs in membership changes, snapshots and reads.
- */
+/** Mutants of membership changes, snapshots and reads. */
 import { type Mutant, plant } from './mutant.ts'
 
 /** See the file's header. */
@@ -22,7 +20,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         replace: 'if (raft.snapshotsHeld && raft.term < 0) {',
       },
     ],
-    // It takes a new member that is not yet being caught up when the next change comes into force.
+    // Requires a new member that is not yet catching up when the next change takes effect.
     focus: { raft: { catchUp: 'snapshot' }, faults: ['membership', 'membership', 'compaction', 'loss'] },
   },
   plant(
@@ -124,7 +122,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         replace: '  if (committed < 0) return false\n',
       },
     ],
-    // It takes a hand-over that arrives again when its receiver has dropped that part of its log already.
+    // Requires a duplicate hand-over that arrives after its receiver has dropped that part of its log.
     focus: {
       faults: ['membership', 'wipe', 'compaction', 'compaction', 'compaction', 'loss'],
       faultEveryMs: 700,

@@ -1,4 +1,4 @@
-/** How the planted bugs of raft-ts are hunted. */
+/** The mutation testing setup of raft-ts. */
 import type { BugHunt } from '../../testing/index.ts'
 import { MUTANTS } from './catalogue.ts'
 import type { Focus } from './mutant.ts'

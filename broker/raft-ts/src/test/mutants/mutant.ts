@@ -1,9 +1,9 @@
-/** A planted bug of raft-ts; its files are below `src`. */
+/** A mutant of raft-ts; its file paths are relative to `src`. */
 import type { PlantedBug, SimOptions } from '../../testing/index.ts'
 
 export { plant } from '../../testing/index.ts'
 
-/** Options of the simulator that a hunt fixes. */
+/** Simulator options that are fixed for a mutant. */
 export type Focus = Partial<Omit<SimOptions, 'seed'>>
 
 export type Mutant = PlantedBug<Focus>

@@ -1,4 +1,4 @@
-/** The planted bugs in CI: see {@link testPlantedBugs}. `pnpm mutants` hunts for all of them. */
+/** Mutation testing in CI: see {@link testPlantedBugs}. `pnpm mutants` runs all mutants. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { applyEdit, testPlantedBugs } from '../../testing/index.ts'

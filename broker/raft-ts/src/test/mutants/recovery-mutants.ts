@@ -1,9 +1,7 @@
-/**
- * Planted bugs in the recovery of nodes that have forgotten what they acknowledged from memory.
- */
+/** Mutants of the recovery of nodes that lost entries which they had acknowledged from memory. */
 import { type Mutant, plant } from './mutant.ts'
 
-/** Small groups in which little but power and connections fails. */
+/** Small groups with few faults other than power loss and broken connections. */
 const FOCUS: Mutant['focus'] = {
   memoryAcks: true,
   voterCount: 3,

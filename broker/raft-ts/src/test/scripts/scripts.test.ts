@@ -1,4 +1,4 @@
-/** Runs the scripts beside it. `UPDATE=1` rewrites what they expect; review the difference. */
+/** Runs the scripts in this directory. `UPDATE=1` rewrites their expected output; review the diff. */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'

@@ -1,6 +1,4 @@
-/**
- * What the simulator has found in raft-ts, each as the shortest story that shows it.
- */
+/** Bugs that the simulator found in raft-ts, each as a minimal scenario. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -96,14 +94,14 @@ test('a node that waits for entries to be loaded has nothing to do', () => {
   assert.deepEqual(node.ready().committed?.entries, [entry(0, 1)])
 })
 
-test('an unwilling node with the only complete log does not let others go first for ever', () => {
+test('an unwilling node with the only complete log does not let others go first indefinitely', () => {
   const storage = new MemoryStorage<string>({ confState: confStateOf([1, 2, 3]) })
   storage.append([entry(0, 1)])
   storage.hardState = { term: 1, vote: null, commit: 0 }
   const node = start(storage, { priority: 1 })
   for (let tick = 1; tick < 100 && node.status().role === 'follower'; tick++) {
     node.tick()
-    // Every ten ticks another, sooner to come forward, asks in vain.
+    // Every ten ticks another node, with a shorter timeout, requests votes without success.
     if (tick % 10 === 0) node.step(voteRequest(node.status().term + 1))
   }
   assert.equal(node.status().role, 'candidate')

@@ -1,8 +1,8 @@
 /**
- * Seeds that once found a bug in raft-ts, kept so that it does not come back unseen.
+ * Seeds that once found a bug in raft-ts, kept as regression tests.
  *
- * A seed stands for the same run only as long as the simulator draws the same numbers; what each bug was is written down,
- * and the planted bugs of `../mutants` bring the classes back for good.
+ * A seed reproduces the same run only as long as the simulator draws the same numbers. Each bug is therefore described
+ * here, and the mutants in `../mutants` cover these classes of bugs permanently.
  */
 
 /** One finding. */

@@ -1,16 +1,16 @@
-/** Plants bugs, one at a time, and lets a simulator hunt for each in a child process. */
+/** Mutation testing: applies one mutant at a time and runs a simulator against it in a child process. */
 import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { applyEdit, type PlantedBug } from './planted-bug.ts'
 
-/** A catalogue and the simulator that must catch its bugs. */
+/** A catalogue of mutants and the simulator that must catch them. */
 export interface BugHunt<Focus> {
   readonly bugs: readonly PlantedBug<Focus>[]
-  /** Folder of the files that the bugs name. */
+  /** Directory of the files that the mutants edit. */
   readonly sources: URL
-  /** Script that calls {@link huntSeeds}; its argument is the focus of the bug as JSON. */
+  /** Script that calls {@link huntSeeds}; its argument is the focus of the mutant as JSON. */
   readonly script: URL
   /** A run of one seed that takes longer is stuck, which counts as caught. */
   readonly stuckMs: number
@@ -32,7 +32,7 @@ interface SeedMessage {
   readonly detail?: string
 }
 
-/** Checks that every edit of a bug still fits the sources. Throws an Error that names the first that does not. */
+/** Checks that every edit of a mutant still matches the sources. Throws an Error that names the first that does not. */
 export async function checkBug(
   { sources }: Pick<BugHunt<unknown>, 'sources'>,
   bug: PlantedBug<unknown>,
@@ -44,7 +44,7 @@ export async function checkBug(
   }
 }
 
-/** Plants the bug and hunts for it, for at most `budgetMs`. */
+/** Applies the mutant and runs the simulator against it for at most `budgetMs`. */
 export async function huntBug<Focus>(
   { sources, script, stuckMs }: BugHunt<Focus>,
   bug: PlantedBug<Focus>,
@@ -98,7 +98,7 @@ export async function huntSeeds(
   }
 }
 
-/** As {@link huntSeeds}, for simulations that throw what they find. */
+/** As {@link huntSeeds}, for simulations that throw on a violation. */
 export async function huntThrown(run: (seed: number) => unknown): Promise<void> {
   await huntSeeds(async (seed) => {
     try {

@@ -5,7 +5,7 @@ import { IS_DEEP, scaled } from '@stratalog/test-support'
 import { type BugHunt, checkBug, huntBug } from './bug-hunt.ts'
 
 export interface BugTests<Focus> extends BugHunt<Focus> {
-  /** Names of the sample: bugs that are found within moments. */
+  /** Names of the sampled mutants, which are caught quickly. */
   readonly sample: readonly string[]
   /** For each mutant, multiplied by `TEST_DEPTH`. */
   readonly budgetMs: number
@@ -14,14 +14,14 @@ export interface BugTests<Focus> extends BugHunt<Focus> {
 export function testPlantedBugs<Focus>({ sample, budgetMs, ...hunt }: BugTests<Focus>): void {
   const isHunted = ({ name }: { readonly name: string }): boolean => IS_DEEP || sample.includes(name)
 
-  test('every planted bug still fits the sources', async () => {
+  test('every mutant still matches the sources', async () => {
     const names = new Set(hunt.bugs.map(({ name }) => name))
     assert.equal(names.size, hunt.bugs.length, 'names are unique')
     for (const name of sample) assert.ok(names.has(name), `${name} is in the sample only`)
     for (const bug of hunt.bugs) await checkBug(hunt, bug)
   })
 
-  test('the simulation finds planted bugs', { concurrency: 2 }, async (t) => {
+  test('the simulation catches mutants', { concurrency: 2 }, async (t) => {
     await Promise.all(
       hunt.bugs.filter(isHunted).map((bug) =>
         t.test(bug.name, async () => {

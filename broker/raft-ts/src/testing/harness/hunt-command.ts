@@ -1,21 +1,22 @@
 /**
- * The command that plants every bug of a catalogue and prints which invariant catches it. Exits with 1 if one is not caught.
+ * The command that runs every mutant of a catalogue and prints which invariant catches it. Exits with 1 if one
+ * survives.
  *
- * Arguments: names of bugs (default: all), `--minutes M` for each, `--jobs N` at a time (default 2), `--write` to put the
- * table into the page.
+ * Arguments: mutant names (default: all), `--minutes M` for each, `--jobs N` at a time (default 2), `--write` to write
+ * the table to the page.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import { parseArgs } from 'node:util'
 import { type BugHunt, checkBug, type HuntResult, huntBug } from './bug-hunt.ts'
 
 export interface HuntCommand<Focus> extends BugHunt<Focus> {
-  /** How it is called, such as `pnpm mutants`. */
+  /** The command line that starts it, such as `pnpm mutants`. */
   readonly command: string
-  /** Of each bug, by default. */
+  /** Default time limit per mutant. */
   readonly minutes: number
   /** Markdown page that ends with the table. */
   readonly page: URL
-  /** Folder of the catalogue, as the page names it. */
+  /** Directory of the catalogue, as the page names it. */
   readonly catalogue: string
 }
 

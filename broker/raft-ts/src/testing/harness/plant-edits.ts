@@ -1,11 +1,11 @@
 /**
- * Loaded before anything else (node --import): plants the bug of {@link PLANTED_BUG} into the sources as they are loaded.
- * Throws when a source that is to be changed is loaded and no longer has the text.
+ * Preloaded with `node --import`: applies the mutant in {@link PLANTED_BUG} to the sources as they are loaded. Throws
+ * if a file to be changed no longer contains the expected text.
  */
 import { registerHooks } from 'node:module'
 import { applyEdit, type PlantedBug } from './planted-bug.ts'
 
-/** Environment variable with the bug and the URL of the folder of its files, as JSON. */
+/** Environment variable with the mutant and the URL of its source directory, as JSON. */
 const PLANTED_BUG = 'PLANTED_BUG'
 
 const { folder, bug } = JSON.parse(process.env[PLANTED_BUG] ?? '{}') as {

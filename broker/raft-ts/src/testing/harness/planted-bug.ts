@@ -1,24 +1,24 @@
-/** A planted bug: source text, and what a mistake would have made of it. */
+/** A mutant: edits of the source text that introduce a bug. */
 
 /** One replacement; `find` occurs exactly once in the file. */
 export interface Edit {
-  /** Path below the folder of the catalogue's sources. */
+  /** Path relative to the catalogue's source directory. */
   readonly file: string
   readonly find: string
   readonly replace: string
 }
 
-/** @typeParam Focus options of the simulator that take the place of the drawn ones */
+/** @typeParam Focus options of the simulator that override the randomly drawn ones */
 export interface PlantedBug<Focus> {
   readonly name: string
-  /** Where such a bug was met: a system's issue, a section of the Raft paper (§) or dissertation, or this project's own. */
+  /** Origin of the bug: another system's issue, a section of the Raft paper (§) or dissertation, or this project. */
   readonly source: string
   readonly edits: readonly Edit[]
-  /** For a bug that shows only in a corner. */
+  /** Set for a bug that shows only in a corner case. */
   readonly focus?: Focus | undefined
 }
 
-/** A planted bug of a single replacement. */
+/** Creates a mutant with a single replacement. */
 export function plant<Focus>(
   name: string,
   source: string,

@@ -1,18 +1,18 @@
 /**
- * The command line of a simulator: runs seeds, prints what they saw, and exits with 1 if an invariant was violated.
+ * The command line of a simulator: runs seeds, prints their statistics, and exits with 1 if an invariant was violated.
  */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { type SeedReport, SimTotals } from './sim-totals.ts'
 
-/** Gets a line for every event of a run. */
+/** Receives a line for every event of a run. */
 export type SimLog = (line: string) => void
 
 export interface Simulator<Report extends SeedReport> {
-  /** How it is called, such as `pnpm sim`. */
+  /** The command line that starts it, such as `pnpm sim`. */
   readonly command: string
   readonly run: (seed: number, log: SimLog | null) => Report | Promise<Report>
-  /** What the seed stands for, for people. */
+  /** Returns the options that a seed selects, for display. */
   readonly optionsOf: (seed: number) => object
   /** Seeds that once found a bug. */
   readonly regressionSeeds: readonly number[]
@@ -33,7 +33,7 @@ export interface SeedArguments {
 const PROGRESS_EVERY_MS = 30_000
 const LAST_LINES_COUNT = 60
 
-/** Reads the command line. Throws an Error that says what is wrong and how to call the command. */
+/** Parses the command line. Throws an Error with the problem and the usage. */
 export function parseSeedArguments(
   argv: readonly string[],
   { command, regressionSeeds }: Pick<Simulator<SeedReport>, 'command' | 'regressionSeeds'>,
@@ -114,7 +114,7 @@ async function runSeeds<Report extends SeedReport>(
   return totals
 }
 
-/** Runs a seed once more to tell what was violated, in which run, what happened last, and how to see it again. */
+/** Reruns a seed to report the violation, the run's options, its last events, and the command that reproduces it. */
 export async function explainViolation<Report extends SeedReport>(
   simulator: Simulator<Report>,
   { seed, violation, hash }: Report,
@@ -128,7 +128,7 @@ export async function explainViolation<Report extends SeedReport>(
     `seed ${seed} violates ${violation?.message}`,
     `options ${JSON.stringify(simulator.optionsOf(seed))}`,
     ...lines.slice(-LAST_LINES_COUNT),
-    ...(again.hash === hash ? [] : [`the run with a trace went another way: ${again.hash}, not ${hash}`]),
+    ...(again.hash === hash ? [] : [`the run with a trace diverged: ${again.hash}, not ${hash}`]),
     `replay: ${simulator.command} --seed ${seed} --trace`,
   ].join('\n')
 }

@@ -3,13 +3,13 @@ import { test } from 'node:test'
 import { testSeedRange } from '@stratalog/test-support'
 
 export interface SeedTests {
-  /** Throws, or rejects, when the seed finds something. */
+  /** Throws, or rejects, if the seed finds a violation. */
   readonly run: (seed: number) => unknown
   /** Seeds from 1 on. */
   readonly fixedCount: number
   /** Seeds from `TEST_SEED` on, multiplied by `TEST_DEPTH`. */
   readonly newCount: number
-  /** Seeds that found something, and what. */
+  /** Regression seeds, each with the bug that it found. */
   readonly found?: readonly (readonly [number, string])[]
 }
 

@@ -1,16 +1,16 @@
 /** Sums over many seeds of a simulator. */
 
-/** What simulators report of a seed. */
+/** The report of a simulator for one seed. */
 export interface SeedReport {
   readonly seed: number
-  /** Of everything that happened: the same for every run of the seed. */
+  /** Hash of all events: the same for every run of the seed. */
   readonly hash: string
   readonly events: number
   readonly messages: number
   readonly simulatedMs: number
   /** Records or proposals. */
   readonly acknowledged: number
-  /** Records, or reads that were answered. */
+  /** Records read, or read requests served. */
   readonly read: number
   readonly elections: number
   /** How often each kind of fault occurred. */
@@ -46,7 +46,7 @@ export class SimTotals {
     for (const [kind, count] of report.faults) this.faults.set(kind, (this.faults.get(kind) ?? 0) + count)
   }
 
-  /** @param seconds processor time that the seeds took */
+  /** @param seconds CPU time that the seeds took */
   describe(seconds: number): string {
     const faults = [...this.faults].sort(([a], [b]) => a.localeCompare(b))
     const faultCount = faults.reduce((sum, [, count]) => sum + count, 0)
@@ -55,10 +55,10 @@ export class SimTotals {
       `${this.seeds} seeds, ${this.violations} violations`,
       `${this.events} events, ${this.messages} messages, ${(this.simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
       `${this.acknowledged} acknowledged, ${this.read} read, ${this.elections} leaders elected`,
-      `${faultCount} faults (${(faultCount / this.seeds).toFixed(1)} a seed): ${faults.map((f) => f.join(' ')).join(', ')}`,
+      `${faultCount} faults (${(faultCount / this.seeds).toFixed(1)} per seed): ${faults.map((f) => f.join(' ')).join(', ')}`,
       `${this.recoveries} clusters healed, the slowest in ${(this.recoveryMaxMs / 1000).toFixed(1)} s`,
-      `${seconds.toFixed(1)} s of processor time: ${perHour} seeds an hour, ${Math.round(this.events / seconds)} events ` +
-        `and ${(this.simulatedMs / 1000 / seconds).toFixed(0)} simulated seconds a second`,
+      `${seconds.toFixed(1)} s of CPU time: ${perHour} seeds per hour, ${Math.round(this.events / seconds)} events ` +
+        `and ${(this.simulatedMs / 1000 / seconds).toFixed(0)} simulated seconds per second`,
     ].join('\n')
   }
 }

@@ -1,6 +1,4 @@
-/**
- * The load: clients that propose and read, at nodes that lead and at nodes that do not.
- */
+/** Simulated clients that propose and read, at leaders and at other nodes. */
 import type { Cluster } from './cluster.ts'
 import { Random } from './random.ts'
 import type { SimNode } from './sim-node.ts'
@@ -78,7 +76,7 @@ export class Clients {
     })
   }
 
-  /** A node that thinks it leads, most of the time. Several may. */
+  /** Usually picks a node that believes it is the leader; there may be several. */
   #target(): SimNode | null {
     const leading = this.#idle().filter((node) => node.leads)
     if (leading.length === 0 || this.#random.chance(0.05)) return this.#any()

@@ -1,9 +1,9 @@
 /**
- * The shell around every simulated node: the loop of raft-ts's README, on virtual time, with everything that can happen
- * to a process between two lines of it.
+ * Drives every simulated node with the loop from raft-ts's README, on virtual time, with faults possible between any
+ * two steps.
  *
- * Every input to a node goes through `input`: it is followed by the checks and by all the work that the node then wants
- * done. A node that stands still keeps its inputs for later.
+ * Every input to a node goes through `input`, which then runs the checks and all the work that the node requests. A
+ * paused node queues its inputs.
  */
 import type { ConfChange, ConfState } from '../../core/conf-change.ts'
 import type { NodeId, Position } from '../../core/ids.ts'
@@ -30,12 +30,12 @@ import { messageDigest, type SimTrace } from './trace.ts'
 import { TraceHash } from './trace-hash.ts'
 import { hold, InvariantViolation } from './violation.ts'
 
-/** Readys in a row after which a node is said never to come to rest. */
+/** Consecutive Readys after which a node counts as livelocked. */
 const READY_ROUNDS_MAX = 100_000
 
 /**
- * Messages of one run, at most. The busiest of 6,000 seeds sends some 100,000; answers that breed answers, a window of
- * 256 for each, soon send more than this.
+ * Maximum messages per run. The busiest of 6,000 seeds sends about 100,000; a feedback loop in which each response
+ * triggers a window of 256 messages soon exceeds this.
  */
 const MESSAGE_COUNT_MAX = 300_000
 
@@ -52,10 +52,10 @@ export class Cluster {
   readonly ledger: Ledger = new Ledger()
   readonly observer: Observer
   readonly hash: TraceHash = new TraceHash()
-  /** Reads under way: what had been acknowledged when each was asked. */
+  /** Reads in flight, each with the position that was acknowledged when it was requested. */
   readonly reads: Map<number, number> = new Map()
   readCount = 0
-  /** Everything works again: disks are fast, and nothing has to be waited for. */
+  /** True once all faults have ended: disks are fast and nothing is delayed. */
   healed = false
   readonly trace: SimTrace | null
   readonly #weather: Random
@@ -107,7 +107,7 @@ export class Cluster {
     return running
   }
 
-  /** A line for whoever watches. */
+  /** Adds a line to the trace. */
   note(node: NodeId | null, text: () => string): void {
     this.trace?.(this.timeline.now, node, text())
   }
@@ -138,7 +138,7 @@ export class Cluster {
         random: () => this.#weather.next(),
         mayStand: () => !this.#elections.chance(this.options.heldBack),
         applied: node.app.position,
-        // Nobody gives up what others may still have: so all that is committed has to last.
+        // Recovery never times out, so everything that is committed must survive.
         ...(this.options.memoryAcks ? { mayForget: () => node.disk.mayForget, recoveryTicks: 1e9 } : {}),
       })
     })
@@ -154,14 +154,14 @@ export class Cluster {
     this.#planTick(node, node.life)
   }
 
-  /** Where the application begins: at the start of the log, or where it had durably been. */
+  /** Loads the application's state: at the start of the log, or at its durably applied position. */
   #loadApp(node: SimNode): void {
     const { durable } = node.disk
     const { confState, confPosition } = durable.initialState()
     const start = durable.startPosition()
     const commit = durable.hardState?.commit ?? 0
     const { position } = node.app
-    // What was applied is only known to last if the membership was stored with it and the commit position as well.
+    // The applied state is known to be durable only if the membership and the commit position were stored with it.
     const remembers =
       this.options.rememberApplied && position > start && position <= commit && confPosition === node.app.confPosition
     const at = remembers ? position : start
@@ -188,7 +188,7 @@ export class Cluster {
     return true
   }
 
-  /** Plans something for one life of a node; it waits while the node stands still. */
+  /** Schedules a task for the current incarnation of a node; it is deferred while the node is paused. */
   after(node: SimNode, delayMs: number, run: () => void): void {
     const { life } = node
     this.timeline.after(delayMs, () => this.#now(node, life, run))
@@ -216,19 +216,19 @@ export class Cluster {
     if (silent) this.observer.silent(node)
   }
 
-  /** Gives a node an input, then does what it wants done. */
+  /** Gives a node an input, then handles the resulting work. */
   input(node: SimNode, act: (raw: RawNode<number>) => void): void {
     const { raw } = node
     if (raw === null) return
     this.#guard(() => {
       act(raw)
-      // What a leader commits must be on disks now, before anything else happens.
+      // Check now, before any other event, that the entries a leader commits are on disk.
       if (raw.isLeader) this.observer.commit(node)
       this.pump(node)
     })
   }
 
-  /** A broken invariant of the core itself is a finding like any other. */
+  /** Reports a failed assertion in the core like any other violation. */
   #guard(act: () => void): void {
     try {
       act()
@@ -367,7 +367,8 @@ export class Cluster {
     app.confState = confState
     app.confPosition = end
     node.disk.written.saveConfState(confState, end)
-    // Never before the entry itself is: a start would take what is left of another log for committed up to there.
+    // Never durable before the entry itself, or a restart would treat the remains of another log as committed up to
+    // there.
     const mayLast = raw.status().persistedPosition >= end
     if (this.#weather.chance(0.7) && mayLast) node.disk.durable.saveConfState(confState, end)
     this.observer.commit(node)
@@ -406,12 +407,12 @@ export class Cluster {
     this.note(node.id, () => `has ${node.writtenEnd} left`)
   }
 
-  /** Lets a node that stood still go on: everything that happened meanwhile happens now. */
+  /** Resumes a paused node and runs all events that were deferred. */
   resume(node: SimNode): void {
     const { backlog } = node
     if (backlog === null) return
     node.backlog = null
-    this.note(node.id, () => `goes on with ${backlog.length} events to catch up with`)
+    this.note(node.id, () => `resumes with ${backlog.length} deferred events`)
     for (const run of backlog) run()
   }
 

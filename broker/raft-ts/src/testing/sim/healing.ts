@@ -1,8 +1,8 @@
 /**
- * The second part of a run: everything works again, and the group must show it.
+ * The second phase of a run: all faults end, and the group must recover.
  *
- * Within a bounded time it elects a leader, commits a fresh proposal, and brings every member's log to the same committed
- * end. A group that goes quiescent must do so, stay silent, and wake when it is needed.
+ * Within a bounded time it elects a leader, commits a new proposal, and brings every member's log to the same committed
+ * end. A group with quiescence enabled must quiesce, send nothing, and wake when it is needed.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import { isMember, isVoter } from '../../core/membership.ts'
@@ -14,7 +14,7 @@ import { LATE_MAX_MS } from './sim-network.ts'
 import type { SimNode } from './sim-node.ts'
 import { hold, InvariantViolation } from './violation.ts'
 
-/** Time in which a healed group must have recovered, in milliseconds: some thirty of the longest election timeouts. */
+/** Time in which a healed group must have recovered, in milliseconds: about thirty of the longest election timeouts. */
 const RECOVERY_MS = 120_000
 const STEP_MS = 200
 const SILENCE_MS = 5_000
@@ -64,7 +64,7 @@ export class Healing {
       node.diskFails = false
       node.tickMs = options.tickMs
       this.#cluster.resume(node)
-      // Nobody is being drained any more: with nobody willing to lead, nobody would.
+      // No node is drained any more: if all had priority 0, none would lead.
       node.priority = Math.max(1, node.priority)
       this.#cluster.input(node, (raw) => raw.setPriority(node.priority))
       if (!node.up && !node.wiped) this.#cluster.start(node)
@@ -84,7 +84,7 @@ export class Healing {
     }
   }
 
-  /** Lets time pass. */
+  /** Advances time. */
   #pass(durationMs: number): void {
     const { timeline } = this.#cluster
     const until = timeline.now + durationMs
@@ -93,7 +93,7 @@ export class Healing {
     }
   }
 
-  /** What the people and processes around a group do: notice what is gone, and put away what is no member any more. */
+  /** Acts as the operator and failure detector: detects lost nodes and retires those that are no longer members. */
   #watchNodes(): void {
     this.#bringBack()
     const leader = this.#operator.leader()
@@ -108,7 +108,7 @@ export class Healing {
     }
   }
 
-  /** A node that was put away too early, as a change that makes it a member was still on its way. */
+  /** Restarts a node that was retired too early, while a change that makes it a member was still in flight. */
   #bringBack(): void {
     const { nodes } = this.#cluster
     const running = this.#cluster.running()
@@ -132,7 +132,7 @@ export class Healing {
     return this.#members(leader).every((node) => isLevelWith(node, leader))
   }
 
-  /** All voters are silent, with equal logs. Not asked of a group that waits for a member which is gone. */
+  /** Whether all voters are quiescent with equal logs. Not required of a group that waits for a lost member. */
   #isAtRest(): boolean {
     const leader = this.#operator.leader()
     if (leader === null || !leader.raw!.status().leaderReady) return false
@@ -171,10 +171,10 @@ export class Healing {
     this.#freshPayload = 0
   }
 
-  /** With nothing wrong, whoever leads keeps leading. */
+  /** Checks that leadership is stable without faults. */
   #stayStable(): void {
     const { tickMs, electionTicks } = this.#cluster.options
-    // What was late when the group was healed may still cost it one more election.
+    // Messages delayed from before the healing may still cause one more election.
     this.#pass(LATE_MAX_MS)
     this.#await('recover', () => this.#recovered())
     const term = this.#operator.leader()!.term
@@ -183,13 +183,13 @@ export class Healing {
     hold(leader?.term === term, 'stable-after-healing', () => `the leader of term ${term} was lost without a reason`)
   }
 
-  /** An idle group falls silent, and a lost leader or a new proposal wakes it. */
+  /** Checks that an idle group quiesces, and that a lost leader or a new proposal wakes it. */
   #goQuiet(): void {
     const leader = this.#operator.leader()!
     const members = this.#members(leader)
     const { voters, learners } = leader.app.confState
     if (members.length < voters.length + learners.length) return
-    // A learner that something late has woken stays awake, and silent: it does not campaign.
+    // A learner woken by a delayed message stays awake but sends nothing, because it does not campaign.
     const isQuiet = (): boolean => members.every((node) => !isVoter(leader.app.confState, node.id) || isSilent(node))
     // Messages that were late when the group was healed, and those that crossed the last one, may wake it once more.
     this.#pass(LATE_MAX_MS)
@@ -218,7 +218,10 @@ export class Healing {
     )
   }
 
-  /** The loss of one follower wakes nobody, and a group that has worked without it falls silent without it. */
+  /**
+   * Checks that losing one follower wakes no node, and that a group that has made progress without it quiesces without
+   * it.
+   */
   #doWithout(leader: SimNode, members: readonly SimNode[]): void {
     const lost = members.find((node) => node !== leader)!
     const others = members.filter((node) => node !== lost)
@@ -265,7 +268,7 @@ export function canRecover(cluster: Cluster): boolean {
   )
 }
 
-/** Whether a node's vote can make a majority: some become voters only after they have forgotten something. */
+/** Whether a node's vote counts towards a majority: some nodes become voters only after they have lost entries. */
 function isWhole(node: SimNode | undefined): boolean {
   return node?.wiped === false && !node.disk.durable.isRecovering
 }

@@ -1,9 +1,9 @@
 /**
- * What an observer who sees everything knows of a group: who led which term, who voted for whom, every entry that was
- * ever in a log, and the one log that is committed.
+ * The global history of a group: the leader of each term, all votes, every entry that was ever in a log, and the
+ * committed log.
  *
  * Invariant: `committedEnd` only grows; what is committed at a boundary is recorded once and never replaced.
- * The checks under `invariants/` compare what nodes do with it, and add to it what is new.
+ * The checks under `invariants/` compare the nodes' actions with it and extend it.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import type { Entry } from '../../core/entry.ts'
@@ -32,7 +32,7 @@ export interface CommitRecord {
 export class Ledger {
   readonly leaders: Map<Term, NodeId> = new Map()
   readonly commits: CommitRecord[] = []
-  /** Terms that somebody has campaigned in. */
+  /** Terms in which a node has campaigned. */
   readonly campaigns: Set<Term> = new Set()
   /** Configurations by the end of the entry that made them, in order of that end. */
   readonly configs: { readonly end: Position; readonly confState: ConfState }[] = []
@@ -78,7 +78,7 @@ export class Ledger {
     return this.#payloads.has(payload)
   }
 
-  /** Whom `voter` voted for in `term`, as far as anybody was told. */
+  /** The candidate that `voter` voted for in `term`, if the vote was ever sent. */
   voteOf(voter: NodeId, term: Term): NodeId | undefined {
     return this.#votes.get(`${voter}@${term}`)
   }

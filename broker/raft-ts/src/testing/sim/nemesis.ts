@@ -1,8 +1,8 @@
 /**
- * Everything that goes wrong: one fault after the other, drawn from the kinds that the seed allows, each for a while.
+ * Injects faults one after another, each for a limited time, drawn from the kinds that the seed allows.
  *
- * Invariant: a fault only does what the algorithm must survive. Disks lose what was not synced, never more; a disk that is
- * lost altogether comes back as another node.
+ * Invariant: a fault only does what the algorithm must survive. Disks lose unsynced data, never more; a disk that is
+ * lost entirely returns as another node.
  */
 import type { Cluster } from './cluster.ts'
 import type { Operator } from './operator.ts'
@@ -11,7 +11,7 @@ import { Random } from './random.ts'
 import type { SimNode } from './sim-node.ts'
 import type { FaultKind, LinkOptions } from './sim-options.ts'
 
-/** Makes faults until it is stopped. */
+/** Injects faults until it is stopped. */
 export class Nemesis {
   readonly #cluster: Cluster
   readonly #operator: Operator
@@ -19,7 +19,7 @@ export class Nemesis {
   /** Faults that took effect, by kind. */
   readonly counts: Map<FaultKind, number> = new Map()
   #running = true
-  /** Tells the partition in force from earlier ones, whose end must not mend it. */
+  /** Identifies the current network partition, so that the end of an earlier one does not heal it. */
   #partition = 0
 
   constructor(cluster: Cluster, operator: Operator) {
@@ -47,7 +47,7 @@ export class Nemesis {
     this.#partition++
   }
 
-  /** Makes one fault. Returns whether anything came of it. */
+  /** Injects one fault. Returns whether it took effect. */
   #strike(kind: FaultKind): boolean {
     switch (kind) {
       case 'crash':

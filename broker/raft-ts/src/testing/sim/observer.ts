@@ -61,7 +61,7 @@ export class Observer {
   readonly #electionTicks: number
   /** Quiescent groups have no ticks to count by. */
   readonly #checksQuorum: boolean
-  /** Set by the nodes' own word: term of each as last told, to see what a pre-vote does to it. */
+  /** The term that each node last reported, to check that a pre-vote does not change it. */
   readonly #softTerms: Map<number, number> = new Map()
   acknowledgedCount = 0
 
@@ -75,7 +75,7 @@ export class Observer {
     this.#messageMaxBytes = options.raft.maxBytesPerMessage ?? Number.POSITIVE_INFINITY
   }
 
-  /** A node has started: its observed state is what its disk says. */
+  /** A node has started: its observed state is read from its disk. */
   started(node: SimNode): void {
     const { hardState } = node.disk.durable
     node.term = hardState?.term ?? 0
@@ -94,23 +94,23 @@ export class Observer {
     node.heardAt.set(message.from, node.ticks)
   }
 
-  /** A configuration is in force at a node: who is new in it has its time to be heard from. */
+  /** A configuration has taken effect at a node: new members get a full timeout to be heard from. */
   configured(node: SimNode, before: ConfState, after: ConfState): void {
     node.configuredAt = node.ticks
     for (const id of [...after.voters, ...after.learners]) if (!isVoter(before, id)) node.heardAt.set(id, node.ticks)
   }
 
-  /** A node's time has moved on: that of a silent one stands still. */
+  /** A node's time has advanced; it does not advance on a quiescent node. */
   ticked(node: SimNode): void {
     node.ticks++
     if (node.leads && this.#checksQuorum) leaderHearsMajority(node, this.#electionTicks)
   }
 
-  /** A silent node has ticked, and stayed silent. */
+  /** A quiescent node has ticked and stayed quiescent. */
   silent(node: SimNode): void {
     const leader = this.#nodes.get(node.raw!.leaderId ?? node.id)
     if (leader === undefined || leader === node || leader.raw === null || leader.term !== node.term) return
-    // One that was removed while it could not be reached may stay silent for good.
+    // A node that was removed while unreachable may stay quiescent permanently.
     if (!leader.leads || !isMember(leader.app.confState, node.id)) return
     if (leader.raw.status().quiescent) quiescentIsLevel(node, leader)
   }
@@ -121,14 +121,14 @@ export class Observer {
     progressConsistent(node)
   }
 
-  /** A node says which role it has. */
+  /** A node reports its role. */
   role(node: SimNode, state: SoftState): void {
     preVoteKeepsTerm(node, state.role, state.term, this.#softTerms.get(node.id) ?? 0)
     this.#softTerms.set(node.id, state.term)
     node.leads = state.role === 'leader'
     if (!node.leads) return
     leaderIsVoter(node, node.app.confState)
-    // From here on every voter has its time to be heard from.
+    // Every voter gets a full timeout from now to be heard from.
     for (const id of this.#nodes.keys()) node.heardAt.set(id, node.ticks)
     oneLeaderPerTerm(this.#ledger, node, state.term)
     voteOncePerTerm(this.#ledger, node.id, state.term, node.id)
@@ -142,7 +142,7 @@ export class Observer {
     if (!node.leads) promisedIsRecovered(this.#ledger, node)
   }
 
-  /** A node wants something written; called before it is. */
+  /** A node requests a write; called before the write. */
   persist(node: SimNode, request: PersistRequest<number>): void {
     committedIsKept(node, request)
     snapshotIsCommitted(this.#ledger, node, request)
@@ -152,7 +152,7 @@ export class Observer {
     termAndVoteMonotonic(node, request.hardState)
   }
 
-  /** What was to be written has been handed to the disk. */
+  /** A write has been handed to the disk. */
   written(node: SimNode, request: PersistRequest<number>): void {
     logMatching(this.#ledger, node, request.entries)
     oneChangeAtATime(node, request.entries)
@@ -168,7 +168,7 @@ export class Observer {
     transferIsLevel(node, message, this.#nodes.get(message.to))
   }
 
-  /** Whatever has happened, the commit position may have moved. */
+  /** Checks the commit position, which any event may have moved. */
   commit(node: SimNode): void {
     const commit = node.raw!.commit
     if (commit === node.commit) return
@@ -218,7 +218,7 @@ export class Observer {
     while (count < proposals.length && proposals[count]!.end <= node.commit) {
       const proposal = proposals[count++]!
       const committed = this.#ledger.committedAt(proposal.end)
-      // Another leader's entries took its place: the client is told so, not that it succeeded.
+      // Another leader's entries replaced it, so the client receives a failure.
       if (committed === undefined || committed.term !== proposal.term) continue
       acknowledgedIsKept(this.#ledger, node, proposal)
       this.acknowledgedCount++

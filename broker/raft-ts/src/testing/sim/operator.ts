@@ -1,8 +1,8 @@
 /**
- * The person who runs the group: changes its members, hands leadership over, and drops old parts of logs.
+ * The simulated operator: changes members, transfers leadership and compacts logs.
  *
- * The operator never takes a step after which the voters whose disks are gone for good could be half of all: no
- * algorithm makes progress from there. Everything else is fair.
+ * The operator never takes a step after which half of the voters could have permanently lost their disks, because no
+ * algorithm makes progress from there. Any other step is allowed.
  */
 import { type ConfChange, type ConfChangeStep, type ConfState, confStateOf } from '../../core/conf-change.ts'
 import type { NodeId } from '../../core/ids.ts'
@@ -49,7 +49,7 @@ export class Operator {
     return change !== null && this.propose(leader, change)
   }
 
-  /** Proposes a change at a node, if it leaves enough voters that can come back. */
+  /** Proposes a change at a node, if it leaves enough voters that can recover. */
   propose(leader: SimNode, change: ConfChange): boolean {
     const result = changeMembership(leader.app.confState, change)
     if (result.kind === 'refused' || !this.#canDecide(result.confState, null)) return false
@@ -89,7 +89,7 @@ export class Operator {
     if (to <= from) return false
     const at = durable.boundaryAtOrBelow(this.#random.between(from, to))
     if (at <= from) return false
-    // The membership up to here must be stored before the log that tells it is dropped.
+    // The membership up to here must be stored before the log that records it is dropped.
     const { confState, confPosition } = node.app
     durable.saveConfState(confState, confPosition)
     durable.compactTo(at)
@@ -131,7 +131,7 @@ export class Operator {
   #pursue(step: () => boolean, attempts: number): void {
     if (attempts === 0) return
     this.#cluster.timeline.after(this.#random.between(300, 1500), () => {
-      // In a healed group the one who watches it decides.
+      // In a healed group, `Healing` decides the next step.
       if (!this.#cluster.healed && !step()) this.#pursue(step, attempts - 1)
     })
   }

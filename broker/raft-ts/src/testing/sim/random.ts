@@ -1,5 +1,5 @@
 /**
- * The simulator's own source of chance: small, fast, and the same on every machine.
+ * The simulator's own random number generator: small, fast, and the same on every machine.
  *
  * Algorithm: sfc32, seeded through splitmix32. Streams made with different labels from one seed do not overlap in
  * practice, so that drawing more in one place does not change what happens in another.
@@ -12,7 +12,7 @@ export class Random {
   #c: number
   #counter = 1
 
-  /** @param seed an integer 0..2^53-1; @param label tells streams of one seed apart. */
+  /** @param seed an integer 0..2^53-1; @param label distinguishes the streams of one seed. */
   constructor(seed: number, label = 0) {
     const mix = splitmix32((seed ^ Math.floor(seed / 0x1_0000_0000) ^ Math.imul(label, 0x9e3779b9)) | 0)
     this.#a = mix()
@@ -21,7 +21,7 @@ export class Random {
     for (let i = 0; i < 12; i++) this.next()
   }
 
-  /** A number in [0, 1), with 32 bits of chance. */
+  /** A number in [0, 1), with 32 bits of randomness. */
   next(): number {
     const sum = (((this.#a + this.#b) | 0) + this.#counter) | 0
     this.#counter = (this.#counter + 1) | 0

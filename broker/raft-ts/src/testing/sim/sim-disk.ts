@@ -1,11 +1,11 @@
 /**
- * A simulated disk: what was written, what is durable, and what a crash makes of the difference.
+ * A simulated disk: what was written, what is durable, and what a crash does to the difference.
  *
  * Invariant: `durable` is what `written` was after some request, or lags behind it; writes become durable in order.
- * Invariant: after a crash exactly `durable` is left, and of the writes under way a prefix, the last of it perhaps torn.
- * Log and hard state lie in different files: term and vote may get further than the log, or less far.
- * A request that needs no sync counts as done before it is durable, and may be lost.
- * With entries that are acknowledged from memory, "durable" is what outlives the process; a loss of power takes more.
+ * Invariant: after a crash exactly `durable` is left, and of the writes in flight a prefix, the last of it perhaps
+ * torn. Log and hard state lie in different files: term and vote may get further than the log, or less far. A request
+ * that needs no sync counts as done before it is durable, and may be lost. With entries that are acknowledged from
+ * memory, "durable" is what outlives the process; a power loss loses more.
  */
 import { invariant } from '../../core/invariant.ts'
 import type { PersistRequest } from '../../core/ready.ts'
@@ -22,7 +22,7 @@ export class SimDisk {
   #queue: PersistRequest<number>[] = []
   #syncing = 0
   #unsynced: HardState | null = null
-  /** Entries are reported as durable that a loss of power may take. */
+  /** Whether entries that a power loss may lose are reported as durable. */
   readonly #memoryAcks: boolean
   /** End of the log that a loss of power leaves in any case. */
   #syncedEnd: number
@@ -34,7 +34,7 @@ export class SimDisk {
     this.#syncedEnd = Math.min(syncedEnd, content.endPosition())
   }
 
-  /** True while a sync is under way. */
+  /** True while a sync is in flight. */
   get busy(): boolean {
     return this.#syncing > 0
   }
@@ -44,12 +44,12 @@ export class SimDisk {
     return this.#queue.length > 0
   }
 
-  /** Whether a loss of power would take what was reported as durable. */
+  /** Whether a power loss would lose entries that were reported as durable. */
   get mayForget(): boolean {
     return this.#memoryAcks && this.durable.endPosition() > this.#syncedEnd
   }
 
-  /** Takes a write; it is durable some time later. */
+  /** Accepts a write, which becomes durable later. */
   submit(request: PersistRequest<number>): void {
     this.written.write(request)
     this.#queue.push(request)
@@ -97,7 +97,7 @@ export class SimDisk {
     return new SimDisk(left, this.#memoryAcks)
   }
 
-  /** The node has again what it had acknowledged, or leads. */
+  /** The node has recovered what it had acknowledged, or leads. */
   recovered(): void {
     this.durable.isRecovering = false
     this.written.isRecovering = false
@@ -106,7 +106,7 @@ export class SimDisk {
   /**
    * The node has stopped without warning. Returns the disk that it finds when it comes back.
    *
-   * @param survival probability that each write under way gets through; the first that does not may be torn.
+   * @param survival probability that each write in flight survives; the first that does not may be torn.
    */
   crash(random: Random, survival: number): SimDisk {
     const left = this.durable.clone()
@@ -129,7 +129,7 @@ export class SimDisk {
   }
 }
 
-/** Of an unfinished write a part of the entries is there. */
+/** Tears an unfinished write: only some of its entries survive. */
 function tear(left: MemoryStorage<number>, request: PersistRequest<number>, random: Random): void {
   if (request.snapshot !== null) return
   const kept = random.below(request.entries.length + 1)
@@ -137,9 +137,9 @@ function tear(left: MemoryStorage<number>, request: PersistRequest<number>, rand
 }
 
 /**
- * What a storage that keeps log and hard state apart must do when it starts. Term and vote may have got further than the
- * log: they are kept. Entries may be of a later term than was stored: it came with them, and no vote of it had been told
- * to anybody. The commit position is never taken from a write whose entries did not get through.
+ * The startup repair required of a storage that keeps log and hard state separately. Term and vote may be ahead of the
+ * log, and are kept. Entries may have a later term than the stored one: the term arrived with them, and no vote in it
+ * was sent. The commit position is never taken from a write whose entries were lost.
  */
 function reconcile(voted: HardState | null, left: MemoryStorage<number>): HardState | null {
   const logTerm = left.termAt(left.endPosition())

@@ -1,8 +1,9 @@
 /**
- * The network between simulated nodes: every message has its own fate, drawn when it is sent.
+ * The network between simulated nodes: loss, duplication and delay are drawn for each message when it is sent.
  *
  * Links are one-way and can be cut one by one; partition shapes are sets of cut links. What was sent before a cut still
- * arrives, as it does in a real network. A snapshot with state travels in chunks, each of which fares like a message.
+ * arrives, as it does in a real network. A snapshot with state travels in chunks, each of which is treated like a
+ * message.
  */
 import type { NodeId } from '../../core/ids.ts'
 import type { Message, SnapshotMessage } from '../../core/messages.ts'
@@ -10,21 +11,21 @@ import type { Random } from './random.ts'
 import type { LinkOptions } from './sim-options.ts'
 import type { Timeline } from './timeline.ts'
 
-/** How late a late message may be, in milliseconds. */
+/** Maximum delay of a late message, in milliseconds. */
 export const LATE_MAX_MS = 10_000
 const ID_RANGE = 1024
 
-/** Where messages go when they arrive, or when the sender finds out that they will not. */
+/** Callbacks for messages that arrive, or that the sender learns are lost. */
 export interface NetworkEnds {
   arrived(message: Message<number>): void
   lost(message: Message<number>): void
-  /** A snapshot message with state sets out. */
+  /** A snapshot message with state is sent. */
   snapshotSent(message: SnapshotMessage): void
 }
 
 /** All links. */
 export class SimNetwork {
-  /** The links as they are now; replaced by faults and put back. */
+  /** The current link behaviour; faults replace and restore it. */
   link: LinkOptions
   sentCount = 0
   readonly #timeline: Timeline
@@ -66,7 +67,7 @@ export class SimNetwork {
     if (!this.carry(message.from, message.to, () => this.#ends.arrived(message))) this.#ends.lost(message)
   }
 
-  /** Carries something to where `arrive` is called for it, once or twice. Returns false if it is lost instead. */
+  /** Schedules `arrive` once or twice. Returns false if the message is lost instead. */
   carry(from: NodeId, to: NodeId, arrive: () => void): boolean {
     const { link } = this
     if (this.isCut(from, to) || this.#random.chance(link.loss)) return false

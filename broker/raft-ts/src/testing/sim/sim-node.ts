@@ -1,8 +1,8 @@
 /**
  * One simulated process: a RawNode, its disk, the application's state, and what the observer remembers of it.
  *
- * A node that is down has no `raw`; what it will come back with is on its disk. Fields below "observed" belong to the
- * checks and survive restarts where a real promise would.
+ * A node that is down has no `raw`; it restarts from its disk. Fields below "observed" belong to the checks and survive
+ * restarts where a real promise would.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import type { NodeId, Position, Term } from '../../core/ids.ts'
@@ -37,36 +37,36 @@ export class SimNode {
   disk: SimDisk
   raw: RawNode<number> | null = null
   storage: SimStorage | null = null
-  /** Puts together the chunks of a state that it is being sent. */
+  /** Assembles the chunks of an incoming snapshot. */
   states: SnapshotReceiver = new SnapshotReceiver(STATE_BYTES_MAX)
   app: AppState
-  /** Counts starts: what was planned for an earlier life does not happen in a later one. */
+  /** Counts starts, so that tasks scheduled for an earlier incarnation do not run in a later one. */
   life = 0
   /** Time of a tick on this node's own clock, in milliseconds. */
   tickMs: number
   priority: number
-  /** What happens to the node while it stands still, to be caught up with. */
+  /** Events deferred while the node is paused. */
   backlog: (() => void)[] | null = null
   /** Committed and not applied yet. */
   applying: Committed<number>[] = []
   applyPlanned = false
-  /** Times at which its disk is slow again normal, or fails. */
+  /** Time until which its disk is slow. */
   slowDiskUntilMs = 0
   diskFails = false
   /** Its disk is gone: it never comes back under this id. */
   wiped = false
-  /** It was told to go for good, as it is no member any more. */
+  /** It was shut down permanently, because it is no longer a member. */
   retired = false
   proposals: PendingProposal[] = []
 
   // Observed.
   commit: Position = 0
   leads = false
-  /** Up to where it has last told a leader that their logs match. */
+  /** The match position that it last acknowledged to a leader. */
   promised: { readonly term: Term; readonly end: Position } = { term: 0, end: 0 }
   term: Term = 0
   vote: NodeId | null = null
-  /** Ticks in this life, and the tick at which each other node was last heard from in the present term. */
+  /** Ticks since the last start, and the tick at which each other node was last heard from in the present term. */
   ticks = 0
   readonly heardAt: Map<NodeId, number> = new Map()
   /** The tick at which its configuration came into force. */

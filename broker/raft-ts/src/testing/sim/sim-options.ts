@@ -1,13 +1,13 @@
 /**
- * What one seed stands for: the size of the group, its options, and how hard it is treated.
+ * The options that a seed selects: the size of the group, its Raft options, and the faults.
  *
- * Swarm testing: every seed draws its own mix. Leaving most faults out of a run lets the others go deeper than a mix of
- * everything would, and options that exclude each other all get their turn.
+ * Swarm testing: every seed draws its own mix. Omitting most faults from a run lets the others explore deeper than a
+ * mix of everything would, and mutually exclusive options are all covered.
  */
 import type { RaftOptions } from '../../core/options.ts'
 import { Random } from './random.ts'
 
-/** Everything that goes wrong, or is done to the group, on purpose. */
+/** The kinds of injected faults and administrative operations. */
 export const FAULT_KINDS = [
   'crash',
   'power-loss',
@@ -36,7 +36,7 @@ export const FAULT_KINDS = [
 /** One of {@link FAULT_KINDS}. */
 export type FaultKind = (typeof FAULT_KINDS)[number]
 
-/** How messages fare when nothing in particular is wrong. */
+/** Behaviour of the links when no fault is active. */
 export interface LinkOptions {
   /** Probability that a message is lost. */
   readonly loss: number
@@ -66,21 +66,21 @@ export interface SimOptions {
   readonly spanMax: number
   /** Largest payload, in bytes. */
   readonly payloadMaxBytes: number
-  /** Some nodes are less willing to lead. */
+  /** Whether some nodes have a lower election priority. */
   readonly priorities: boolean
-  /** The storage answers reads from what is still being written, instead of only from what is durable. */
+  /** The storage serves reads from what is still being written, instead of only from what is durable. */
   readonly readsSeeCache: boolean
   /** Probability that a read of entries has to be waited for. */
   readonly coldReads: number
   /** The storage knows only some of the boundaries between entries. */
   readonly coarseBoundaries: boolean
-  /** Longest time to apply what was committed, in milliseconds; 0 = at once. */
+  /** Longest time to apply what was committed, in milliseconds; 0 = immediately. */
   readonly applyMaxMs: number
   /** Longest usual time of a sync, in milliseconds. */
   readonly syncMaxMs: number
   /** Writes that wait while another is being synced are synced together. */
   readonly groupCommit: boolean
-  /** Probability that a write under way survives a crash, in whole or torn. */
+  /** Probability that a write in flight survives a crash, in whole or torn. */
   readonly survival: number
   /** Entries are acknowledged from memory, and forgotten by fewer than a majority at a time. */
   readonly memoryAcks: boolean
@@ -88,7 +88,7 @@ export interface SimOptions {
   readonly reportsUnreachable: boolean
   /** Probability that a node is kept from an election that is due. */
   readonly heldBack: number
-  /** A node restarts knowing how far it had applied, instead of applying its log anew. */
+  /** A node restarts knowing how far it had applied, instead of applying its log again. */
   readonly rememberApplied: boolean
   readonly link: LinkOptions
   /** Kinds of faults that occur, each as often as it is listed. */
@@ -126,7 +126,7 @@ export function drawOptions(seed: number): SimOptions {
     coldReads: random.pick([0, 0, 0.05, 0.3]),
     applyMaxMs: random.pick([0, 0, 20, 300]),
     syncMaxMs,
-    // One slow sync after the other could never keep up with the load.
+    // Slow syncs of one write at a time could not keep up with the load.
     groupCommit: syncMaxMs > 30 || random.chance(0.5),
     survival: random.pick([0, 0.5, 0.9]),
     memoryAcks: new Random(seed, 13).chance(0.2),
@@ -164,7 +164,7 @@ function drawRaftOptions(random: Random, checkQuorum: boolean, quiescent: boolea
   }
 }
 
-/** Draws from a stream of its own: older seeds stand for what they always did but for this. */
+/** Uses a separate random stream, so that older seeds keep all their other options. */
 function withCommitNews(seed: number, raft: Partial<RaftOptions<number>>): Partial<RaftOptions<number>> {
   const isCarried = raft.batchAppends !== false && new Random(seed, 10).chance(0.5)
   return { ...raft, commitNews: isCarried ? 'carried' : 'at-once' }

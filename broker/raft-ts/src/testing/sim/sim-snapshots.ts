@@ -1,11 +1,11 @@
 /**
- * Snapshots with state on their way through the simulated network: cut into chunks, put together, and handed over whole.
+ * Transfers snapshots with state over the simulated network: split into chunks, reassembled, and delivered whole.
  *
- * What a shell does around `SnapshotSender` and `SnapshotReceiver`, with everything that can happen to it: chunks and
- * answers are lost, repeated, reordered and late like any message, either side may crash, a receiver that restarts has
- * nothing left, and a sender may give up in the middle.
+ * Drives `SnapshotSender` and `SnapshotReceiver` as an application would, under faults: chunks and responses are lost,
+ * duplicated, reordered and delayed like any message, either side may crash, a restarted receiver has lost all chunks,
+ * and a sender may give up partway.
  *
- * Invariant: a state that is complete is, byte for byte, the one that was sent.
+ * Invariant: a complete state is byte for byte the one that was sent.
  */
 import type { NodeId } from '../../core/ids.ts'
 import type { SnapshotMessage } from '../../core/messages.ts'
@@ -15,23 +15,23 @@ import type { SimNetwork } from './sim-network.ts'
 import { type SimNode, STATE_BYTES_MAX } from './sim-node.ts'
 import { hold } from './violation.ts'
 
-/** After this long without news a sender starts again from where the receiver was. */
+/** Time without a response after which a sender resumes from the receiver's last position. */
 const RETRY_MS = 400
 /** Retries before a sender gives up. */
 const RETRY_COUNT_MAX = 20
 
-/** What a transfer needs from the cluster. */
+/** The cluster operations that a transfer needs. */
 export interface TransferEnds {
   readonly network: SimNetwork
   readonly random: Random
   node(id: NodeId): SimNode | undefined
-  /** Runs something at a node that is up: now, or when it no longer stands still. */
+  /** Runs a task at a node that is up: now, or when it resumes from a pause. */
   at(node: SimNode, run: () => void): void
-  /** Runs something later in the present life of a node. */
+  /** Runs a task later, unless the node restarts first. */
   after(node: SimNode, delayMs: number, run: () => void): void
   /** Everything has arrived: the message may be handled. */
   complete(message: SnapshotMessage): void
-  /** The sender knows what became of it. */
+  /** Reports the outcome to the sender. */
   done(message: SnapshotMessage, ok: boolean): void
   note(node: NodeId, text: () => string): void
 }
@@ -42,7 +42,7 @@ export class SnapshotTransfer {
   readonly #message: SnapshotMessage
   readonly #sender: SnapshotSender
   readonly #life: number
-  /** Where the receiver was when last heard of, and where the sender last went back to. */
+  /** The receiver's last known offset, and the offset at which the sender last resumed. */
   #known = 0
   #resumedAt = -1
   #heard = false
@@ -136,7 +136,7 @@ export class SnapshotTransfer {
     else {
       const { nextOffset } = result
       if (result.kind === 'more') this.#sender.acknowledge(nextOffset)
-      // Every chunk that overtook another says the same: going back for each would send ever more of them.
+      // Every chunk that overtook another reports the same gap: resuming for each would multiply the chunks sent.
       else if (nextOffset !== this.#resumedAt) {
         this.#resumedAt = nextOffset
         this.#sender.resumeAt(nextOffset)

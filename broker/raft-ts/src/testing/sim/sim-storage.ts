@@ -1,15 +1,13 @@
-/**
- * The storage that a simulated node reads through: sometimes a read must wait, and snapshots are made when asked for.
- */
+/** The storage of a simulated node: reads are sometimes delayed, and snapshots are created on demand. */
 import type { Entry } from '../../core/entry.ts'
 import type { Position, Term } from '../../core/ids.ts'
 import type { InitialState, RaftStorage, Snapshot } from '../../core/storage.ts'
 import type { MemoryStorage } from '../../memory-storage.ts'
 
-/** Of this many offsets a coarse storage knows the boundaries of one. */
+/** A coarse storage knows one boundary per this many offsets. */
 const COARSE_STEP = 50
 
-/** What the storage needs from its node. */
+/** The node state that the storage reads. */
 export interface SimStorageSource {
   /** The log as far as this storage sees it. */
   readonly log: MemoryStorage<number>
@@ -21,7 +19,7 @@ export interface SimStorageSource {
   readonly coarse: boolean
 }
 
-/** A RaftStorage over a MemoryStorage, with the weather of a real one. */
+/** A RaftStorage over a MemoryStorage, with the delays of a real one. */
 export class SimStorage implements RaftStorage<number> {
   readonly #source: SimStorageSource
   #loading = false
@@ -36,7 +34,7 @@ export class SimStorage implements RaftStorage<number> {
     this.#warm = false
   }
 
-  /** What was waited for is there: the next read finds it. */
+  /** The pending entries are loaded: the next read returns them. */
   loaded(): void {
     this.#loading = false
     this.#warm = true

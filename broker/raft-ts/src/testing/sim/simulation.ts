@@ -1,8 +1,8 @@
 /**
  * One seed, from an empty group to a healed one.
  *
- * First a minute in which things go wrong while clients work; then everything is mended and the group must recover. The
- * invariants are checked after every event of both parts.
+ * Faults are injected for a minute while clients work; then all faults end and the group must recover. The invariants
+ * are checked after every event of both phases.
  */
 import { confStateOf } from '../../core/conf-change.ts'
 import { Clients } from './clients.ts'
@@ -15,7 +15,7 @@ import { drawOptions, type FaultKind, type SimOptions } from './sim-options.ts'
 import type { SimTrace } from './trace.ts'
 import { InvariantViolation } from './violation.ts'
 
-/** What a run has seen. */
+/** The result of a run. */
 export interface SimReport {
   readonly seed: number
   /** Hash of everything that happened: the same for every run of the seed. */
@@ -27,13 +27,13 @@ export interface SimReport {
   readonly acknowledged: number
   readonly reads: number
   readonly elections: number
-  /** How long the healed group took to recover; null when too many disks were gone for it to be asked. */
+  /** How long the healed group took to recover; null when too many disks were lost for it to recover. */
   readonly recoveryMs: number | null
-  /** What was violated, if anything. The run ended there. */
+  /** The violation that ended the run, if any. */
   readonly violation: InvariantViolation | null
 }
 
-/** Runs one seed, or one set of options. Never throws for what it finds: see {@link SimReport.violation}. */
+/** Runs one seed, or one set of options. Violations are returned, not thrown: see {@link SimReport.violation}. */
 export function simulate(seedOrOptions: number | SimOptions, trace: SimTrace | null = null): SimReport {
   const options = typeof seedOrOptions === 'number' ? drawOptions(seedOrOptions) : seedOrOptions
   const cluster = new Cluster(options, trace)
@@ -79,7 +79,7 @@ function begin(cluster: Cluster): void {
   const confState = confStateOf(ids.slice(0, voterCount), ids.slice(voterCount))
   cluster.ledger.configs.push({ end: 0, confState })
   for (const id of ids) {
-    // The first node is always willing, so that somebody is.
+    // The first node always has full priority, so that at least one node campaigns.
     const priority = priorities && id > 1 ? random.pick([0, 1, 5, 10]) : 10
     cluster.add(id, confState, priority)
   }

@@ -1,7 +1,7 @@
 /**
- * Virtual time: what is due happens in order of time, and at one time in the order in which it was planned.
+ * Virtual time: events run in time order, and simultaneous ones in the order in which they were scheduled.
  *
- * Time moves only from one event to the next; between events nothing happens. A binary heap on one number per event.
+ * Time jumps from one event to the next. Implemented as a binary heap with one numeric key per event.
  */
 
 interface Event {
@@ -21,7 +21,7 @@ export class Timeline {
   #sequence = 0
   #heap: Event[] = []
 
-  /** Plans `run` for `delayMs` (an integer >= 0) from now. */
+  /** Schedules `run` for `delayMs` (an integer >= 0) from now. */
   after(delayMs: number, run: () => void): void {
     const event = { key: (this.now + delayMs) * SEQUENCE_RANGE + this.#sequence++, run }
     const heap = this.#heap
@@ -36,7 +36,7 @@ export class Timeline {
     heap[at] = event
   }
 
-  /** Lets the next event happen. Returns false when nothing is planned. */
+  /** Runs the next event. Returns false if none is scheduled. */
   step(): boolean {
     const heap = this.#heap
     const first = heap[0]

@@ -7,7 +7,7 @@ export class TraceHash {
   #low = 0x811c9dc5 | 0
   #high = 0x9747b28c | 0
 
-  /** Takes in an integer; of larger ones, the low 32 bits. */
+  /** Adds an integer; only its low 32 bits are used. */
   add(value: number): void {
     this.#low = Math.imul(this.#low ^ value, 0x01000193)
     this.#high = Math.imul((this.#high ^ value) + (this.#low >>> 15), 0x85ebca6b)

@@ -1,13 +1,11 @@
-/**
- * Telling what happens: numbers for the hash, words for people.
- */
+/** Tracing of a run: digests for the hash, and readable descriptions. */
 import type { NodeId } from '../../core/ids.ts'
 import type { Message } from '../../core/messages.ts'
 
-/** Receives one line per thing that happens. */
+/** Receives one line per event. */
 export interface SimTrace {
   (timeMs: number, node: NodeId | null, text: string): void
-  /** A message in words. */
+  /** Formats a message. */
   describe(message: Message<number>): string
 }
 
@@ -33,7 +31,7 @@ function describeValue(value: unknown): string {
   return value.map((entry) => `[${entry.base},${entry.end})@${entry.term}`).join(' ') || 'none'
 }
 
-/** A number that tells messages apart. */
+/** A digest that distinguishes messages. */
 export function messageDigest(message: Message<number>): number {
   const route = (message.from << 8) ^ message.to ^ (message.term << 16) ^ (message.type.length << 24)
   switch (message.type) {

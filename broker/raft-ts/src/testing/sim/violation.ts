@@ -1,6 +1,4 @@
-/**
- * What the simulator throws when it has found something.
- */
+/** The error that the simulator throws when an invariant is violated. */
 
 /** Every invariant that is checked, by name. */
 export type InvariantName =
@@ -52,7 +50,7 @@ export class InvariantViolation extends Error {
   }
 }
 
-/** Throws an {@link InvariantViolation} unless `condition` holds; `detail` is only made when it does not. */
+/** Throws an {@link InvariantViolation} unless `condition` holds; `detail` is only evaluated when it does not. */
 export function hold(condition: boolean, invariant: InvariantName, detail: () => string): asserts condition {
   if (!condition) throw new InvariantViolation(invariant, detail())
 }

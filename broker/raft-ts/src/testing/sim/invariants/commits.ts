@@ -1,5 +1,5 @@
 /**
- * Invariants of what is committed: held by a majority, kept for ever, applied alike everywhere (Raft §5.4.3).
+ * Invariants of committed entries: held by a majority, never lost, and applied identically on every node (Raft §5.4.3).
  */
 import type { ConfState } from '../../../core/conf-change.ts'
 import type { NodeId, Position, Term } from '../../../core/ids.ts'
@@ -9,12 +9,12 @@ import { hashOf, type Ledger } from '../ledger.ts'
 import type { AppState, PendingProposal, SimNode } from '../sim-node.ts'
 import { hold } from '../violation.ts'
 
-/** A node's commit position never falls, within one life of it. */
+/** A node's commit position never decreases between restarts. */
 export function commitMonotonic(node: SimNode, commit: Position): void {
   hold(commit >= node.commit, 'commit-monotonic', () => `${node.id} goes back from ${node.commit} to ${commit}`)
 }
 
-/** Where a node commits, it has what is committed there. */
+/** A node's log at its commit position matches the committed log. */
 export function committedIsImmutable(ledger: Ledger, node: SimNode, commit: Position): void {
   const point = ledger.committedAt(commit)
   const own = node.disk.written.termAt(commit)
@@ -51,10 +51,10 @@ export function commitIsHeldByMajority(
 }
 
 function holds(node: SimNode | undefined, commit: Position, term: Term): boolean {
-  // A disk that was lost after it had promised still counts: its node is gone with it and will vote for nobody.
+  // A disk lost after acknowledging still counts: its node is gone too and never votes again.
   if (node === undefined) return false
   const { durable } = node.disk
-  // The same holds for what a recovering node has forgotten: its vote makes no majority.
+  // The same holds for entries that a recovering node has lost: its vote does not count towards a majority.
   if (durable.isRecovering) return true
   return durable.startPosition() >= commit || durable.termAt(commit) === term
 }
@@ -88,7 +88,7 @@ export function applyEntries(app: AppState, batch: Committed<number>): void {
   app.position = Math.max(app.position, batch.to)
 }
 
-/** The state after applying equals that of everybody else there. */
+/** The state after applying equals that of every other node at the same position. */
 export function stateIsTheSame(ledger: Ledger, node: SimNode, app: AppState): void {
   const point = ledger.committedAt(app.position)
   hold(
@@ -98,7 +98,7 @@ export function stateIsTheSame(ledger: Ledger, node: SimNode, app: AppState): vo
   )
 }
 
-/** What is acknowledged to a client is committed, and is what the client proposed. */
+/** An entry acknowledged to a client is committed, and is the one that the client proposed. */
 export function acknowledgedIsKept(ledger: Ledger, node: SimNode, proposal: PendingProposal): void {
   const entry = ledger.committedAt(proposal.end)?.entry
   hold(
@@ -108,7 +108,7 @@ export function acknowledgedIsKept(ledger: Ledger, node: SimNode, proposal: Pend
   )
 }
 
-/** A read is answered at or past all that was acknowledged when it was asked. */
+/** A read position covers everything that was acknowledged when the read was requested. */
 export function linearizableRead(node: SimNode, position: Position, floor: Position): void {
   hold(
     position >= floor,
@@ -117,7 +117,7 @@ export function linearizableRead(node: SimNode, position: Position, floor: Posit
   )
 }
 
-/** A leader and a follower that are both silent have the same log, all of it committed. */
+/** A leader and a follower that are both quiescent have the same log, all of it committed. */
 export function quiescentIsLevel(node: SimNode, leader: SimNode): void {
   hold(
     node.writtenEnd === leader.writtenEnd && node.commit === leader.commit,

@@ -1,6 +1,4 @@
-/**
- * Invariants of elections: who may lead, and what a vote is worth (Raft §5.2, §5.4).
- */
+/** Invariants of elections: leader eligibility and voting (Raft §5.2, §5.4). */
 import type { ConfState } from '../../../core/conf-change.ts'
 import type { NodeId, Position, Term } from '../../../core/ids.ts'
 import { isVoter } from '../../../core/membership.ts'
@@ -23,7 +21,7 @@ export function leaderIsVoter(node: SimNode, confState: ConfState): void {
   hold(isVoter(confState, node.id), 'leader-is-voter', () => `${node.id} leads, but only ${confState.voters} vote`)
 }
 
-/** Whoever leads has the votes of a majority of its voters, of both halves in a joint configuration. */
+/** A leader has the votes of a majority of its voters, of both halves in a joint configuration. */
 export function electedByMajority(ledger: Ledger, node: SimNode, confState: ConfState, term: Term): void {
   for (const voters of [confState.voters, confState.votersOutgoing]) {
     const votes = voters.filter((id) => ledger.voteOf(id, term) === node.id)
@@ -35,19 +33,19 @@ export function electedByMajority(ledger: Ledger, node: SimNode, confState: Conf
   }
 }
 
-/** Terms are entered for an election, by its candidate first: nothing else may drive them up. */
+/** A term is first entered by a candidate for an election; nothing else may increase terms. */
 export function termHasCandidate(ledger: Ledger, node: SimNode, next: HardState): void {
   if (next.vote === node.id) ledger.campaigns.add(next.term)
   hold(
     next.term === node.term || ledger.campaigns.has(next.term),
     'term-has-candidate',
-    () => `${node.id} enters term ${next.term}, in which nobody has campaigned`,
+    () => `${node.id} enters term ${next.term}, in which no node has campaigned`,
   )
 }
 
-/** A leader that hears of no majority for two election timeouts is none any more (dissertation 6.2). */
+/** A leader that has not heard from a majority for two election timeouts steps down (dissertation 6.2). */
 export function leaderHearsMajority(node: SimNode, electionTicks: number): void {
-  // Another majority may be asked for from one tick to the next: it has its time as well.
+  // The required majority may change between ticks; the new one gets the full timeout too.
   if (node.ticks - node.configuredAt <= 2 * electionTicks + 2) return
   const { confState } = node.app
   hold(
@@ -68,7 +66,7 @@ export function hearsMajority(node: SimNode, voters: readonly NodeId[], election
   return voters.length === 0 || heard >= majorityOf(voters.length)
 }
 
-/** Votes are asked for with a log that is durable: they may be counted after a crash of the candidate. */
+/** Votes are requested only with a durable log: they may be counted after a crash of the candidate. */
 export function candidacyIsDurable(node: SimNode, message: Message<number>): void {
   if (message.type !== 'vote-request') return
   const end = node.disk.durable.endPosition()
@@ -86,7 +84,7 @@ export function candidacyIsDurable(node: SimNode, message: Message<number>): voi
   )
 }
 
-/** Whoever is told to take over has the whole log. */
+/** The target of a leadership transfer has the whole log. */
 export function transferIsLevel(node: SimNode, message: Message<number>, target: SimNode | undefined): void {
   if (message.type !== 'timeout-now' || target === undefined) return
   const { durable } = target.disk
@@ -103,7 +101,7 @@ export function leaderCompleteness(ledger: Ledger, node: SimNode, term: Term): v
   hasCommitted(ledger, node, term, ledger.committedBefore(term))
 }
 
-/** What a leader commits is in the logs of those who lead later terms already. */
+/** Entries that a leader commits are already in the logs of the leaders of later terms. */
 export function laterLeadersHaveIt(ledger: Ledger, nodes: Iterable<SimNode>, term: Term, end: Position): void {
   for (const node of nodes) {
     if (node.up && node.leads && node.term > term) hasCommitted(ledger, node, node.term, end)
@@ -151,7 +149,7 @@ export function termAndVoteMonotonic(node: SimNode, next: HardState): void {
   node.vote = next.vote
 }
 
-/** What a message says about its sender's vote and term. */
+/** Checks the vote and term that a message reports for its sender. */
 export function votesInMessage(ledger: Ledger, node: SimNode, message: Message<number>): void {
   if (message.type === 'vote-response' && (message.granted || message.provisional === true)) {
     voteOncePerTerm(ledger, node.id, message.term, message.to)
@@ -159,7 +157,7 @@ export function votesInMessage(ledger: Ledger, node: SimNode, message: Message<n
   }
 }
 
-/** Asking whether an election could be won changes no term and no vote. */
+/** A pre-vote changes neither term nor vote. */
 export function preVoteKeepsTerm(node: SimNode, role: string, term: Term, before: Term): void {
   hold(
     role !== 'pre-candidate' || term === before,

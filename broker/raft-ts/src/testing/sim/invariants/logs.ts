@@ -1,6 +1,4 @@
-/**
- * Invariants of logs: what may stand in them, and what a node may claim about its own (Raft §5.3).
- */
+/** Invariants of logs: their content, and what a node may claim about its own (Raft §5.3). */
 import type { Entry } from '../../../core/entry.ts'
 import type { Message } from '../../../core/messages.ts'
 import type { PersistRequest } from '../../../core/ready.ts'
@@ -56,7 +54,7 @@ export function committedIsKept(node: SimNode, request: PersistRequest<number>):
   }
 }
 
-/** A snapshot stands where the committed log stood, with its state. */
+/** A snapshot matches the committed log at its position, in term and state. */
 export function snapshotIsCommitted(ledger: Ledger, node: SimNode, request: PersistRequest<number>): void {
   const { snapshot } = request
   if (snapshot === null) return
@@ -68,7 +66,7 @@ export function snapshotIsCommitted(ledger: Ledger, node: SimNode, request: Pers
   )
 }
 
-/** Nothing leaves a node that its disk could forget: no term, no accepted entry. */
+/** A node sends no term and acknowledges no entry that its disk could lose. */
 export function promiseIsDurable(
   ledger: Ledger,
   node: SimNode,
@@ -115,8 +113,8 @@ export function notePromise(node: SimNode, message: Message<number>): void {
 }
 
 /**
- * A node that had forgotten entries has again all that it told the leader of this term to have, or of what it told an
- * earlier one all that was committed: what is not committed yet may be, by a message that is still on its way.
+ * A node that lost entries has recovered everything it acknowledged to the leader of this term. Of what it acknowledged
+ * to an earlier leader, it has everything committed; uncommitted entries may still be committed by a message in flight.
  */
 export function promisedIsRecovered(ledger: Ledger, node: SimNode): void {
   const { term, end } = node.promised
@@ -137,7 +135,7 @@ export function progressConsistent(node: SimNode): void {
   }
 }
 
-/** What a node takes for durable is: flushed <= written, and the same. */
+/** Entries that a node considers durable are durable: flushed <= written, with the same terms. */
 export function flushedWithinWritten(node: SimNode): void {
   const { persistedPosition, endPosition } = node.raw!.status()
   const { durable, written } = node.disk

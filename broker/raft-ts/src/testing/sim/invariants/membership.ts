@@ -1,5 +1,6 @@
 /**
- * Invariants of membership: everybody takes the same steps, and no two of them could decide apart (dissertation 4.1, 4.3).
+ * Invariants of membership: all nodes go through the same configurations, and consecutive ones cannot decide
+ * independently (dissertation 4.1, 4.3).
  */
 import type { ConfState } from '../../../core/conf-change.ts'
 import type { Entry } from '../../../core/entry.ts'
@@ -71,7 +72,7 @@ export function removalKeepsLiveMajority(
   electionTicks: number,
 ): void {
   if (before.voters.every((id) => after.voters.includes(id))) return
-  // A node that is new to the group cannot have been heard from: it gets the benefit of the doubt.
+  // A new member cannot have been heard from yet, so it counts as alive.
   const known = after.voters.filter((id) => isMember(before, id))
   hold(
     hearsMajority(node, known, electionTicks) || known.length < after.voters.length,
