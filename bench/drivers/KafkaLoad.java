@@ -147,7 +147,7 @@ public final class KafkaLoad {
         return producer;
     }
 
-    /** The producer copies the value before `send` returns, so it is used again. */
+    /** The producer copies the value before `send` returns, so the buffer is reused. */
     private ProducerRecord<byte[], byte[]> record(byte[][] values, int sequence) {
         byte[] value = values[sequence % values.length];
         littleEndian(value).putInt(0, sequence);
@@ -214,7 +214,7 @@ public final class KafkaLoad {
         }
     }
 
-    /** Every record comes once, with its size, and in order within its partition. */
+    /** Checks that every record arrives once, with the right size, and in order within its partition. */
     private final class Check {
         private final BitSet seen = new BitSet(recordCount);
         private final int[] last = new int[partitionCount];

@@ -127,7 +127,7 @@ public final class KafkaMember implements ConsumerRebalanceListener {
         System.out.println("{\"kind\":\"" + kind + "\"," + fields + ",\"at\":" + nowMs() + "}");
     }
 
-    /** Of the monotonic clock that all processes of this machine share. */
+    /** Reads the monotonic clock that all processes of this machine share. */
     private static double nowMs() {
         return System.nanoTime() / NS_PER_MS;
     }

@@ -1,5 +1,5 @@
 /**
- * Kafka's Java client at the end of a pipe, for the failure suite: orders come as lines, answers leave as lines.
+ * Kafka's Java client at the end of a pipe, for the failure suite: one command or response per line.
  *
  *   produce  send ID TOPIC PARTITION BASE64  ->  ok ID OFFSET
  *                                                fail ID ERROR    refused: in no log

@@ -1,6 +1,6 @@
 /**
- * Kafka as a work queue, through its share groups, with the loads of ../src/load/queue-load.ts: jobs are put; taken and ended one by one, by a
- * consumer for each at the same time; brought by one consumer, that many together.
+ * Kafka as a work queue, through its share groups, with the loads of ../src/load/queue-load.ts: jobs are put; taken and acknowledged
+ * one by one, with one consumer per lane; or polled by a single consumer, as many at a time as there are lanes.
  *
  * Arguments and output are those of KafkaLoad.java.
  */
@@ -83,14 +83,14 @@ public final class KafkaQueue {
         System.in.read();
     }
 
-    /** Whether another job is to be put or taken, which it then is. */
+    /** Claims the next job to put or take; returns false if the load is over. */
     private synchronized boolean mayBegin() {
         boolean may = failure == null && begunCount < recordCount && System.nanoTime() < endNs;
         if (may) begunCount++;
         return may;
     }
 
-    /** The client is connected, and has done what has to be done once. */
+    /** Called when the client is connected and has finished its one-time setup. */
     private synchronized void begin() {
         startNs = System.nanoTime();
         warmUpEndNs = startNs + seconds("warmUpSeconds");
@@ -181,7 +181,7 @@ public final class KafkaQueue {
         }
     }
 
-    /** What a poll has brought is acknowledged by the next one. */
+    /** The records of a poll are acknowledged by the next poll. */
     private void work() throws Exception {
         readFromTheBeginning();
         Map<String, Object> settings = Map.of("max.poll.records", lanes, "share.acknowledgement.mode", "implicit");
@@ -211,7 +211,7 @@ public final class KafkaQueue {
         return consumer;
     }
 
-    /** Otherwise a group gets only what is put after its first consumer has come. */
+    /** Otherwise a group gets only the jobs that are put after its first consumer has joined. */
     private void readFromTheBeginning() throws Exception {
         try (Admin admin = Admin.create(clientOptions)) {
             var group = new ConfigResource(ConfigResource.Type.GROUP, topic);

@@ -114,7 +114,7 @@ public final class KafkaTransactionLoad {
         }
     }
 
-    /** Every record of a committed transaction comes once. */
+    /** Checks that every record of a committed transaction arrives once. */
     private void check() {
         Map<String, Object> settings = Map.of(
             "bootstrap.servers", clientOptions.get("bootstrap.servers"), "isolation.level", "read_committed");

@@ -1,12 +1,12 @@
 /**
- * Transactions of Kafka's Java client, for the failure suite: orders come as lines, answers leave as lines.
+ * Transactions of Kafka's Java client, for the failure suite: one command or response per line.
  *
  *   begin LANE                                each lane has a producer of its own, and runs one transaction after another
  *   send LANE TOPIC PARTITION BASE64
  *   offset LANE TOPIC PARTITION OFFSET        of the consumer's group, committed with the transaction
  *   commit LANE                           ->  ended LANE ok
  *                                             ended LANE failed ERROR      nothing of it is committed
- *                                             ended LANE unknown ERROR     the producer can tell no more
+ *                                             ended LANE unknown ERROR     the producer cannot determine the outcome
  *   abort LANE                            ->  ended LANE failed ABORTED
  *   poll                                  ->  assigned TOPIC PARTITION, any number of times,
  *                                             record TOPIC PARTITION OFFSET EPOCH BASE64, any number of times, then
@@ -44,7 +44,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public final class KafkaTransactions {
     private static final Duration POLL = Duration.ofMillis(100);
     private static final String OF_CONSUMER = "consumer:";
-    /** Of one commit, each for as long as max.block.ms. */
+    /** Attempts per commit, each lasting up to max.block.ms. */
     private static final int COMMIT_TRIES = 10;
 
     private final Map<String, Object> settings = new HashMap<>();
@@ -125,7 +125,7 @@ public final class KafkaTransactions {
         private final ExecutorService thread = Executors.newSingleThreadExecutor();
         private final String name;
         private final Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        /** Null = the last one could not go on. */
+        /** Null after the last producer failed fatally. */
         private KafkaProducer<byte[], byte[]> producer;
         /** Why the transaction cannot be committed. */
         private RuntimeException failure;
@@ -208,7 +208,7 @@ public final class KafkaTransactions {
             }
         }
 
-        /** As Kafka's documentation has it: what can be aborted now was not committed. */
+        /** According to Kafka's documentation, a transaction that can still be aborted was not committed. */
         private void failedCommit(RuntimeException error) {
             System.err.println(error);
             try {
@@ -220,7 +220,7 @@ public final class KafkaTransactions {
             }
         }
 
-        /** Of a transaction whose commit was not asked for. */
+        /** Aborts a transaction whose commit was not requested. */
         private void abort(String why) {
             try {
                 if (producer != null) producer.abortTransaction();
@@ -231,7 +231,7 @@ public final class KafkaTransactions {
             answer("ended", name, "failed", why);
         }
 
-        /** The next producer has the same transactional id, and so ends what this one has left. */
+        /** The next producer has the same transactional id, so it ends this one's open transaction. */
         private void discard() {
             if (producer != null) producer.close(Duration.ZERO);
             producer = null;

@@ -40,7 +40,7 @@ def done(records, written, started):
 
 
 def produce():
-    # Without callbacks for what succeeds, which would cost more than the sending.
+    # No callbacks on success: they would cost more than sending.
     producer = Producer({**client_options, "delivery.report.only.error": True, "on_delivery": fail})
     with open(options["values"], "rb") as file:
         # The first bytes of a value are its number.
@@ -87,7 +87,7 @@ def consume():
 
 
 def read(consumer):
-    """Every record comes once, with its size, and in order within its partition."""
+    """Checks that every record arrives once, with the right size, and in order within its partition."""
     seen = bytearray(record_count)
     last = [-1] * partition_count
     count = 0

@@ -1,4 +1,4 @@
-"""librdkafka at the end of a pipe, for the failure suite: the same orders and answers as those of KafkaPipe.java."""
+"""librdkafka at the end of a pipe, for the failure suite: the same commands and responses as those of KafkaPipe.java."""
 
 import base64
 import sys
@@ -34,7 +34,7 @@ def produce(settings):
     def on_delivery(order_id):
         def answered(error, message):
             if error is None:
-                # The broker does not say where a value is that it had already.
+                # The broker reports no offset for a duplicate.
                 answer("ok", order_id, -1 if message.offset() is None else message.offset())
             elif error.fatal() or error.code() == KafkaError._FATAL:
                 answer("fatal", order_id, error.name())

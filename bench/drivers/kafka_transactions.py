@@ -1,4 +1,4 @@
-"""Transactions of librdkafka, for the failure suite: the same arguments, orders and answers as those of KafkaTransactions.java.
+"""Transactions of librdkafka, for the failure suite: the same arguments, commands and responses as those of KafkaTransactions.java.
 
 It has no consumer: send_offsets_to_transaction hangs when the group's coordinator goes away, whatever its timeout (librdkafka#5456, #5511).
 """
@@ -40,7 +40,7 @@ class Lane(threading.Thread):
         self.lane = name
         self.settings = settings
         self.orders = queue.Queue()
-        # None = the last one could not go on.
+        # None after the last producer failed fatally.
         self.producer = None
         # Why the transaction cannot be committed.
         self.failure = None
@@ -91,7 +91,7 @@ class Lane(threading.Thread):
         self.producer = None
 
     def failed_commit(self, error):
-        """As librdkafka's documentation has it: what must be aborted was not committed."""
+        """According to librdkafka's documentation, a transaction that must be aborted was not committed."""
         print(error, file=sys.stderr)
         try:
             if not error.txn_requires_abort():
@@ -103,13 +103,13 @@ class Lane(threading.Thread):
             self.producer = None
 
     def abort(self, why="ABORTED"):
-        """Of a transaction whose commit was not asked for."""
+        """Aborts a transaction whose commit was not requested."""
         try:
             if self.producer is not None:
                 self.producer.abort_transaction(CALL_SECONDS)
         except KafkaException as exception:
             print(exception, file=sys.stderr)
-            # The next producer has the same transactional id, and so ends what this one has left.
+            # The next producer has the same transactional id, so it ends this one's open transaction.
             self.producer = None
         answer("ended", self.lane, "failed", why)
 

@@ -4,8 +4,8 @@ import { Command } from 'commander'
 import { readWorkloads, setsOf } from './workload/workload.ts'
 
 export function listCommand(): Command {
-  return new Command('list').description('name the workloads').action(async () => {
-    const table = new Table({ head: ['workload', 'what it tells', 'sets'], style: { head: [], border: [] } })
+  return new Command('list').description('list the workloads').action(async () => {
+    const table = new Table({ head: ['workload', 'what it measures', 'sets'], style: { head: [], border: [] } })
     for (const workload of await readWorkloads()) {
       table.push([workload.name, workload.title, setsOf(workload).join(', ') || 'by name only'])
     }

@@ -7,11 +7,11 @@ import { peersCommand } from './peers/peers-command.ts'
 import { reportCommand } from './report/report-command.ts'
 import { runCommand } from './run-command.ts'
 
-// Also after an interrupt it leaves neither processes nor data behind: both are removed at exit.
+// Exit on signals, so that the exit handlers remove all processes and data.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(1))
 
 const bench = new Command('bench')
-  .description('Measures brokers on this machine, fsync on. What each figure means: bench/README.md.')
+  .description('Measures brokers on this machine, with fsync on. bench/README.md explains each figure.')
   .addCommand(runCommand(), { isDefault: true })
   .addCommand(listCommand())
   .addCommand(compareCommand())

@@ -22,19 +22,19 @@ interface RunFlags {
 
 export function runCommand(): Command {
   return new Command('run')
-    .description('run workloads, by name or set: smoke, core, all; `list` names them')
+    .description('run workloads, by name or set: smoke, core, all; `list` shows them')
     .argument('[names...]', 'workloads and sets', ['smoke'])
-    .option('--rounds <n>', "rounds, instead of the workload's", positive)
-    .option('--scale <share>', 'share of the data and time that the workload asks for', share, 1)
-    .option('--only <names>', 'only these systems, with commas', (text: string) => text.split(','), [])
+    .option('--rounds <n>', "number of rounds; default: the workload's", positive)
+    .option('--scale <share>', "fraction of the workload's data and time", share, 1)
+    .option('--only <names>', 'run only these systems, comma-separated', (text: string) => text.split(','), [])
     .option('--set <name=value>', "a setting of Stratalog's brokers; repeatable", setting, {})
     .option(
       '--out <dir>',
-      'folder for data and results, on the disk to be measured',
+      'directory for data and results, on the disk to be measured',
       (dir: string) => resolve(dir),
       join(import.meta.dirname, '../out'),
     )
-    .option('--profile', 'leave CPU profiles and allocation samples of every process in OUT/profiles', false)
+    .option('--profile', 'write CPU profiles and allocation samples of every process to OUT/profiles', false)
     .action(async (names: string[], flags: RunFlags) => {
       const targets = await readTargets()
       for (const workload of selectWorkloads(await readWorkloads(), names)) {

@@ -1,4 +1,4 @@
-"""Runs programs one after another in one Spark, whose start takes long, and prints the rows of Parquet folders.
+"""Runs programs one after another in one Spark session, which is slow to start, and prints the rows of Parquet directories.
 
 Standard input is JSON: {"runs": [[PROGRAM, ARGUMENT...]...], "folders": [FOLDER...]}. A row is a line "row FOLDER PARTITION OFFSET VALUE".
 """

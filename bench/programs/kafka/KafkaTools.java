@@ -18,7 +18,7 @@ import org.apache.kafka.common.utils.internals.Exit;
 public class KafkaTools {
     private static final long TIMEOUT_MS = 180_000;
 
-    /** What ends a tool instead of the process. */
+    /** Thrown to end a tool without exiting the process. */
     private static final class Ended extends Error {}
 
     private static Integer status;

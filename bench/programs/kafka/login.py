@@ -1,4 +1,4 @@
-"""What aiokafka and kafka-python need for a secured cluster: see README.md."""
+"""The settings of aiokafka and kafka-python for a secured cluster: see README.md."""
 import os
 import ssl
 

@@ -1,4 +1,7 @@
-/** Writes or reads with our own client, which takes its login from STRATALOG_TLS_CA, _USER and _PASSWORD: see README.md. */
+/**
+ * Writes or reads with our own client, which takes its credentials from STRATALOG_TLS_CA, _USER and _PASSWORD: see
+ * README.md.
+ */
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 

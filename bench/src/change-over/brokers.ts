@@ -1,4 +1,7 @@
-/** Three brokers that get other settings by a restart: in this process, or as processes, which take five times as long. */
+/**
+ * Three brokers that are reconfigured by restarting them. They run in this process, or as child processes, which takes
+ * five times as long.
+ */
 import { join } from 'node:path'
 import { DevCluster, planDevCluster } from 'stratalog'
 import { startTestBroker } from 'stratalog/testing'
@@ -6,7 +9,7 @@ import { startTestBroker } from 'stratalog/testing'
 export interface Brokers extends AsyncDisposable {
   /** `HOST:PORT` for clients, by broker id. */
   readonly addresses: ReadonlyMap<number, string>
-  /** Stops a broker and starts it again. Resolves when it serves. @param changes settings that are new or have another value. */
+  /** Restarts a broker and resolves when it serves. @param changes new or changed settings. */
   restart(brokerId: number, changes: Readonly<Record<string, string>>): Promise<void>
 }
 

@@ -1,7 +1,7 @@
 /**
- * An open cluster is secured while clients write and read, by the steps that docs/security.md tells its operator.
+ * Secures an open cluster while clients write and read, following the steps in docs/security.md.
  *
- * A deep run has each broker in a process of its own, whose log stays after a failure.
+ * A deep run starts each broker in its own process, whose log is kept after a failure.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
@@ -100,7 +100,7 @@ async function readAll(access: Access): Promise<readonly string[]> {
   return values
 }
 
-/** Makes the files of the cluster. @returns how its administrator connects. */
+/** Creates the cluster's security files. @returns the administrator's connection settings. */
 async function initSecurity({ addresses }: Brokers, { admin }: Client): Promise<Access> {
   const { clusterId } = await admin.describeCluster()
   const hosts = Array.from(addresses, ([brokerId, address]) => ['--broker', `${brokerId}=${address}`])
@@ -114,7 +114,7 @@ async function initSecurity({ addresses }: Brokers, { admin }: Client): Promise<
   return { bootstrap, secured: { ca, user: 'admin', password } }
 }
 
-/** Makes a user that may write and read. @returns how it connects. */
+/** Creates a user that may write and read. @returns its connection settings. */
 async function addUser({ admin }: Client, { bootstrap, secured }: Access): Promise<Access> {
   const [user, password] = ['app', 'secret of app']
   await admin.security.setPassword(user, password)

@@ -1,14 +1,14 @@
-/** Applications that write and read all the time, and are now and then started again with another way to connect. */
+/** Applications that write and read continuously, and are occasionally restarted with different connection settings. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { Kafka, logLevel } from 'kafkajs'
 
-/** How an application connects. */
+/** The connection settings of an application. */
 export interface Access {
   readonly bootstrap: string
-  /** Absent: without TLS and login. */
+  /** Absent for a connection without TLS and authentication. */
   readonly secured?: { readonly ca: string; readonly user: string; readonly password: string }
 }
 
@@ -17,9 +17,11 @@ type Send = (value: string) => Promise<void>
 type Sending = Send & AsyncDisposable
 type OpenSender = (access: Access, topic: string) => Promise<Sending>
 
-/** As patient as Kafka's Java client: two minutes. By default kafkajs gives up after ten seconds without a leader. */
+/**
+ * Retries for two minutes, like Kafka's Java client. By default kafkajs gives up after ten seconds without a leader.
+ */
 const RETRY = { initialRetryTime: 300, maxRetryTime: 10_000, retries: 16 } as const
-/** Between two records of a writer. */
+/** Time between two records of a writer. */
 const PACE_MS = 100
 
 export function openClient({ bootstrap, secured }: Access): Client {
@@ -112,7 +114,7 @@ export class SteadyReader {
     this.#group = group
   }
 
-  /** In the order in which they came. */
+  /** The values read, in order of arrival. */
   get values(): readonly string[] {
     return this.#values
   }
@@ -129,7 +131,7 @@ export class SteadyReader {
     }
   }
 
-  /** What was read is committed. Errors: why it had ended before. */
+  /** Commits what was read and stops. Errors: the error that stopped the reader earlier. */
   async stop(): Promise<void> {
     await this.#stop()
     await this.#reading

@@ -1,6 +1,6 @@
 /**
- * Measures how long a partition cannot be written: leaders are killed and leaderships transferred, again and again,
- * while a producer sends a value every millisecond.
+ * Measures how long a partition is unavailable for writes: repeatedly kills leaders and transfers leadership while a
+ * producer sends a value every millisecond.
  */
 import { mkdir, rm } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -28,7 +28,7 @@ const TRANSFER_WINDOW_MS = 1000
 const DEATH_BAR_MS = 300
 const TRANSFER_BAR_MS = 50
 
-/** @returns the exit status: 0 when both are met */
+/** @returns the exit status: 0 if both limits are met */
 export async function runFailover(options: FailoverOptions): Promise<number> {
   const { folder, brokerCount, rounds, log } = options
   await rm(folder, { recursive: true, force: true })
@@ -76,7 +76,7 @@ async function windowOf(probe: Probe, windowMs: number, event: () => Promise<voi
   return probe.takeGap()
 }
 
-/** To the replica that follows the leader by number. */
+/** Transfers leadership to the replica with the next broker id. */
 async function transfer(cluster: ChaosCluster): Promise<void> {
   const leader = (await cluster.leaderOf(TOPIC, 0)) ?? 1
   const followers = cluster.ids.filter((brokerId) => brokerId !== leader)

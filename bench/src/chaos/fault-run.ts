@@ -1,10 +1,10 @@
 /**
- * The frame of a failure run: a folder, a cluster, client processes, and faults one after another.
+ * The common part of all failure runs: a directory, a cluster, client processes, and faults one after another.
  *
  * ```
  *  start cluster and clients ─> fault, recovery, rest, fault, ... ─> heal ─> checks of the scenario
  * ```
- * The plan of faults follows from the seed; what the cluster makes of it does not.
+ * The seed determines the fault plan, but not the cluster's reaction.
  */
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -27,13 +27,13 @@ export interface FaultRunOptions {
   readonly faultCount: number
   /** ... or after this time, ms. */
   readonly durationMs: number
-  /** Names of faults; null = all that suit. */
+  /** Names of faults; null = all applicable ones. */
   readonly faults: readonly string[] | null
-  /** Takes the names as an order of faults, each once, instead of drawing from them. */
+  /** Runs the named faults in order, once each, instead of drawing from them. */
   readonly isFixedOrder: boolean
   /** Longest time until every broker runs and every replica has caught up after a fault, ms. */
   readonly healthTimeoutMs: number
-  /** For data, logs and histories; emptied first. */
+  /** Directory for data, logs and histories; emptied first. */
   readonly folder: string
   readonly log: (line: string) => void
 }
@@ -42,7 +42,7 @@ export interface FaultRunReport {
   readonly seed: number
   /** The history is valid and there are no problems. */
   readonly valid: boolean
-  /** What went wrong besides the history: no recovery, replicas that differ, processes that ended. */
+  /** Problems outside the history: failed recovery, diverging replicas, unexpected process exits. */
   readonly problems: readonly string[]
   readonly tookMs: number
   readonly folder: string
@@ -78,7 +78,7 @@ export class FaultRun implements AsyncDisposable {
     this.cluster = cluster
   }
 
-  /** Starts the brokers in an empty folder. @param partitions that have to be served after each fault */
+  /** Starts the brokers in an empty directory. @param partitions that have to be served after each fault */
   static async start(
     options: FaultRunOptions,
     partitions: readonly WatchedPartition[],
@@ -104,7 +104,10 @@ export class FaultRun implements AsyncDisposable {
     return client
   }
 
-  /** Inflicts faults until their number, the time or a problem ends it. The cluster may still be recovering afterwards. */
+  /**
+   * Injects faults until the count or time limit is reached or a problem occurs. The cluster may still be recovering
+   * afterwards.
+   */
   async inflictFaults<Context>(plan: FaultPlan<Context>): Promise<void> {
     const { seed, faultCount, durationMs, isFixedOrder } = this.#options
     const endMs = performance.now() + durationMs
@@ -143,7 +146,7 @@ export class FaultRun implements AsyncDisposable {
     }
   }
 
-  /** Stops the brokers in order. Those that ended before without being asked to are problems. */
+  /** Stops the brokers gracefully. Earlier unexpected exits are reported as problems. */
   async stopCluster(): Promise<void> {
     await this.attempt('stopping', () => this.cluster.stop())
     this.problems.push(...this.cluster.unexpectedEnds)

@@ -1,8 +1,8 @@
 /**
- * Partitions that are silent most of the time, beside the loaded ones. Every second one has a record before the faults begin; while they go
- * on, one after another is written; in the end each gets a record, and everything is read back.
+ * Mostly idle partitions, in addition to the loaded ones. Every second one gets a record before the faults begin;
+ * during the faults they are written one after another; at the end each gets a record and everything is read back.
  *
- * All records are awaited for two minutes, so that each of them must be there, once and in order.
+ * Each write is awaited for two minutes, so every record must be present, once and in order.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer } from '@stratalog/consumer'
@@ -12,7 +12,7 @@ import { createTopic } from '../cluster/topics.ts'
 export interface IdleReport {
   readonly partitionCount: number
   readonly createMs: number
-  /** Records written while faults went on. */
+  /** Records written during the faults. */
   readonly wokenCount: number
   /** How long it took to write a record to each, and to read all records. */
   readonly writeMs: number

@@ -55,9 +55,9 @@ const SCENARIOS = [
   'transactions',
   'services',
 ] as const
-/** Of the scenario `partitions`. */
+/** Default for the scenario `partitions`. */
 const IDLE_PARTITION_COUNT = 10_000
-/** Without disks that lose something a power loss is a kill of all. */
+/** Without lossy disks, a power loss is the same as killing all brokers. */
 const RESTARTS = Object.keys(PROCESS_FAULTS).filter((name) => name !== 'power-loss')
 const POWER_LOSS_ROUNDS = 50
 const FAILOVER_ROUNDS = 30
@@ -82,13 +82,13 @@ const VALUE_BYTES = 700
 const DISK_BYTES_MIN = 128 * 1024 * 1024
 /** Set in the environment of a process that may mount disks. */
 const OWN_MOUNTS = 'CHAOS_OWN_MOUNTS'
-/** How long the feed goes on after the last fault. */
+/** Time for which the feed continues after the last fault. */
 const CALM_MS = 20_000
 
 const program = new Command('chaos')
-  .description('Runs a cluster of broker processes through faults under load, and checks that it kept its promises.')
-  .option('--minutes <n>', 'how long faults go on', positive, 2)
-  .option('--seed <n>', 'of the plan of faults; drawn when not given', whole)
+  .description('Runs a cluster of broker processes through faults under load, and checks its guarantees.')
+  .option('--minutes <n>', 'duration of the fault phase', positive, 2)
+  .option('--seed <n>', 'seed of the fault plan; random by default', whole)
   .option(
     '--faults <list>',
     `comma-separated, out of: ${list(FAULTS)}; groups: ${list(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${list(queueFaults(QUEUE.lockMs))}; transactions: ${list(transactionFaults(SESSION_TIMEOUT_MS))}`,
@@ -96,33 +96,36 @@ const program = new Command('chaos')
   .option('--brokers <n>', 'number of brokers', positive, 3)
   .option(
     '--clients <list>',
-    `comma-separated client libraries, which the client processes take in turn: ${LIBRARY_NAMES.join(', ')}`,
+    `comma-separated client libraries, assigned to client processes in rotation: ${LIBRARY_NAMES.join(', ')}`,
     libraryNames,
     ['stratalog'],
   )
   .option('--rounds <n>', 'end after that many faults; services: after that many kills', positive)
-  .option('--rate <n>', 'values a second that are written', positive, 2000)
-  .option('--lossy <chance>', 'chance that a broker loses at a power cut what is not synced, 0..1', fraction)
+  .option('--rate <n>', 'values written per second', positive, 2000)
+  .option('--lossy <chance>', 'probability that a broker loses unsynced data at a power cut, 0..1', fraction)
   .addOption(
     new Option(
       '--scenario <name>',
-      'chaos: all faults; failover: gaps of leader deaths and of planned transfers; full-disk: disks fill up and empty, and everybody restarts; partitions: brokers killed, paused and restarted that hold thousands of idle partitions; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times',
+      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times',
     )
       .choices(SCENARIOS)
       .default('chaos'),
   )
   .option(
     '--idle-partitions <n>',
-    `partitions beside the loaded ones, written only now and then; default: ${IDLE_PARTITION_COUNT} with --scenario partitions, else none`,
+    `additional partitions that are written only occasionally; default: ${IDLE_PARTITION_COUNT} with --scenario partitions, else none`,
     whole,
   )
-  .option('--members <n>', 'groups: members, each a process', positive, 8)
+  .option('--members <n>', 'groups: number of member processes', positive, 8)
   .option('--partitions <n>', 'groups: partitions of the topic', positive, 64)
-  .option('--records <n>', 'groups: records that are written meanwhile', positive, 1_000_000)
-  .option('--session-timeout <ms>', 'groups: of the members', positive, SESSION_TIMEOUT_MS)
-  .option('--input <dir>', 'groups: folder of .log files whose lines are the records; default: the flights of the demo')
-  .option('--out <dir>', 'folder for data, logs and histories', join(import.meta.dirname, '../../out/chaos'))
-  .option('--keep', 'keep the folder even when nothing was violated', false)
+  .option('--records <n>', 'groups: number of records to write', positive, 1_000_000)
+  .option('--session-timeout <ms>', 'groups: session timeout of the members', positive, SESSION_TIMEOUT_MS)
+  .option(
+    '--input <dir>',
+    'groups: directory of .log files whose lines are the records; default: the flights of the demo',
+  )
+  .option('--out <dir>', 'directory for data, logs and histories', join(import.meta.dirname, '../../out/chaos'))
+  .option('--keep', 'keep the output directory even without a violation', false)
 
 process.exitCode = await main()
 
@@ -135,7 +138,7 @@ async function main(): Promise<number> {
   if (scenario === 'full-disk' && !hasOwnMounts()) {
     const reason = whyNoSmallDisks()
     if (reason === null) return await againWithOwnMounts()
-    log(`NO REAL DISKS: none can be mounted here (${reason}). The brokers' disks are only told to be full.`)
+    log(`NO REAL DISKS: none can be mounted here (${reason}). The brokers' disks only simulate being full.`)
   }
   const seed = flags.seed ?? randomInt(2 ** 31)
   const again = `to run it again: ${replay(flags, seed)}`
@@ -163,7 +166,7 @@ function hasOwnMounts(): boolean {
   return process.env[OWN_MOUNTS] === '1'
 }
 
-/** Runs the same command where it may mount disks that no other process sees. */
+/** Reruns the same command with permission to mount disks that no other process sees. */
 async function againWithOwnMounts(): Promise<number> {
   const env = { ...process.env, [OWN_MOUNTS]: '1' }
   const child = spawnWithSmallDisks([...process.execArgv, ...process.argv.slice(1)], { stdio: 'inherit', env })
@@ -231,7 +234,7 @@ async function chaos(flags: Flags, options: FaultRunOptions): Promise<FaultRunRe
   return report
 }
 
-/** Room for all that is written in a run, and for the free space below which a broker warns. */
+/** Space for all that is written in a run, and for the free space below which a broker warns. */
 function diskBytesFor({ rate, minutes }: Flags): number {
   return Math.ceil(rate * (minutes + 1) * 60 * VALUE_BYTES + DISK_BYTES_MIN)
 }

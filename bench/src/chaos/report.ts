@@ -10,7 +10,7 @@ export interface ChaosReport extends FaultRunReport {
   readonly verdict: Verdict
   readonly faults: readonly FaultGaps[]
   readonly recoveriesMs: readonly { readonly fault: string; readonly tookMs: number }[]
-  /** What the clients counted, by name. */
+  /** The clients' counters, by name. */
   readonly notes: Readonly<Record<string, number>>
   readonly comparedBatches: number
   readonly comparedBytes: number

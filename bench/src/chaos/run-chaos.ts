@@ -1,10 +1,11 @@
 /**
- * The scenario `chaos`: clients write and read while faults come one after another; then histories and replicas are checked.
+ * The scenario `chaos`: clients write and read while faults come one after another; then histories and replicas are
+ * checked.
  *
  * ```
  *  faults ─> heal ─> writers end ─> final reads ─> brokers stop ─> histories checked, replicas compared byte by byte
  * ```
- * After a violation everything is kept: data folders, logs, histories.
+ * After a violation everything is kept: data directories, logs, histories.
  */
 import { join } from 'node:path'
 import { seededRandom } from '@stratalog/broker/testing'
@@ -20,33 +21,35 @@ import type { ClientProcess } from './workload/client-process.ts'
 import { HistoryFile } from './workload/history-file.ts'
 
 export interface ChaosOptions extends FaultRunOptions {
-  /** Chance that a broker's disk loses at a power cut what is not synced, drawn at each start. */
+  /** Probability that a broker's disk loses unsynced data at a power cut, drawn at each start. */
   readonly lossyChance: number
-  /** Size of a disk that each broker gets for itself, where this process may mount some; null = none. */
+  /** Size of each broker's own disk, if this process may mount disks; null = none. */
   readonly diskBytes?: number | null
-  /** Values a second, over all producers. */
+  /** Values per second, over all producers. */
   readonly rate: number
-  /** Client libraries, which the client processes take in turn; default: Stratalog's own. */
+  /** Client libraries, assigned to the client processes in rotation; default: Stratalog's own. */
   readonly libraries?: readonly LibraryName[]
-  /** Partitions beside the loaded ones that are written only now and then; default: none. */
+  /** Additional partitions that are written only occasionally; default: none. */
   readonly idlePartitionCount?: number
 }
 
 const RECORD_BYTES_MAX = 64 * 1024
 /** Numbers of the consumers. */
 const READERS = [1, 2, 3]
-/** With faults that destroy data segments are checked all the time: a flipped bit must be found before the next fault. */
+/**
+ * With faults that destroy data, segments are scrubbed continuously: a flipped bit must be found before the next fault.
+ */
 const SCRUB_SETTINGS = { 'log.scrub.interval.ms': '2000', 'log.scrub.bytes.per.second': String(20 * 1024 * 1024) }
 const TOPICS = [
   { name: 'alpha', partitionCount: 4, segmentBytes: 1024 * 1024 },
   { name: 'beta', partitionCount: 2, segmentBytes: 4 * 1024 * 1024 },
 ] as const
-/** All partitions, with the numbers by which the history calls them. */
+/** All partitions, with their numbers in the history. */
 const PARTITIONS = TOPICS.flatMap(({ name, partitionCount }) => partitionsOf(name, partitionCount)).map(
   (each, number) => ({ number, ...each }),
 )
 
-/** Errors: the run itself could not be made. */
+/** Errors: the run could not be set up or executed. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const { brokerCount, lossyChance, seed, diskBytes = null } = options
   const random = seededRandom(seed ^ 0x5eed)

@@ -3,11 +3,11 @@ import { BeanstalkdConnection } from './beanstalkd-connection.ts'
 import type { Client, ClientTarget } from './client.ts'
 import { WindowWriter } from './window-writer.ts'
 
-/** Unanswered `put`s of a tube. */
+/** `put`s in flight per tube. */
 const WINDOW_MAX = 500
 /** `reserve`s of a tube that wait for jobs. */
 const READ_AHEAD = 100
-/** Seconds after which a job that was given to a reader and not deleted is given again: longer than any load. */
+/** Seconds after which a reserved job that was not deleted is redelivered: longer than any load. */
 const TIME_TO_RUN_S = 86_400
 
 export const beanstalkdClient: Client = {
@@ -33,7 +33,8 @@ export const beanstalkdClient: Client = {
         const lanes = connections.flatMap((connection, partition) =>
           Array.from({ length: READ_AHEAD }, () => takeJobs(connection, (value) => take(partition, value))),
         )
-        // One ends when all has come; the others then wait for jobs until the connections are closed.
+        // One lane finishes when all records have arrived; the others then wait for jobs until the connections are
+        // closed.
         await Promise.race(lanes)
       },
       [Symbol.asyncDispose]: async () => closeAll(connections),

@@ -1,25 +1,24 @@
 /**
- * Beanstalkd's protocol (doc/protocol.txt of its distribution). Commands need not wait for answers, which come in
- * order.
+ * Beanstalkd's protocol (doc/protocol.txt of its distribution). Commands may be pipelined; responses arrive in order.
  */
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 
-/** `line` is without its end; `job` has the bytes of a job. */
+/** `line` excludes the line terminator; `job` has the bytes of a job. */
 export interface BeanstalkdReply {
   readonly line: string
   readonly job: Buffer | null
 }
 
 const LINE_END = '\r\n'
-/** `RESERVED id bytes`, the only answer with a job to the commands that are used here. */
+/** `RESERVED id bytes`, the only response with a job to the commands that are used here. */
 const WITH_JOB = /^RESERVED \d+ (\d+)$/
 
-/** Splits what the server sends into answers. */
+/** Splits what the server sends into responses. */
 export class ReplySplitter {
   #rest: Buffer = Buffer.alloc(0)
 
-  /** @returns the answers that are complete with this chunk */
+  /** @returns the responses that are complete with this chunk */
   push(chunk: Buffer): BeanstalkdReply[] {
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
     const replies: BeanstalkdReply[] = []
@@ -72,7 +71,7 @@ export class BeanstalkdConnection {
     return new BeanstalkdConnection(socket)
   }
 
-  /** Sends a command, with a job's bytes if it takes them. Rejects when the answer does not begin with `expected`. */
+  /** Sends a command, with a job's bytes if it takes them. Rejects when the response does not begin with `expected`. */
   async call(command: string, expected: string, job: Buffer | null = null): Promise<BeanstalkdReply> {
     this.#corkForThisTick()
     this.#socket.write(command + LINE_END)

@@ -2,17 +2,17 @@
  * A client library as a load process sees it: numbered records go in, and come out again in the order of each partition.
  */
 
-/** How a client gathers records; the same for every system in a comparison. */
+/** Batching settings; the same for every system in a comparison. */
 export interface Batching {
   readonly batchBytesMax: number
   readonly lingerMs: number
-  /** Unanswered batches of a partition, or of a connection where the system knows no partitions. */
+  /** Batches in flight per partition, or per connection if the system has no partitions. */
   readonly inFlightMax: number
   readonly compression: 'none' | 'gzip' | 'lz4' | 'zstd'
 }
 
 export interface ClientTarget {
-  /** The system's address: `host:port`, several with commas, or a folder. */
+  /** The system's address: `host:port`, several with commas, or a directory. */
   readonly address: string
   readonly topic: string
   readonly partitionCount: number
@@ -36,7 +36,7 @@ export interface Writer extends AsyncDisposable {
   enqueue(record: LoadRecord): Promise<void> | undefined
   /** Resolves when all that was enqueued is acknowledged. Rejects with the first failure. */
   flush(): Promise<void>
-  /** Resolves when this record is acknowledged. It is sent at once, for the lowest latency. */
+  /** Resolves when this record is acknowledged. It is sent immediately, for the lowest latency. */
   send(record: LoadRecord): Promise<void>
 }
 

@@ -1,4 +1,4 @@
-/** `kafkajs`, a client library for Apache Kafka, from the peers folder. */
+/** `kafkajs`, a client library for Apache Kafka, from the peers directory. */
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
 import { importPeerPackage } from '../peers/peers-folder.ts'
@@ -57,7 +57,7 @@ interface Batch {
 const FETCH_PARTITION_BYTES_MAX = 1024 * 1024
 /** Short, because a partition whose records are being processed is left out of a fetch and then waits for its end. */
 const FETCH_WAIT_MS = 5
-/** The retry times of Kafka's own producer, which retries without end when it is idempotent. */
+/** The retry times of Kafka's own producer, which retries indefinitely when it is idempotent. */
 const RETRY = { initialRetryTime: 100, maxRetryTime: 1000, retries: Number.MAX_SAFE_INTEGER }
 const ALL_IN_SYNC = -1
 

@@ -1,9 +1,9 @@
 /**
- * `@nats-io/jetstream`, from the peers folder. Each record is published and acknowledged by itself, so the rate depends
- * on the number of unanswered ones.
+ * `@nats-io/jetstream`, from the peers directory. Each record is published and acknowledged individually, so throughput
+ * depends on the number in flight.
  *
- * Fast ingest (NATS 2.14), which acknowledges records by the hundred, is not used: the library offers it to its
- * companion packages only, and under load two runs got no answer.
+ * Fast ingest (NATS 2.14), which acknowledges records by the hundred, is not used: the library offers it only to its
+ * companion packages, and under load two runs got no response.
  */
 import { importPeerPackage } from '../peers/peers-folder.ts'
 import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
@@ -27,16 +27,19 @@ interface ConsumeOptions {
 }
 
 /**
- * Unanswered publishes of a stream: what `nats bench js pub async` has by default. More are somewhat faster, but where each
- * record is synced a load then takes half a minute to end.
+ * Publishes in flight per stream: the default of `nats bench js pub async`. More are somewhat faster, but if each
+ * record is synced, a load then takes half a minute to finish.
  */
 export const WINDOW_MAX = 500
-/** A publish that is not answered in time fails the load. A whole window may be before it, each record synced. */
+/**
+ * A publish that is not acknowledged in time fails the load. A whole window of individually synced records may precede
+ * it.
+ */
 const WINDOW_TIMEOUT_MS = 60_000
-/** The library's own. A single record is soon sent again when its server has died. */
+/** The library's default, so that a single record is retried soon after its server has died. */
 const SINGLE_TIMEOUT_MS = 5_000
 const CONNECTION_OPTIONS = {
-  /** When its server has died, a client tries the next at once, not after the library's two seconds. */
+  /** When its server has died, a client tries the next immediately, not after the library's two seconds. */
   reconnectTimeWait: 50,
   maxReconnectAttempts: -1,
   /** Otherwise each publish keeps a stack trace, which takes half of the client's time or more. */

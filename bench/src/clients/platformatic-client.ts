@@ -1,4 +1,4 @@
-/** `@platformatic/kafka`, a client library for Apache Kafka, from the peers folder. */
+/** `@platformatic/kafka`, a client library for Apache Kafka, from the peers directory. */
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
 import { importPeerPackage } from '../peers/peers-folder.ts'

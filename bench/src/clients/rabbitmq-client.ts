@@ -1,7 +1,7 @@
 /**
- * `rabbitmq-client`, from the peers folder, with quorum queues, or with streams, which speak the same protocol (AMQP).
- * Streams have a faster one of their own, but its only library for Node needs RabbitMQ 3.11, which Debian does not
- * have.
+ * `rabbitmq-client`, from the peers directory, with quorum queues, or with streams, which speak the same protocol
+ * (AMQP). Streams have a faster one of their own, but its only library for Node needs RabbitMQ 3.11, which Debian does
+ * not have.
  *
  * Queue `i` has its leader on node `i` modulo the nodes, where it was declared, and is written and read there, so that
  * records are not forwarded. Window and prefetch are those of RabbitMQ's own measurements; its protocol has no batches.
@@ -84,7 +84,7 @@ function clientOf(kind: QueueKind): Client {
   }
 }
 
-/** Declares a queue for each partition, with a copy on each of `copies` nodes. */
+/** Declares a queue for each partition, with a replica on each of `copies` nodes. */
 export async function declareQueues(
   kind: QueueKind,
   target: Omit<ClientTarget, 'batching'>,

@@ -1,8 +1,8 @@
 /**
- * `ioredis`, from the peers folder: a record is an entry of its partition's stream.
+ * `ioredis`, from the peers directory: a record is an entry of its partition's stream.
  *
  * A batch is one call of a script that adds its records. It was measured at 3 to 7 times the rate of a pipeline of
- * `XADD`, of which the server answers, and with `appendfsync always` syncs, 16 KiB at a time.
+ * `XADD`, which the server processes, and with `appendfsync always` syncs, 16 KiB at a time.
  */
 import { partitionForKey } from '@stratalog/proto'
 import { importPeerPackage } from '../peers/peers-folder.ts'

@@ -11,7 +11,7 @@ function record(partition: number | null, sequence: number): LoadRecord {
   return { partition, key: null, value: Buffer.alloc(10, sequence) }
 }
 
-/** A writer whose requests are answered by hand; `sent` has partition and first byte of each record by request. */
+/** A writer whose requests are completed by the test; `sent` has partition and first byte of each record by request. */
 function makeWriter(requestsMax = 1) {
   const sent: string[][] = []
   const answers: { resolve: () => void; reject: (error: Error) => void }[] = []

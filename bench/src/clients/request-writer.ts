@@ -1,7 +1,8 @@
 /**
- * Gathers records for client libraries that send what they are given, by the rules of Kafka's own producer: a batch for each
- * partition, ready when it is full or its linger time is over, and a request for each broker that carries the oldest ready
- * batch of every partition it leads. While a broker has as many requests as it may, further records join the waiting batches.
+ * Batches records for client libraries that send what they are given, by the rules of Kafka's own producer: a batch for
+ * each partition, ready when it is full or its linger time is over, and a request for each broker that carries the
+ * oldest ready batch of every partition it leads. While a broker is at its limit of requests in flight, further records
+ * join the waiting batches.
  */
 import type { Batching, LoadRecord, Writer } from './client.ts'
 import { Unanswered } from './unanswered.ts'
@@ -12,7 +13,7 @@ export interface RequestWriterOptions {
   readonly batching: Batching
   /** The leader of each partition. After a change of leader the library finds the new one by itself. */
   readonly leaders: readonly number[]
-  /** Unanswered requests of a broker; default 1, as idempotent producers of Kafka's libraries for Node allow no more. */
+  /** Requests in flight per broker; default 1, as idempotent producers of Kafka's libraries for Node allow no more. */
   readonly requestsMax?: number
   readonly partitionOfKey: (key: Buffer | null) => number
   readonly sendRequest: (records: readonly PlacedRecord[]) => Promise<void>
@@ -23,7 +24,9 @@ interface Batch {
   readonly records: PlacedRecord[]
   bytes: number
   readyAtMs: number
-  /** Called with the request's failure, or with null when it is acknowledged, for those who wait for one record. */
+  /**
+   * Callbacks of individually awaited records; called with the request's error, or with null when it is acknowledged.
+   */
   readonly waiters: ((error: Error | null) => void)[]
 }
 

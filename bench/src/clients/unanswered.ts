@@ -31,7 +31,7 @@ export class Unanswered {
     for (const resolve of this.#waiters.splice(0)) resolve()
   }
 
-  /** Waits for answers until `isTrue` is true. Rejects with the first failure, whenever that was. */
+  /** Waits for acknowledgements until `isTrue` is true. Rejects with the first failure, whenever that was. */
   async until(isTrue: () => boolean): Promise<void> {
     while (!isTrue() && this.#failure === null) await new Promise<void>((resolve) => this.#waiters.push(resolve))
     this.throwIfFailed()

@@ -7,7 +7,7 @@ function record(sequence: number): LoadRecord {
   return { partition: 0, key: null, value: Buffer.of(sequence) }
 }
 
-/** A writer with room for two whose records are answered by hand. */
+/** A writer with a window of two, whose records the test acknowledges. */
 function makeWriter() {
   const sent: Buffer[] = []
   const answers: { resolve: () => void; reject: (error: Error) => void }[] = []

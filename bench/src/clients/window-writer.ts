@@ -1,4 +1,4 @@
-/** For client libraries that send each record by itself: limits how many are unanswered. */
+/** Limits the records in flight for client libraries that send each record individually. */
 import { partitionForKey } from '@stratalog/proto'
 import type { LoadRecord, Writer } from './client.ts'
 import { Unanswered } from './unanswered.ts'
@@ -6,7 +6,7 @@ import { Unanswered } from './unanswered.ts'
 export interface WindowWriterOptions {
   readonly partitionCount: number
   readonly windowMax: number
-  /** Sends at once; records of a partition arrive in the order of the calls. Resolves when it is acknowledged. */
+  /** Sends immediately; records of a partition arrive in the order of the calls. Resolves when it is acknowledged. */
   readonly sendRecord: (partition: number, value: Buffer) => Promise<unknown>
   /** The same for a record that is awaited by itself; default: `sendRecord`. */
   readonly sendSingle?: (partition: number, value: Buffer) => Promise<unknown>

@@ -10,7 +10,7 @@ const PAUSE_MS = 50
 
 /**
  * Resolves when every partition has a leader and all its replicas are live and caught up. Rejects after three minutes
- * with what is wrong. Brokers that do not answer yet are asked again.
+ * with the remaining problems. Requests to brokers that do not respond yet are retried.
  */
 export async function waitForPartitions(bootstrap: string, topic: string, partitionCount: number): Promise<void> {
   await using client = createClient({ bootstrap, requestTimeoutMs: CALL_TIMEOUT_MS })

@@ -1,9 +1,11 @@
-/** A folder for one round's data, on the disk to be measured, gone when the round is over or the process ends. */
+/**
+ * A temporary directory for one round's data on the disk under test, removed when the round ends or the process exits.
+ */
 import { rmSync } from 'node:fs'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** Runs `use` with an empty folder below `parent`. */
+/** Runs `use` with an empty directory below `parent`. */
 export async function inScratchFolder<Result>(
   parent: string,
   use: (directory: string) => Promise<Result>,

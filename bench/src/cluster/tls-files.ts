@@ -14,7 +14,7 @@ export interface TlsFiles {
   readonly keyStore: string
 }
 
-/** Where {@link writeTlsFiles} puts them. */
+/** The paths that {@link writeTlsFiles} writes to. */
 export function tlsFilesIn(directory: string): TlsFiles {
   const pathOf = (name: string): string => join(directory, 'tls', `${name}.pem`)
   return { ca: pathOf('ca'), certificate: pathOf('certificate'), key: pathOf('key'), keyStore: pathOf('key-store') }

@@ -9,7 +9,7 @@ const CHANGE_TIMEOUT_MS = 120_000
 const REGISTRATION_TIMEOUT_MS = 30_000
 const RETRY_PAUSE_MS = 50
 
-/** Resolves when the topic exists, or, if the answer was late, when all of its partitions are served. */
+/** Resolves when the topic exists, or, if the request timed out, when all of its partitions are served. */
 export async function createTopic(
   bootstrap: string,
   topic: NewTopic & { readonly partitionCount: number },
@@ -29,7 +29,7 @@ export async function deleteTopic(bootstrap: string, name: string): Promise<void
   await client.admin.deleteTopic(name, { timeoutMs: CHANGE_TIMEOUT_MS })
 }
 
-/** A broker answers before the controller has registered it: until then there are too few brokers for the replicas. */
+/** A broker responds before the controller has registered it: until then there are too few brokers for the replicas. */
 async function createOnceRegistered(client: Client, topic: NewTopic): Promise<void> {
   const deadlineMs = performance.now() + REGISTRATION_TIMEOUT_MS
   for (;;) {

@@ -1,6 +1,6 @@
 /**
- * Reads what a replica of a compacted partition holds from its segment files: the last record of every key, and the
- * numbers of records, batches and bytes. Works on the files of stopped brokers.
+ * Reads the content of a compacted replica from its segment files: the last record of every key, and the numbers of
+ * records, batches and bytes. Works on the files of stopped brokers.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'

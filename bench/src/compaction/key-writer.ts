@@ -10,7 +10,7 @@ export interface KeyUpdate {
   readonly sequence: number
   /** Null for a tombstone. */
   readonly value: string | null
-  /** -1 when unknown: the first answer was lost in a crash, and the record was sent twice. */
+  /** -1 when unknown: the first response was lost in a crash, and the record was sent twice. */
   readonly offset: number
 }
 
@@ -24,7 +24,7 @@ export interface KeyWriterOptions {
   readonly tombstoneEvery: number
 }
 
-/** Sent at once, and awaited together. */
+/** Records that are sent concurrently and awaited together. */
 const BULK_COUNT = 2_000
 
 export class KeyWriter {

@@ -1,6 +1,6 @@
 /**
- * Reads a compacted topic from beginning to end, again and again while it is written and compacted, and checks each
- * pass. The last pass begins when everything is written.
+ * Reads a compacted topic from beginning to end, repeatedly, while it is written and compacted, and checks each pass.
+ * The last pass begins when everything is written.
  */
 import { createConsumer } from '@stratalog/consumer'
 import { retried } from '../retried.ts'

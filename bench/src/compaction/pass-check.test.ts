@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { KeyUpdate } from './key-writer.ts'
 import { assertSuperseded, PassCheck } from './pass-check.ts'
 
-/** Of the key `k`, at its offset; without a number it ends the key. */
+/** A record of the key `k` at this offset; a tombstone if `sequence` is null. */
 function record(offset: number, sequence: number | null) {
   return { offset, key: Buffer.from('k'), value: sequence === null ? null : Buffer.from(`${sequence}...`) }
 }

@@ -1,4 +1,4 @@
-/** `npm run bench -- compare A.json B.json`: what changed between two runs of a workload, and what is only noise. */
+/** `npm run bench -- compare A.json B.json`: compares two runs of a workload and separates changes from noise. */
 import { Command } from 'commander'
 import { FIGURES } from '../results/figures.ts'
 import { numberCell } from '../results/statistics.ts'
@@ -16,10 +16,10 @@ const RATIO_DIGITS = 3
 
 export function compareCommand(): Command {
   return new Command('compare')
-    .description('set two runs of a workload beside each other, with the noise of their rounds')
+    .description('compare two runs of a workload, allowing for the noise between their rounds')
     .argument('<before>', 'JSON file of a run')
     .argument('<after>', 'JSON file of a run')
-    .option('--beside <contender>', 'compare ratios to this contender: runs of different hours need it')
+    .option('--beside <contender>', 'compare ratios to this contender; needed for runs made at different times')
     .option('--fail-on-worse', 'exit with status 1 when a figure got worse by more than the noise', false)
     .action(async (beforePath: string, afterPath: string, { beside, failOnWorse }: CompareFlags) => {
       const [before, after] = [await readRun(beforePath), await readRun(afterPath)]

@@ -30,7 +30,7 @@ test('two rounds tell no noise', () => {
   equal(change?.band, null)
 })
 
-test('beside another contender a slower machine is no change', () => {
+test('relative to another contender, a slower machine is not a change', () => {
   const before = [...run('stratalog', 90, 100, 110), ...run('bare', 180, 200, 220)]
   const after = [...run('stratalog', 45, 50, 55), ...run('bare', 90, 100, 110)]
   deepEqual(verdicts(compareSamples(before, after, 'bare')), ['same', 'same'])

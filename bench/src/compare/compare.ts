@@ -1,8 +1,8 @@
 /**
  * Compares two runs of a workload: which figures changed by more than the rounds differ among themselves.
  *
- * The noise band of a figure is the mean of both runs' ranges (most less least, as a share of the median), at least
- * {@link BAND_MIN}: where the change is larger, even the nearest rounds of the two runs are about as far apart.
+ * The noise band of a figure is the mean of both runs' ranges (maximum minus minimum, as a fraction of the median), at
+ * least {@link BAND_MIN}: where the change is larger, even the nearest rounds of the two runs are about as far apart.
  */
 import { keysOf } from '../results/figure-tables.ts'
 import { FIGURES, type FigureName } from '../results/figures.ts'

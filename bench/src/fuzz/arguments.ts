@@ -6,7 +6,7 @@ export interface FuzzArguments {
   /** Over all targets; Infinity when time is the limit. */
   readonly inputCount: number
   readonly minutes: number
-  /** Beginnings of names; none = all targets. */
+  /** Name prefixes; none = all targets. */
   readonly targets: readonly string[]
   /** Only this input, of one target; null = as many as there is time for. */
   readonly inputIndex: number | null
@@ -17,7 +17,7 @@ npm run fuzz -- --seed N --input I TARGET     one input again, with its bytes
 
 Without a limit it runs for a minute, with a seed of its own. TARGET is the beginning of a name, such as records/ or files/log.`
 
-/** Throws an Error that says what is wrong and how to call the command. */
+/** Parses the command line. Throws an Error with the problem and the usage. */
 export function parseArguments(argv: readonly string[], randomSeed: () => number): FuzzArguments {
   const options = {
     seed: { type: 'string' },

@@ -80,7 +80,7 @@ export class FuzzThread {
       }
       const fail = (error: Error & { code?: string }): void => {
         if (this.#current[0] === -1) {
-          // Not at an input: the samples could not be made, or the code did not load.
+          // Not caused by an input: creating the samples or loading the code failed.
           clearInterval(timer)
           reject(error)
           return

@@ -11,7 +11,7 @@ import { FUZZ_TARGETS } from './targets.ts'
 const SEED = 1
 const INPUT_COUNT = scaled(700)
 
-/** Of calls only the request is sound: the topic that it names may not be there. */
+/** For calls, only the request is valid: the topic that it names may not exist. */
 async function accept(target: FuzzTarget, sample: Buffer): Promise<void> {
   try {
     await target.parse(Buffer.from(sample))

@@ -1,8 +1,8 @@
 /**
- * Makes bad input from good: bits, numbers at their limits, pieces cut out, repeated or swapped, values of JSON and
- * text.
+ * Mutates valid input: flips bits, writes boundary numbers, removes, repeats or swaps pieces, and replaces JSON and
+ * text values.
  *
- * Deterministic: everything follows from the random numbers.
+ * Deterministic: the result depends only on the random numbers.
  */
 import type { Random } from './random.ts'
 
@@ -105,7 +105,7 @@ function replaceNumber(random: Random, bytes: Buffer): Buffer {
   return start === end ? flipBit(random, bytes) : replaced(random, bytes, start, end)
 }
 
-/** Replaces what stands between two of JSON's separators. */
+/** Replaces the text between two JSON separators. */
 function replaceValue(random: Random, bytes: Buffer): Buffer {
   const isSeparator = (at: number): boolean => ':,[]{}'.includes(String.fromCharCode(bytes[at]!))
   let start = random(bytes.length)

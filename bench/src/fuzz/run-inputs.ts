@@ -9,7 +9,7 @@ import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { mutated } from './mutate.ts'
 import { randomOf } from './random.ts'
 
-/** What one input may allocate in Buffers, in total. */
+/** Total Buffer memory that one input may allocate. */
 export const BUFFER_BYTES_MAX: number = 64 * 1024 * 1024
 
 export interface FuzzFinding {
@@ -62,7 +62,7 @@ export async function runInputs(
         findings.push({ target: target.name, inputIndex, kind: 'error', text: textOf(error) })
     }
     if (memory.bytes > BUFFER_BYTES_MAX) {
-      const text = `${input.length} bytes of input made it set aside ${memory.bytes}`
+      const text = `${input.length} bytes of input made it allocate ${memory.bytes}`
       findings.push({ target: target.name, inputIndex, kind: 'memory', text })
     }
   }

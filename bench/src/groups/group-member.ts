@@ -24,7 +24,7 @@ export class GroupMember {
   #offset = 0
   #timer: NodeJS.Timeout | null = null
   #stopped = false
-  /** Heartbeats that were answered. */
+  /** Heartbeats that got a response. */
   heartbeatCount = 0
 
   constructor(options: GroupMemberOptions) {
@@ -76,7 +76,7 @@ export class GroupMember {
     this.#epoch = answer.memberEpoch
     const isChanged = answer.assignment !== null && answer.assignment !== undefined
     if (isChanged) this.#owned = answer.assignment!
-    // A new assignment is acknowledged at once, as by a client that is processing nothing.
+    // A new assignment is acknowledged immediately, as by a client that is processing nothing.
     this.#plan(isChanged ? 0 : answer.heartbeatIntervalMs)
   }
 

@@ -1,5 +1,6 @@
 /**
- * What can be wrong with a history. Names and definitions are those of Jepsen's Kafka workload where it has them.
+ * The anomalies that a history can contain. Names and definitions are those of Jepsen's Kafka workload where it has
+ * them.
  */
 
 export const ANOMALIES = {
@@ -11,8 +12,11 @@ export const ANOMALIES = {
   'epoch-order': { illegal: true, text: 'a later offset has an earlier leader epoch' },
   duplicate: { illegal: true, text: 'one value is at two offsets' },
   'lost-write': { illegal: true, text: 'an acknowledged value below the highest offset read was never read' },
-  unseen: { illegal: true, text: 'an acknowledged value was read by nobody, final reads included' },
-  'aborted-read': { illegal: true, text: 'a value was read that was refused for good, or whose transaction failed' },
+  unseen: { illegal: true, text: 'an acknowledged value was never read, not even by the final reads' },
+  'aborted-read': {
+    illegal: true,
+    text: 'a value was read that was permanently rejected, or whose transaction failed',
+  },
   'early-read': { illegal: true, text: 'a value was read while its transaction was still sending' },
   'torn-transaction': { illegal: true, text: 'a part of a transaction is committed, and another part is not' },
   'own-read': { illegal: true, text: 'a transaction read a value that it had itself sent' },
@@ -22,7 +26,7 @@ export const ANOMALIES = {
     illegal: true,
     text: 'a group went past a value, and no transaction is committed that processed it',
   },
-  'invented-read': { illegal: true, text: 'a record was read that nobody sent, or not like this' },
+  'invented-read': { illegal: true, text: 'a record was read that no producer sent in this form' },
   'read-refused': { illegal: true, text: 'a consumer was refused an offset that it had come to by reading' },
   'int-poll-skip': { illegal: true, text: 'inside one batch a consumer passed over an offset that holds a value' },
   'poll-skip': { illegal: true, text: 'between two batches a consumer passed over an offset that holds a value' },

@@ -1,9 +1,9 @@
-/** Numbers by index, in typed chunks: room for tens of millions, small where few indexes are used. */
+/** A sparse array of numbers in typed chunks: holds tens of millions, and stays small if few indexes are used. */
 import { invariant } from '@stratalog/proto'
 
 const CHUNK_LENGTH = 1 << 16
 const CHUNK_MASK = CHUNK_LENGTH - 1
-/** Of a chunk at first: most partitions of many have few records. */
+/** Initial length of a chunk: with many partitions, most have few records. */
 const CHUNK_LENGTH_MIN = 64
 
 /** Unsigned 32-bit numbers by index, below 2^32 too; what was never set reads as the fill value. */
@@ -34,7 +34,7 @@ export class ChunkedNumbers {
     if (index >= this.#length) this.#length = index + 1
   }
 
-  /** Makes room for that many numbers in a chunk, twice as many as before or more. */
+  /** Grows a chunk to at least `lengthMin` numbers, and to at least twice its length. */
   #grow(number: number, lengthMin: number): Uint32Array {
     let length = CHUNK_LENGTH_MIN
     while (length < lengthMin) length *= 2

@@ -91,11 +91,11 @@ const VIOLATIONS: Record<string, { readonly kind: AnomalyKind; readonly events: 
       poll(0, [2, 1, 2, 1]),
     ],
   },
-  'an acknowledged value at the end is read by nobody': {
+  'an acknowledged value at the end is never read': {
     kind: 'unseen',
     events: [...sent(1, 0, 0), ...sent(1, 1, 1), poll(0, [0, 1, 0, 1])],
   },
-  'an acknowledged value without an offset is read by nobody': {
+  'an acknowledged value without an offset is never read': {
     kind: 'unseen',
     events: [...sent(1, 0, 0), ...sent(1, 1, -1), poll(0, [0, 1, 0, 1])],
   },
@@ -103,7 +103,7 @@ const VIOLATIONS: Record<string, { readonly kind: AnomalyKind; readonly events: 
     kind: 'aborted-read',
     events: [invoke(1, 0), poll(0, [0, 1, 0, 1]), { kind: 'fail', ...values(1, 0, 1), error: 'INVALID_RECORD' }],
   },
-  'a value that nobody sent is read': { kind: 'invented-read', events: [invoke(1, 0), poll(0, [3, 1, 7, 1])] },
+  'a value that was never sent is read': { kind: 'invented-read', events: [invoke(1, 0), poll(0, [3, 1, 7, 1])] },
   'foreign bytes are read': {
     kind: 'invented-read',
     events: [{ kind: 'strange', consumer: 0, partition: 0, offset: 3, reason: 'bytes have changed' }],
@@ -168,7 +168,7 @@ for (const [title, { kind, events }] of Object.entries(VIOLATIONS)) {
 
 test('zero-offset: offset 0 for a value sent after a later offset was acknowledged', () => {
   const found = kinds(check([...sent(1, 0, 4), ...sent(2, 0, 0), poll(0, [0, 2, 0, 1], [4, 1, 0, 1])]))
-  // It goes below what was known as well: the two are the same thing at offset 0.
+  // It also lies below the known offsets: at offset 0 the two anomalies coincide.
   assert.deepEqual(found, ['realtime-order', 'zero-offset'])
 })
 
@@ -216,8 +216,8 @@ test('send-skip is reported and allowed', () => {
   assert.equal(verdict.valid, true)
 })
 
-// The successor commits a batch that the replaced leader had written: its epoch says nothing of who committed it.
-test('a leader that was replaced may report an end of before: that is told', () => {
+// The successor commits a batch that the replaced leader wrote: the batch's epoch does not identify who committed it.
+test('a leader that was replaced may report a stale end, which is noted', () => {
   const verdict = check([
     ...sent(1, 0, 0),
     invoke(1, 1),
@@ -245,7 +245,7 @@ test('histories that make no sense are refused', () => {
 /** Changes a valid history at a random place; false when there was nothing to change. */
 const MUTATIONS: Record<string, (events: HistoryEvent[], pick: <T>(items: readonly T[]) => T | undefined) => boolean> =
   {
-    'an acknowledged value is read by nobody': (events, pick) => {
+    'an acknowledged value is never read': (events, pick) => {
       const victim = pick(events.filter((event) => event.kind === 'ok'))
       if (victim === undefined) return false
       const { partition, offset, count } = victim
@@ -284,7 +284,7 @@ const MUTATIONS: Record<string, (events: HistoryEvent[], pick: <T>(items: readon
       events[events.indexOf(victim)] = { kind: 'fail', at, producer, partition, first, count, error: '' }
       return true
     },
-    'the end is told too low': (events, pick) => {
+    'the reported end is too low': (events, pick) => {
       const victim = pick(events.filter((event) => event.kind === 'final' && event.visibleEnd > 0))
       if (victim === undefined || victim.kind !== 'final') return false
       events[events.indexOf(victim)] = { ...victim, visibleEnd: victim.visibleEnd - 1 }

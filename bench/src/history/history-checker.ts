@@ -140,7 +140,7 @@ export class HistoryChecker {
     const { producer, partition, first, count, offset, acks, durability } = event
     const writer = this.#writer(producer, partition)
     if (acks !== 'all') {
-      // The leader alone may lose it, and another value may then get its offset.
+      // A value acknowledged only by the leader may be lost, and another value may then get its offset.
       for (let sequence = first; sequence < first + count; sequence++) writer.info(sequence)
       return
     }
@@ -185,7 +185,7 @@ export class HistoryChecker {
     const { partition, asker, epoch = Number.POSITIVE_INFINITY, visibleEnd, highWatermark, logStart } = event
     const known = this.#questions.get(`${asker}/${partition}`)
     if (known === undefined) throw new HistoryFormatError(`asker ${asker} got bounds of ${partition} without asking`)
-    const answer = `asker ${asker} was told that partition ${partition} is ${logStart}..${visibleEnd}, high watermark ${highWatermark}, by the leader of epoch ${epoch}`
+    const answer = `asker ${asker} received the response that partition ${partition} is ${logStart}..${visibleEnd}, high watermark ${highWatermark}, by the leader of epoch ${epoch}`
     if (visibleEnd <= known.offset) {
       this.#anomalies.add(
         epoch < known.leader ? 'stale-end' : 'read-above-end',

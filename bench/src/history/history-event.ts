@@ -1,10 +1,10 @@
 /**
- * The history of a run: what clients did and saw, one event a line (NDJSON), each client's in the order of its clock.
+ * The history of a run: what clients did and saw, one event per line (NDJSON), each client's in the order of its clock.
  *
  * A value is (producer, partition, sequence): producers number their values by partition from 0, so that consecutive
- * sends, acknowledgements and reads are one event with a count. `at` is milliseconds of the host's monotonic clock,
- * the same for all processes. Invariant: an invocation is written before its call, an outcome after it: the interval
- * that the history gives an operation holds the real one, so what is out of order here was out of order.
+ * sends, acknowledgements and reads are one event with a count. `at` is milliseconds of the host's monotonic clock, the
+ * same for all processes. Invariant: an invocation is written before its call, an outcome after it: an operation's
+ * interval in the history contains the real one, so any order violation in the history is real.
  */
 
 interface Timed {
@@ -29,15 +29,15 @@ export interface InvokeEvent extends Values {
   readonly transaction?: number
 }
 
-/** The values are acknowledged at consecutive offsets from `offset` (-1: the broker did not say where). */
+/** The values are acknowledged at consecutive offsets from `offset` (-1: the broker reported no offset). */
 export interface OkEvent extends Values {
   readonly kind: 'ok'
   readonly offset: number
-  /** Anything but `all` promises nothing here. */
+  /** Only `all` gives a guarantee here. */
   readonly acks: 'all' | 'leader'
-  /** Unset where the protocol does not say it. */
+  /** Unset where the protocol does not report it. */
   readonly durability?: string
-  /** Epoch of the leader that answered, if known. */
+  /** Epoch of the leader that responded, if known. */
   readonly leader?: number
 }
 
@@ -72,30 +72,30 @@ export interface FaultyReadEvent extends OfConsumer {
   readonly reason: string
 }
 
-/** A consumer was assigned or sought: its next poll begins at `offset` (-1: wherever it does). */
+/** A consumer was assigned or sought: its next poll begins at `offset` (-1: any offset). */
 export interface PlaceEvent extends OfConsumer {
   readonly kind: 'place'
   readonly offset: number
 }
 
-/** A client is about to ask the leader where the partition ends. */
+/** A client is about to request the partition's end offset from the leader. */
 export interface AskEvent extends OfPartition {
   readonly kind: 'ask'
   readonly asker: number
 }
 
-/** The answer to the asker's last question on this partition. */
+/** The response to the client's last end offset request for this partition. */
 export interface BoundsEvent extends OfPartition {
   readonly kind: 'bounds'
   readonly asker: number
-  /** Epoch of the leader that answered, if known: a leader that was replaced may report an earlier end. */
+  /** Epoch of the leader that responded, if known: a leader that was replaced may report an earlier end. */
   readonly epoch?: number
   readonly logStart: number
   readonly visibleEnd: number
   readonly highWatermark: number
 }
 
-/** Where the partition ends when all faults are over and nobody writes. */
+/** The end of the partition after all faults and writes have stopped. */
 export interface FinalEvent extends OfPartition {
   readonly kind: 'final'
   readonly visibleEnd: number
@@ -112,12 +112,12 @@ interface OfTransaction extends Timed {
 export type OffsetRange = readonly [partition: number, first: number, end: number]
 
 /**
- * The transaction has sent everything and is about to be committed: if the producer's process ends before this event, no
- * reader may ever see anything of the transaction.
+ * The transaction has sent everything and is about to be committed: if the producer's process exits before this event,
+ * no reader may ever see anything of the transaction.
  */
 export interface CommitEvent extends OfTransaction {
   readonly kind: 'commit'
-  /** What it has read, up to where it goes on. */
+  /** The offset ranges that it has read, each up to the next offset to read. */
   readonly reads: readonly OffsetRange[]
   /** The consumer group that has processed these records with the transaction; null = none has. */
   readonly group: string | null
@@ -132,7 +132,7 @@ export interface EndedEvent extends OfTransaction {
 
 export type TransactionOutcome = 'ok' | 'failed' | 'unknown'
 
-/** The committed offset of a group when all faults are over and nobody commits. */
+/** The committed offset of a group after all faults and commits have stopped. */
 export interface GroupOffsetEvent extends OfPartition {
   readonly kind: 'group-offset'
   readonly group: string

@@ -52,7 +52,7 @@ export class PartitionLedger {
     return this.#producers.get(offset) !== NOBODY
   }
 
-  /** Null when nobody has seen a value there. */
+  /** Returns null if no client has seen a value there. */
   valueAt(offset: number): { readonly producer: number; readonly sequence: number } | null {
     if (!this.holds(offset)) return null
     return { producer: this.#producers.get(offset), sequence: this.#sequences.get(offset) }
@@ -98,7 +98,7 @@ export class PartitionLedger {
     return null
   }
 
-  /** Checks what needs the whole log. */
+  /** Runs the checks that need the whole log. */
   finish(): void {
     let highestEpoch = 0
     for (let offset = 0; offset < this.#epochs.length; offset++) {

@@ -1,8 +1,8 @@
 /**
- * What consumer groups have processed in transactions: each value once, and none left out.
+ * Checks that consumer groups process each value exactly once in their transactions.
  *
- * A group begins at offset 0. A value behind the last one that it has processed counts as left out only if the group's
- * committed offset is known and has gone past it.
+ * A group begins at offset 0. A value after the last one that it processed counts as skipped only if the group's
+ * committed offset is known and has passed it.
  */
 import type { AnomalyLedger } from './anomaly.ts'
 import type { PartitionLedger } from './partition-ledger.ts'
@@ -20,12 +20,12 @@ interface Range {
   readonly end: number
 }
 
-/** Of a group in a partition. */
+/** The state of one group in one partition. */
 interface Track {
   readonly group: string
   readonly partition: number
   readonly committed: Range[]
-  /** Nobody can tell whether these are committed. */
+  /** Ranges whose transaction has an unknown outcome. */
   readonly uncertain: Range[]
   groupOffset: number | null
 }
@@ -43,7 +43,7 @@ export class ProcessedOffsets {
     for (const { group, partition, offset } of groupOffsets) this.#track(group, partition).groupOffset = offset
   }
 
-  /** @param isCommitted whether the transaction is; null = nobody can tell */
+  /** @param isCommitted whether the transaction is committed; null = unknown */
   add(range: Range & { readonly partition: number }, group: string, isCommitted: true | null): void {
     const { committed, uncertain } = this.#track(group, range.partition)
     const ranges = isCommitted === null ? uncertain : committed

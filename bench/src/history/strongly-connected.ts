@@ -23,7 +23,7 @@ export class Graph {
     this.#nodeCount = Math.max(this.#nodeCount, node + 1)
   }
 
-  /** The node's `index`th target; null behind the last one. */
+  /** The node's `index`th target; null after the last one. */
   target(node: number, index: number): number | null {
     const at = this.#starts.get(node) + index
     return at < this.#ends.get(node) ? this.#targets.get(at) : null
@@ -77,7 +77,7 @@ export function stronglyConnected(graph: Graph): number[][] {
   return components
 }
 
-/** A shortest way from the first node of a strongly connected component back to it, over its other nodes. */
+/** A shortest path from the first node of a strongly connected component back to it, over its other nodes. */
 export function cycleIn(graph: Graph, component: readonly number[]): number[] {
   const [start] = component
   const members = new Set(component)

@@ -60,7 +60,7 @@ const VALID: Record<string, readonly Event[]> = {
     ended(3, 0),
     groupOffset(0, 3),
   ],
-  'nobody can tell whether a transaction without values is committed': [
+  'it is unknown whether a transaction without values is committed': [
     ...INPUT,
     copy(2, 0, [[0, 0, 3]]),
     groupOffset(0, 3),
@@ -114,7 +114,7 @@ const VIOLATIONS: Record<
   },
   'a committed value is missing below a later one': {
     kinds: ['lost-write'],
-    says: /value 1\/0 of partition 0 was committed with transaction 0 of producer 1, and read by nobody/,
+    says: /value 1\/0 of partition 0 was committed with transaction 0 of producer 1, and never read/,
     events: [
       send(1, 0, 0, 0),
       commit(1, 0),
@@ -125,14 +125,14 @@ const VIOLATIONS: Record<
       poll(0, [1, 1, 1, 1]),
     ],
   },
-  'a committed value is read by nobody': {
+  'a committed value is never read': {
     kinds: ['unseen'],
     says: /value 1\/0 of partition 0/,
     events: [send(1, 0, 0, 0), commit(1, 0), ended(1, 0)],
   },
   'half of a transaction of unknown outcome is there': {
     kinds: ['torn-transaction'],
-    says: /transaction 0 of producer 1: value 1\/0 of partition 1 was read, and value 1\/0 of partition 0 by nobody/,
+    says: /transaction 0 of producer 1: value 1\/0 of partition 1 was read, and value 1\/0 of partition 0 was not/,
     events: [...BOTH, ended(1, 0, 'unknown'), poll(1, [0, 1, 0, 1])],
   },
   'half of a committed transaction is there': {
@@ -209,7 +209,7 @@ test('transactions are counted', () => {
 
 type Pick = <T>(items: readonly T[]) => T | undefined
 
-/** What a transaction with that outcome has sent to some partition; undefined when there is none. */
+/** The values that a transaction with that outcome sent to some partition; undefined when there is none. */
 function someSent(events: readonly HistoryEvent[], pick: Pick, outcome: TransactionOutcome) {
   const ended = events.filter((event) => event.kind === 'ended' && event.outcome === outcome)
   const those = new Set(ended.map((event) => event.kind === 'ended' && `${event.producer}/${event.transaction}`))
@@ -244,7 +244,7 @@ function someCopy(events: readonly HistoryEvent[], pick: Pick): CommitEvent | un
 
 /** Changes a valid history at a random place; false when there was nothing to change. */
 const MUTATIONS: Record<string, (events: HistoryEvent[], pick: Pick) => boolean> = {
-  'a committed value is read by nobody': (events, pick) => {
+  'a committed value is never read': (events, pick) => {
     const victim = someSent(events, pick, 'ok')
     if (victim?.kind !== 'invoke') return false
     const { producer, partition, first } = victim

@@ -1,8 +1,8 @@
 /**
- * Checks transactions, once the history is complete: whether they were committed as a whole, and what they have read.
+ * Checks the transactions of a complete history: their atomicity, and what they have read.
  *
- * A transaction counts as committed if its producer was told so, or if the outcome is unknown and one of its values was read: the
- * others must have been, too.
+ * A transaction counts as committed if its commit was acknowledged, or if its outcome is unknown and one of its values
+ * was read. All its values must then have been read.
  */
 import type { AnomalyLedger } from './anomaly.ts'
 import { ChunkedNumbers } from './chunked-array.ts'
@@ -27,7 +27,7 @@ export interface SeenLog {
   partition(number: number): PartitionLedger
 }
 
-/** Of a transaction: whether it has values that were read, and values that nobody read. */
+/** Flags of a transaction: it has values that were read, and values that were never read. */
 const READ = 1
 const MISSING = 2
 
@@ -48,7 +48,7 @@ export class TransactionChecker {
     }
   }
 
-  /** @param groupOffsets what groups have committed in the end, as far as it is known */
+  /** @param groupOffsets the groups' final committed offsets, as far as they are known */
   check(groupOffsets: readonly GroupOffset[]): TransactionCounts {
     const counts = { begun: this.#transactions.count, ok: 0, failed: 0, unknown: 0, unknownCommitted: 0 }
     for (let transaction = 0; transaction < counts.begun; transaction++) {
@@ -64,7 +64,7 @@ export class TransactionChecker {
     return counts
   }
 
-  /** Null = nobody can tell: the outcome is unknown, and it has sent nothing. */
+  /** Returns null if the outcome is unknown and the transaction has sent nothing. */
   #isCommitted(transaction: number): boolean | null {
     const outcome = this.#transactions.outcomeOf(transaction)
     if (outcome !== 'unknown') return outcome === 'ok'
@@ -79,10 +79,10 @@ export class TransactionChecker {
         if (transaction === torn) values[isRead ? 'read' : 'missing'] ??= writer.nameOf(sequence)
       }
     }
-    return `${this.#transactions.nameOf(torn)}: ${values.read} was read, and ${values.missing} by nobody`
+    return `${this.#transactions.nameOf(torn)}: ${values.read} was read, and ${values.missing} was not`
   }
 
-  /** What a transaction reads must have been committed before, so no two may have read from one another. */
+  /** A transaction reads only committed values, so no two may have read from one another. */
   #checkReads(): void {
     const graph = new Graph()
     let reader: number | null = null

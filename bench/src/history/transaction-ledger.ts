@@ -1,13 +1,14 @@
 /**
- * The transactions of a history: whose they are, what they have read, and what became of them.
+ * The transactions of a history: their producers, reads and outcomes.
  *
- * Each has an index, over all producers. Memory: 16 bytes a transaction and 20 for each range of offsets that one has read.
+ * Each has an index, over all producers. Memory: 16 bytes a transaction and 20 for each range of offsets that one has
+ * read.
  */
 import { ChunkedNumbers } from './chunked-array.ts'
 import type { CommitEvent, EndedEvent, TransactionOutcome } from './history-event.ts'
 
 const OPEN = 0
-/** It was to be committed, and nobody knows whether it is. */
+/** The commit was requested, and its outcome is unknown. */
 const COMMITTING = 1
 const OK = 2
 const FAILED = 3

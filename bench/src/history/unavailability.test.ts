@@ -56,7 +56,7 @@ test('a gap is put down to the first fault that began within it', () => {
   ])
 })
 
-test("a gap that begins after the fault has settled is nobody's", () => {
+test('a gap that begins after the fault has settled is not attributed to any fault', () => {
   assert.deepEqual(gapsOf([ok(0, 0), fault(1, 1, 'begin'), fault(2, 1, 'end'), ok(3, 0), ok(13, 0), ok(90, 0)]), [
     ['f1', 10, 10, 0],
   ])

@@ -1,6 +1,6 @@
 /**
- * How long nothing could be written: the longest time between two acknowledgements by all replicas, on each partition
- * and on any, by the fault that caused it. A committed transaction counts as one on any partition.
+ * Measures write unavailability: the longest time between two acknowledgements by all replicas, on each partition and
+ * on any, by the fault that caused it. A committed transaction counts as one on any partition.
  *
  * That is the first fault that began within the gap; if none did, the last one before it, as long as its settling time
  * has not passed. Time before the first and after the last acknowledgement of the run does not count.

@@ -32,7 +32,7 @@ export function encodeValue(name: ValueName, lengthBytes: number): Buffer {
   return bytes
 }
 
-/** The name of a value, or a sentence about what is wrong with its bytes. */
+/** Returns the name of a value, or a description of its defect. */
 export function decodeValue(bytes: Uint8Array | null): ValueName | string {
   if (bytes === null) return 'no value'
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)

@@ -79,7 +79,7 @@ export class WriterLedger {
     this.#invokedEnd = first + count
     const index = transaction === null ? 0 : transaction + 1
     invariant(index <= TRANSACTIONS_MAX, 'the history has too many transactions')
-    // What a transaction sends is never acknowledged by itself, so nothing waits for it.
+    // Transactional values are never acknowledged individually, so nothing waits for them.
     const state = transaction === null ? INVOKED : index * 2 ** STATE_BITS + INVOKED + INFO
     for (let sequence = first; sequence < this.#invokedEnd; sequence++) this.#mark(sequence, state)
     if (transaction !== null) return
@@ -108,7 +108,7 @@ export class WriterLedger {
     this.#mark(sequence, FAIL)
   }
 
-  /** The outcome is unknown, or promises nothing. */
+  /** Records an unknown outcome, or an acknowledgement without a guarantee. */
   info(sequence: number): void {
     this.#mark(sequence, INFO)
   }
@@ -192,7 +192,7 @@ export class WriterLedger {
       const isLost = offset >= 0 ? offset < this.#partition.highestRead : sequence < this.#lastRead
       this.#anomalies.add(
         isLost ? 'lost-write' : 'unseen',
-        () => `${this.nameOf(sequence)} was ${this.#successOf(sequence, offset)}, and read by nobody`,
+        () => `${this.nameOf(sequence)} was ${this.#successOf(sequence, offset)}, and never read`,
       )
     }
   }

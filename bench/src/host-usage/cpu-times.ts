@@ -1,17 +1,17 @@
 /**
- * How the processors' time was spent, from /proc/stat: the share that other guests of the machine took (steal), and the
- * share in which processors only waited for a disk. Both say how far to trust a measurement.
+ * Reads CPU time from /proc/stat: the share taken by other guests of the machine (steal), and the share spent waiting
+ * for disks (iowait). Both indicate how reliable a measurement is.
  */
 import { readFileSync } from 'node:fs'
 
-/** In ticks since boot, of all processors together. */
+/** In ticks since boot, of all CPUs together. */
 export interface CpuTimes {
   readonly total: number
   readonly steal: number
   readonly ioWait: number
 }
 
-/** Shares of the processors' time, 0..1. */
+/** Shares of CPU time, 0..1. */
 export interface MachineNoise {
   readonly stealShare: number
   readonly ioWaitShare: number

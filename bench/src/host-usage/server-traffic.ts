@@ -1,6 +1,6 @@
 /**
- * How many TCP segments processes have sent, from the kernel's counters (`ss` of iproute2). Without clients that is
- * what servers send each other.
+ * Counts the TCP segments that processes have sent, from the kernel's counters (`ss` of iproute2). Without clients that
+ * is what servers send each other.
  *
  * An idle connection carries one frame in one segment; under load a segment holds many.
  */
@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
 
-/** With data; null where there is no `ss`. */
+/** Counts segments with data; null if `ss` is not available. */
 export async function readSentSegments(pids: readonly number[]): Promise<number | null> {
   try {
     const { stdout } = await promisify(execFile)('ss', ['-tinpHO', 'state', 'established'], {

@@ -1,6 +1,6 @@
 /**
- * A log with everything that Kafka clients have stumbled over in others' brokers: an election in its middle, a stretch that compaction
- * has emptied, and an election after its last record.
+ * A log with the cases that have broken Kafka clients on other brokers: an election in its middle, a stretch that
+ * compaction has emptied, and an election after its last record.
  */
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'

@@ -1,8 +1,8 @@
 /**
  * Kafka's clients in exact versions, each behind a program of `bench/programs/kafka`.
  *
- * Those of other languages are installed once, in the peers folder, from their registries. What is missing on a machine, such as Go,
- * leaves its clients out.
+ * Those of other languages are installed once, in the peers directory, from their registries. Clients whose toolchain,
+ * such as Go, is missing are skipped.
  */
 import { createHash } from 'node:crypto'
 import { cp, readdir, readFile } from 'node:fs/promises'
@@ -63,7 +63,7 @@ export function clientNames(): string[] {
   return CLIENTS.map(nameOf)
 }
 
-/** Installs the client if need be. Errors: why it cannot be had here. */
+/** Installs the client if needed. Errors: the reason why it is unavailable on this machine. */
 export async function prepareClient(name: string): Promise<ClientProgram> {
   const client = CLIENTS.find((each) => nameOf(each) === name)
   if (client === undefined) throw new RangeError(`no client is called ${name}`)
@@ -121,7 +121,7 @@ async function inJava(version: string) {
   }
 }
 
-/** Names what was compiled from these files. */
+/** A hash that identifies the build of these files. */
 async function hashOf(files: readonly string[], rest = ''): Promise<string> {
   const hash = createHash('sha256').update(rest)
   for (const file of files) hash.update(await readFile(file))

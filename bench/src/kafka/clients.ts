@@ -1,4 +1,4 @@
-/** Every client writes, and reads a log that has what clients stumble over; nobody is left with a lag. */
+/** Checks that every client can write, and can read a log with known edge cases until it has no lag. */
 import { type ClientOptions, createClient } from '@stratalog/client'
 import { retried } from '../retried.ts'
 import { type ExpectedLog, writeClientLog } from './client-log.ts'
@@ -7,11 +7,11 @@ import type { Report } from './report.ts'
 import { outputOf } from './run-process.ts'
 import { startStratalog } from './servers.ts'
 
-/** For our own client, which looks at what the others did. */
+/** Connection settings for Stratalog's own client, which verifies what the others did. */
 export type ClientAccess = Pick<ClientOptions, 'tls' | 'auth'> & { readonly bootstrap: string }
 
 const WRITTEN_COUNT = 20
-/** Topics that the clients write, and groups that read them, begin so. */
+/** Prefix of the topics that the clients write, and of the groups that read them. */
 export const WRITTEN_PREFIX = 'written-by-'
 
 export async function checkClients(report: Report, isChosen: (name: string) => boolean): Promise<void> {
@@ -85,7 +85,7 @@ function equal(found: string, expected: string, what: string): void {
   if (found !== expected) throw new Error(`${what} should be\n${expected}\nand is\n${found}`)
 }
 
-/** The client's name as a group may be called. */
+/** The client's name as a valid group id. */
 function groupOf({ name }: ClientProgram): string {
   return name.replace(/[^\w.-]+/g, '-').replace(/^-/, '')
 }

@@ -58,7 +58,7 @@ async function blocksOf(language: string): Promise<string[]> {
   return [...blocks].map(([, text = '']) => text)
 }
 
-/** @returns the folder that was filled for this text. */
+/** @returns the directory that was generated for this text. */
 async function generated(language: string, text: string, fill: (fresh: string) => Promise<void>): Promise<string> {
   const hash = createHash('sha256').update(text)
   for (const file of SCHEMA_FILES) hash.update(await readFile(file))

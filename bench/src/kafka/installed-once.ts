@@ -1,8 +1,8 @@
-/** Folders that are filled once, from registries. */
+/** Directories that are populated once, from package registries. */
 import { existsSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
 
-/** Fills a folder under another name first, so that one that is there is complete. */
+/** Populates a directory under a temporary name first, so that an existing one is always complete. */
 export async function installedOnce(folder: string, fill: (fresh: string) => Promise<void>): Promise<void> {
   if (existsSync(folder)) return
   const fresh = `${folder}.${process.pid}`

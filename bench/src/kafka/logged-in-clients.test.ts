@@ -1,4 +1,4 @@
-/** The two clients that npm has log in, and are told why they may not. */
+/** The two npm clients authenticate, and report the reason when they are rejected. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -54,7 +54,7 @@ function textsOf(error: unknown): string {
   return [error.message, ...[error.cause, ...causes].filter(Boolean).map(textsOf)].join('\n')
 }
 
-/** Each with what it says of a wrong password; the second one drops the broker's text. */
+/** Each client with its error for a wrong password; the second one drops the broker's message. */
 const CLIENTS = [
   { name: 'kafkajs', send: sendWithKafkajs, refusal: /Invalid username or password/ },
   { name: '@platformatic/kafka', send: sendWithPlatformatic, refusal: /SASL authentication failed/ },

@@ -1,8 +1,10 @@
 /**
- * `npm run kafka`: Kafka's clients and tools with Stratalog, and the answers to single requests beside those of Apache Kafka.
+ * `npm run kafka`: tests Kafka's clients and tools against Stratalog, and compares responses to individual requests
+ * with those of Apache Kafka.
  *
- * Arguments choose: `clients`, `secured`, `sessions`, `suites`, `tools`, `requests`, `differential`, `rights`, `engines`, and after them parts of the names of checks.
- * `record` writes the messages that the tests of proto/kafka read.
+ * Arguments select the parts: `clients`, `secured`, `sessions`, `suites`, `tools`, `requests`, `differential`,
+ * `rights`, `engines`, optionally followed by substrings of check names. `record` writes the messages that the tests of
+ * proto/kafka read.
  */
 import { checkClients } from './clients.ts'
 import { compareRandomRequests } from './differential/compare.ts'
@@ -62,7 +64,7 @@ async function main(args: readonly string[]): Promise<number> {
   return report.finish()
 }
 
-// Also after an interrupt it leaves no process behind: they are ended at exit.
+// Exit on signals, so that the exit handlers kill all child processes.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(1))
 
 process.exitCode = await main(process.argv.slice(2))

@@ -1,4 +1,4 @@
-/** Packages of Python, each in a folder of its own. */
+/** Installs Python packages, each in its own directory. */
 import { join } from 'node:path'
 import { PEERS_FOLDER } from '../peers/peers-folder.ts'
 import { installedOnce } from './installed-once.ts'
@@ -6,7 +6,10 @@ import { outputOf } from './run-process.ts'
 
 const INSTALL_MS = 900_000
 
-/** @param requirement NAME==VERSION. @returns the folder for PYTHONPATH. Errors: there is no Python, or no such package for it. */
+/**
+ * @param requirement NAME==VERSION. @returns the directory for PYTHONPATH. Errors: there is no Python, or no such
+ * package for it.
+ */
 export async function installPython(requirement: string): Promise<string> {
   const version = (await outputOf(['python3', '-c', 'import sys; print(sys.implementation.cache_tag)'])).trim()
   const folder = join(PEERS_FOLDER, 'kafka-clients', `${requirement}-${version}`)

@@ -1,4 +1,7 @@
-/** Real clients over their quotas for half a minute: each gets what it may, stays in its group, and leaves the others alone. */
+/**
+ * Real clients exceed their quotas for half a minute: each is throttled to its quota, stays in its group, and does not
+ * affect the others.
+ */
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
 import { createClient } from '@stratalog/client'
@@ -9,7 +12,7 @@ import { startTestBroker } from 'stratalog/testing'
 const LIMIT = 50_000
 const VALUE_BYTES = 5_000
 const MEASURED_MS = 30_000
-/** What was not used in the last ten seconds is free. */
+/** Quota unused in the last ten seconds is available as a burst. */
 const FREE_BYTES = 10 * LIMIT
 /** More than a client may move in that time. */
 const RECORD_COUNT = (1.5 * (FREE_BYTES + (LIMIT * MEASURED_MS) / 1000)) / VALUE_BYTES
@@ -21,7 +24,7 @@ after(async () => {
   await broker.close()
 })
 
-/** Counts what a client moves that always wants more than it may. */
+/** Counts the bytes of a client that always tries to exceed its quota. */
 class Meter {
   #bytes = 0
   #startMs = 0

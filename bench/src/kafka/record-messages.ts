@@ -1,4 +1,4 @@
-/** Writes proto/kafka/testdata/messages.txt: what real clients send to Apache Kafka, and what it answers. */
+/** Writes proto/kafka/testdata/messages.txt: the requests of real clients to Apache Kafka, and its responses. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ const OUTPUT = fileURLToPath(new URL('../../../proto/kafka/testdata/messages.txt
 const HEAD = `# What Kafka clients send and what Apache Kafka ${KAFKA_VERSION} answers, as npm run kafka -- record has seen it.
 # KIND SENDER API VERSION FRAME: without its size, as base64. One for each sender and version; of responses one for each version.
 `
-/** Longer ones say no more. */
+/** Longer frames add no coverage. */
 const FRAME_BYTES_MAX = 1500
 const RECORD_COUNT = 3
 
@@ -55,7 +55,7 @@ export async function recordMessages(report: Report): Promise<void> {
   console.log(`${lines.size} messages are in ${OUTPUT}`)
 }
 
-/** Past the proxy, as not every client makes topics. */
+/** Bypasses the proxy, because not every client creates topics. */
 async function makeTopic(address: string, topic: string): Promise<void> {
   using connection = await RawConnection.open(address)
   await createTopic({ address, connection }, topic)

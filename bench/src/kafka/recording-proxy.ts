@@ -1,4 +1,4 @@
-/** Stands before a broker, passes everything on, and keeps the messages that go by. */
+/** A proxy in front of a broker that forwards and records all messages. */
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { KafkaReader, readRequestHeader, SIZE_BYTES } from '@stratalog/kafka'
@@ -37,7 +37,7 @@ export class RecordingProxy implements AsyncDisposable {
   }
 
   #join(client: Socket, broker: Socket): void {
-    /** Requests that are not answered yet; Produce with acks 0 never is, and no client here sends it. */
+    /** Requests in flight. Produce with acks 0 gets no response, but no client here sends it. */
     const asked: { readonly apiKey: number; readonly version: number }[] = []
     const onRequest = (frame: Buffer) => {
       const { apiKey, apiVersion: version } = readRequestHeader(new KafkaReader(frame))

@@ -1,4 +1,4 @@
-/** What `npm run kafka` says of each check, and its exit status. */
+/** The output of `npm run kafka` for each check, and its exit status. */
 
 export class Report {
   #passedCount = 0

@@ -1,4 +1,4 @@
-/** Runs programs of others to their end. */
+/** Runs third-party programs to completion. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 
@@ -12,7 +12,7 @@ export interface ProcessOptions {
 }
 
 export interface ProcessResult {
-  /** null when it was ended for taking too long. */
+  /** Null if it was killed after a timeout. */
   readonly status: number | null
   readonly stdout: string
   readonly stderr: string
@@ -39,7 +39,7 @@ export async function runProcess(command: readonly string[], options: ProcessOpt
   return { status, ...output }
 }
 
-/** @returns what it printed. Errors: it ended with another status than 0, or took too long. */
+/** @returns its output. Errors: a non-zero exit status, or a timeout. */
 export async function outputOf(command: readonly string[], options: ProcessOptions = {}): Promise<string> {
   const { status, stdout, stderr } = await runProcess(command, options)
   if (status === 0) return stdout

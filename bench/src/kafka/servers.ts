@@ -1,4 +1,4 @@
-/** The brokers that clients and tools are tried with: Stratalog, and Apache Kafka as the reference. */
+/** The brokers that clients and tools are tested against: Stratalog, and Apache Kafka as the reference. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises'
@@ -28,9 +28,12 @@ export interface ReferenceServer extends KafkaServer {
 }
 
 export interface ReferenceOptions {
-  /** Of a proxy that stands before it. */
+  /** Port of a proxy in front of the broker. */
   readonly advertisedPort?: number
-  /** Passwords by name. The first is a super user, and the others have the rights that ACLs give; without any, everybody may do everything. */
+  /**
+   * Passwords by user name. The first is a super user, and ACLs authorize the others. Without users there is no
+   * authentication or authorization.
+   */
   readonly users?: Readonly<Record<string, string>>
 }
 
@@ -121,7 +124,9 @@ function propertiesOf(
   }
 }
 
-/** PLAIN without TLS. The broker itself logs in as the first user, and asks the controller without a login. */
+/**
+ * PLAIN without TLS. The broker authenticates as the first user, and connects to the controller without authentication.
+ */
 function loginsOf(users: Readonly<Record<string, string>>): Record<string, string> {
   const [[admin, password] = ['', '']] = Object.entries(users)
   const known = Object.entries(users).map(([name, secret]) => `user_${name}="${secret}"`)
@@ -160,7 +165,7 @@ export async function startStratalog(brokerCount: number): Promise<StratalogServ
   }
 }
 
-/** One broker in this process that enforces rights. @param users as those of {@link ReferenceOptions}. */
+/** One broker in this process that enforces ACLs. @param users as those of {@link ReferenceOptions}. */
 export async function startSecuredStratalog(users: Readonly<Record<string, string>>): Promise<TestBroker> {
   const [[admin, password] = ['', ''], ...others] = Object.entries(users)
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-password-'))

@@ -1,4 +1,7 @@
-/** Clients whose logins last seconds write and read through several of them: nothing is lost, doubled or interrupted. */
+/**
+ * Clients whose authenticated sessions last seconds write and read across several of them: nothing is lost, duplicated
+ * or interrupted.
+ */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -14,7 +17,7 @@ import { startTestBroker } from 'stratalog/testing'
 const LIFETIME_MS = 4_000
 const LIFETIME_COUNT = 3
 const WAIT_MS = 60_000
-/** What kafkajs says of the topic of committed offsets while the first group makes it, before it asks again. */
+/** The error that kafkajs logs, before it retries, while the first group creates the offsets topic. */
 const NO_LEADER_YET = /no leader for this topic-partition/
 
 const issuer = new TokenIssuer()
@@ -70,7 +73,7 @@ async function received(values: readonly string[], count: number): Promise<void>
 
 // Both at the same time: each takes the time of three sessions.
 describe('short sessions', { concurrency: true }, () => {
-  test('streams of our clients go on with new tokens', async () => {
+  test('streams of our clients continue with new tokens', async () => {
     await admin.admin.createTopic({ name: 'streams', partitionCount: 1 })
     const { issued, next } = tokens('alice')
     const auth = async () => ({ token: await next() })

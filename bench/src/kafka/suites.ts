@@ -1,4 +1,4 @@
-/** Tests that others have written for brokers: Kafka's ClientCompatibilityTest, and franz-go's of groups and transactions. */
+/** Third-party test suites for brokers: Kafka's ClientCompatibilityTest, and franz-go's of groups and transactions. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ const BROKER_COUNT = 3
 /** Go compiles the test first. */
 const TIMEOUT_MS = 1_200_000
 
-/** What the broker offers, by the names of the test's options. */
+/** The broker's features, by the names of the test's options. */
 const FEATURES: Readonly<Record<string, string>> = {
   'offsets-for-times-supported': 'True',
   'cluster-id-supported': 'True',

@@ -12,7 +12,7 @@ import { outputOf, runProcess } from './run-process.ts'
 const PROGRAM = fileURLToPath(new URL('../../programs/kafka/KafkaTools.java', import.meta.url))
 
 export interface ToolOutcome {
-  /** Of the process that it would have been; `late` when it took minutes. */
+  /** The exit status that the tool would have had as a process; `late` if it took minutes. */
   readonly status: string
   readonly stdout: string
   readonly stderr: string

@@ -7,11 +7,11 @@ export interface ToolStep {
   /** @param folder has the files of {@link TOOL_FILES}. */
   readonly args: (brokers: string, folder: string) => readonly string[]
   readonly input?: string
-  /** Numbers and ids that are other ones in every run, beside those of {@link MASKS}. */
+  /** Numbers and ids that differ between runs, in addition to {@link MASKS}. */
   readonly masks?: readonly (readonly [RegExp, string])[]
   /** For lists whose order has no meaning. */
   readonly isSorted?: boolean
-  /** It prints its last lines when its process ends, so it gets one of its own. */
+  /** It prints its last lines at process exit, so it needs its own process. */
   readonly isAlone?: boolean
   /** Why Stratalog prints something else. */
   readonly difference?: string
@@ -21,7 +21,7 @@ const TOOLS = 'org.apache.kafka.tools'
 const TOPIC = 'tools'
 const GROUP = 'tool-readers'
 
-/** What no two clusters have in common. */
+/** Output that differs between any two clusters. */
 export const MASKS: readonly (readonly [RegExp, string])[] = [
   [/^\S+T\S+Z main ERROR .*$/gm, ''],
   [/TopicId: \S+/g, 'TopicId: ID'],
@@ -250,6 +250,6 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   users('describe', ['--describe']),
   users('remove the quota', ['--alter', '--delete-config', 'producer_byte_rate']),
   users('remove the password', ['--alter', '--delete-config', 'SCRAM-SHA-256']),
-  users('describe nobody', ['--describe']),
+  users('describe without users', ['--describe']),
   topics('delete', ['--delete', '--topic', TOPIC]),
 ]

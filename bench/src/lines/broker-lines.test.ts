@@ -1,4 +1,4 @@
-/** Brokers across an ocean: three processes, 200 ms there and back. */
+/** Three broker processes with an intercontinental round trip of 200 ms. */
 import assert from 'node:assert/strict'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -24,7 +24,7 @@ const VALUE = randomBytes(1_000)
 const SINGLE_COUNT = 30
 const HEALTH_TIMEOUT_MS = 60_000
 
-/** @param folder for the brokers' data; removed at the end */
+/** @param folder directory for the brokers' data; removed at the end */
 export async function measureBrokers(roundTripMs: number, seconds: number, folder: string): Promise<BrokersOnLine> {
   await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })

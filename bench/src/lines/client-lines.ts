@@ -1,6 +1,4 @@
-/**
- * One client far from its broker: how much of the line it uses for writing and reading, and the latency of a record.
- */
+/** One client far from its broker: its link utilization for writes and reads, and the latency of a record. */
 import { randomBytes } from 'node:crypto'
 import { startDistantBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
@@ -13,7 +11,7 @@ export interface LineKind {
   readonly roundTripMs: number
 }
 
-/** Shares of the line's rate, 0..1. */
+/** Shares of the link's rate, 0..1. */
 export interface ClientOnLine {
   readonly writeShare: number
   readonly readShare: number
@@ -24,7 +22,7 @@ export interface ClientOnLine {
 const TOPIC = 'far'
 const PARTITION_COUNT = 4
 const VALUE_BYTES = 1_000
-/** Time in which the producer connects and measures the line: WARM_UP_MS and WARM_UP_ROUND_TRIPS together. */
+/** Time in which the producer connects and measures the link: WARM_UP_MS and WARM_UP_ROUND_TRIPS together. */
 const WARM_UP_MS = 3_000
 const WARM_UP_ROUND_TRIPS = 10
 /** Random, so that they do not compress. */
@@ -78,7 +76,7 @@ async function write(client: Client, warmUpMs: number, seconds: number): Promise
   return { bytesPerSecond: (count * VALUE_BYTES * 1000) / tookMs, ackMs: percentile(acksMs, 0.5) }
 }
 
-/** @returns bytes a second, from the moment of the connection */
+/** @returns bytes per second, from the moment of the connection */
 async function read(client: Client): Promise<number> {
   await using consumer = createConsumer(client)
   const subscription = await consumer.assign({ topics: [TOPIC], from: 'earliest', until: 'end' })

@@ -1,4 +1,4 @@
-/** Several clients far from their broker, on one line: a group reads what a producer writes, and keeps its members. */
+/** Several clients far from their broker, on one link: a group reads what a producer writes, and keeps its members. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startDistantBroker } from '@stratalog/broker/testing'

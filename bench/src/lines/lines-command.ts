@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- lines`: throughput over slow and distant lines, for clients and between brokers, as Markdown tables.
+ * `npm run bench -- lines`: throughput over slow and distant links, for clients and between brokers, as Markdown
+ * tables.
  *
  * The relay, the client and the broker at its other end share this process; brokers far from each other are processes.
  */
@@ -16,7 +17,7 @@ interface Flags {
   readonly out: string
 }
 
-/** Least share of a line's rate that must be used. */
+/** Minimum link utilization. */
 const SHARE_BAR = 0.7
 const BROKER_HEAD = [
   'between brokers, round trip',
@@ -28,12 +29,14 @@ const BROKER_HEAD = [
 
 export function linesCommand(): Command {
   return new Command('lines')
-    .description('rates and delays of lines against throughput; ends with status 1 below 70 % of a rate')
-    .option('--rates <list>', 'Mbit/s between client and broker; none: leave them out', numbers, [0.3, 2.4, 10, 100])
-    .option('--delays <list>', 'their round trips, ms', numbers, [0, 50, 200, 600])
-    .option('--broker-delays <list>', 'round trips between brokers, ms; none: leave them out', numbers, [0, 200])
-    .option('--seconds <n>', 'how long each is kept busy', (text) => numbers(text)[0]!, 10)
-    .option('--out <dir>', 'folder for the data of brokers', join(import.meta.dirname, '../../out/lines'))
+    .description(
+      'measure throughput over links of different rates and delays; exit with status 1 below 70 % utilization',
+    )
+    .option('--rates <list>', 'Mbit/s between client and broker; none: skip', numbers, [0.3, 2.4, 10, 100])
+    .option('--delays <list>', 'round trips between client and broker, ms', numbers, [0, 50, 200, 600])
+    .option('--broker-delays <list>', 'round trips between brokers, ms; none: skip', numbers, [0, 200])
+    .option('--seconds <n>', 'duration of each measurement', (text) => numbers(text)[0]!, 10)
+    .option('--out <dir>', 'directory for broker data', join(import.meta.dirname, '../../out/lines'))
     .action(run)
 }
 

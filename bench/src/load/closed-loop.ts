@@ -1,4 +1,4 @@
-/** Lanes that take their next step as soon as the last one is over. */
+/** A closed loop: concurrent lanes that each start their next step as soon as the last one finishes. */
 import { LatencyHistogram, type LatencySummary } from './latency-histogram.ts'
 import type { Measured, Meter } from './meter.ts'
 

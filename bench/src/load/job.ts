@@ -26,11 +26,11 @@ export interface LoadJob {
     | 'transactions'
   /** Default: Stratalog's own. */
   readonly client?: ClientName
-  /** What the client connects to; unused by bare-write and floor. */
+  /** The address that the client connects to; unused by bare-write and floor. */
   readonly address: string
   readonly topic: string
   readonly partitionCount: number
-  /** For bare-write and floor: an empty folder on the brokers' disk. */
+  /** For bare-write and floor: an empty directory on the brokers' disk. */
   readonly directory: string
   readonly valueBytes: number
   /** Default `half-random`. */
@@ -52,7 +52,7 @@ export interface LoadJob {
   readonly uncountedReadings?: number
   /** Number of keys, which decide the partition; default 0: no keys. */
   readonly keyCount?: number
-  /** How partitions are chosen for records without keys; default: in turn. */
+  /** How partitions are chosen for records without keys; default: round robin. */
   readonly placement?: Placement
   /** Default {@link DEFAULT_BATCHING}. */
   readonly batching?: Batching
@@ -60,7 +60,7 @@ export interface LoadJob {
   readonly copyCount?: number
   /** Bare-write and floor: whether each write is synced; default true. */
   readonly isSynced?: boolean
-  /** Paced-produce and probe: records a second. */
+  /** Paced-produce and probe: records per second. */
   readonly ratePerSecond?: number
   /** Probe and sweep: a file that is created when every partition has a record; the probe's schedule begins then. */
   readonly readyPath?: string

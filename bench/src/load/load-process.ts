@@ -7,7 +7,7 @@ import type { LoadJob, LoadResult } from './job.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
 
-/** A load that exceeds its time limits by this much is ended: it waits for an answer that will not come. */
+/** A load that exceeds its time limits by this much is killed, as it is waiting for a response that will not arrive. */
 const OVERTIME_SECONDS = 120
 
 /**

@@ -17,7 +17,7 @@ import { transactionLoad } from './transaction-load.ts'
 // A load process does nothing but move payloads, whatever the client.
 tuneHeapForPayloads()
 
-// When the bench is gone nobody waits for the result.
+// Exit when the parent is gone, as the result is no longer needed.
 process.once('disconnect', () => process.exit())
 
 process.once('message', (job: LoadJob) => {
@@ -44,7 +44,7 @@ async function run(job: LoadJob): Promise<LoadResult> {
   }
 }
 
-/** What this kind of load measures besides time and CPU time. */
+/** The results of this kind of load in addition to time and CPU time. */
 type Findings = Partial<LoadResult>
 
 async function loadOf(job: LoadJob, meter: Meter): Promise<Findings> {

@@ -1,14 +1,15 @@
 /**
- * Which writer, partition and key each record has. Writers and readers compute the same, so that a reader can prove
+ * Assigns each record its writer, partition and key. Writers and readers compute the same, so that a reader can prove
  * that every record came once and in order.
  *
- * Without keys, partitions come in turn, and a writer sends one record to each before the next writer does; or the
- * client chooses. Keys are chosen by a hash of the record's number, so that they look random and are repeatable.
+ * Without keys, partitions are used round robin, and a writer sends one record to each before the next writer does; or
+ * the client chooses. Keys are chosen by a hash of the record's number, so that they look random and are repeatable.
  */
 
 /**
- * What decides the partition of a record without a key. A client stays with one partition until its batch is full. The first record of
- * each partition, for which brokers make files, comes in turn all the same: a warm-up then reaches all of them.
+ * Selects the partition of a record without a key. A client stays with one partition until its batch is full. The first
+ * record of each partition, for which brokers create files, is always assigned round robin, so that a warm-up reaches
+ * all of them.
  */
 export type Placement = 'in-turn' | 'by-client'
 

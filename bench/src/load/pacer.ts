@@ -1,6 +1,6 @@
 /**
  * Calls back at fixed times, more precisely than timers, which know whole milliseconds only, and without keeping a core
- * busy: a thread sleeps until the next time and posts a message. After a late call the missed ones follow at once.
+ * busy: a thread sleeps until the next time and posts a message. After a late call the missed ones follow immediately.
  */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'

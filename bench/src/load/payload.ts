@@ -26,7 +26,7 @@ export class PayloadPool {
     this.#values = values
   }
 
-  /** All values of the set, one behind the other. */
+  /** All values of the set, concatenated. */
   joined(): Buffer {
     return Buffer.concat(this.#values)
   }
@@ -68,7 +68,7 @@ export function sequenceOf(value: Buffer): number {
   return value.readUInt32LE(0)
 }
 
-/** Smallest value with room for the moment at which it is due. */
+/** Smallest value with space for the moment at which it is due. */
 export const STAMPED_VALUE_BYTES_MIN = DUE_AT + 8
 
 /** In ns of the machine's monotonic clock. */

@@ -1,10 +1,10 @@
-/** Loads of a work queue: jobs are put; taken and ended one by one; brought to a handler that does nothing. */
+/** Work queue loads: putting jobs, taking and acknowledging them one by one, and delivering them to a no-op handler. */
 import { loadWorkQueue } from '../work-queues/known-queues.ts'
 import type { LoadJob, LoadResult } from './job.ts'
 import type { Meter } from './meter.ts'
 import { makePayloadPool, sequenceOf } from './payload.ts'
 
-/** Of the jobs, those after which the warm-up is over in any case. */
+/** Fraction of the jobs after which the warm-up ends at the latest. */
 const WARM_UP_SHARE = 1 / 3
 
 /** Ends after `recordCount` jobs or `secondsMax`, and the warm-up before it. Errors: a job came twice. */

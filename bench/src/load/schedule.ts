@@ -1,9 +1,9 @@
 /**
- * When the records of an open loop are due: at a fixed rate, regardless of earlier ones.
+ * Schedules the records of an open loop at a fixed rate, regardless of earlier ones.
  *
- * Records are due at most GROUPS_PER_SECOND_MAX times a second, because a process that is woken more often needs a core
- * for that: at 6,000 a second three are due together. Latency counts from the moment a record was due, so a pause of
- * sender, client or broker is charged to everything that was due meanwhile (no coordinated omission).
+ * Records are due at most GROUPS_PER_SECOND_MAX times per second, because a process that is woken more often needs a
+ * core for that: at 6,000 per second three are due together. Latency counts from the moment a record was due, so a
+ * pause of sender, client or broker is charged to everything that was due meanwhile (no coordinated omission).
  */
 
 export const GROUPS_PER_SECOND_MAX = 2000

@@ -1,6 +1,6 @@
 /**
- * Writes one record to every partition, twice: first to connect and find the leaders, then when it is told, with some partitions
- * before all others. A write that fails is repeated until it is acknowledged.
+ * Writes one record to every partition, twice: first to connect and find the leaders, then on a signal, with some
+ * partitions before all others. A write that fails is repeated until it is acknowledged.
  */
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'

@@ -1,6 +1,6 @@
 /**
- * The null broker's answers: every topic exists, it leads all partitions, and every batch counts as written when it was
- * received.
+ * The null broker's responses: every topic exists, it leads all partitions, and every batch counts as written when it
+ * was received.
  *
  * It uses the gRPC server of a real broker with its windows and limits, and reads only the number of records of a
  * batch, to assign offsets.

@@ -1,4 +1,4 @@
-/** Commands that end with this process, however it ends, so that no server of a peer is left behind. */
+/** Commands that exit with this process, however it exits, so that no server of another system is left running. */
 import { existsSync } from 'node:fs'
 
 /**

@@ -9,9 +9,9 @@ import { join } from 'node:path'
 import { PEERS_FOLDER } from './peers-folder.ts'
 
 export interface Recipe {
-  /** Files that the commands need, by path in the peers folder. */
+  /** Files that the commands need, by path in the peers directory. */
   readonly files?: Readonly<Record<string, string>>
-  /** Run by a shell in the peers folder, one after another. */
+  /** Run by a shell in the peers directory, one after another. */
   readonly commands: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-/** How client packages of peers are installed, and whether everything that a peer needs is there. */
+/** Installs the client packages of other systems, and checks whether a system is fully installed. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Installation } from '../systems/system.ts'

@@ -17,7 +17,10 @@ export interface RunningPeer {
   readonly address: string
   readonly settings: RunningSystem['settings']
   readonly createTopic: (topic: SystemTopic) => Promise<void>
-  /** Name of the server that leads partition 0 of the topic. Only where clients go on without a server. */
+  /**
+   * Name of the server that leads partition 0 of the topic. Only for systems whose clients survive the loss of a
+   * server.
+   */
   readonly leaderOf?: (topic: string) => Promise<string>
   /** See `CrashableSystem`. */
   readonly untilReplicated?: (topic: string) => Promise<void>

@@ -6,11 +6,11 @@ import { install, type Recipe } from './install.ts'
 import { PEERS_FOLDER } from './peers-folder.ts'
 
 export function peersCommand(): Command {
-  const command = new Command('peers').description('other systems to compare with: what is installed, and where')
+  const command = new Command('peers').description('show which other systems are installed for comparison, and where')
   command.command('list', { isDefault: true }).description('name them').action(listPeers)
   command
     .command('install')
-    .description(`install them into ${PEERS_FOLDER}, or what STRATALOG_PEERS says`)
+    .description(`install them into ${PEERS_FOLDER}, or the directory in STRATALOG_PEERS`)
     .argument('[names...]', 'default: all that are missing')
     .action(installPeers)
   return command

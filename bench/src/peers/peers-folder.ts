@@ -1,6 +1,6 @@
 /**
- * Peers are installed outside of the repository, in `~/.cache/stratalog-peers` or the folder in STRATALOG_PEERS. The
- * project does not depend on them; client libraries from npm are imported from that folder.
+ * Peers are installed outside of the repository, in `~/.cache/stratalog-peers` or the directory in STRATALOG_PEERS. The
+ * project does not depend on them; client libraries from npm are imported from that directory.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

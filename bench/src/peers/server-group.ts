@@ -1,6 +1,6 @@
 /**
- * The servers of one peer on this machine, by name. They end together, with this process at the latest, and are killed: their
- * data is thrown away, and in an orderly end each would first move its leaderships.
+ * The server processes of one system on this machine, by name. They are killed together, at the latest when this
+ * process exits: their data is discarded, and a graceful shutdown would first move each server's leaderships.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -16,7 +16,7 @@ export interface ServerOptions {
   readonly env?: Readonly<Record<string, string>>
   /** File for standard output and standard error. */
   readonly logPath: string
-  /** On 127.0.0.1; answers once the server takes calls. */
+  /** Port on 127.0.0.1, open once the server accepts requests. */
   readonly port: number
 }
 
@@ -37,11 +37,13 @@ export class ServerGroup implements AsyncDisposable {
   }
 
   constructor() {
-    // Before all other listeners: the servers' folder is removed at exit, too.
+    // Before all other listeners: the servers' directory is removed at exit, too.
     process.prependOnceListener('exit', this.#killAll)
   }
 
-  /** Starts them at the same time. Resolves when all answer; rejects when one ends before, or takes more than three minutes. */
+  /**
+   * Starts them concurrently. Resolves when all respond; rejects if one exits first or takes more than three minutes.
+   */
   async start(servers: Readonly<Record<string, ServerOptions>>): Promise<void> {
     const starting = Object.entries(servers).map(async ([name, options]) => {
       this.#options.set(name, options)

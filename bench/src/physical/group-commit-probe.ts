@@ -1,6 +1,6 @@
 /**
- * How to write small groups to many files: 100 files, 4 KiB at a time, in three ways, with 1, 4 and 16 files at once.
- * The results decide how the broker's log writes and how many flushes may run (`flush.concurrency.max`).
+ * Measures writing small groups to many files: 100 files, 4 KiB at a time, in three ways, with 1, 4 and 16 files
+ * concurrently. The results decide how the broker's log writes and how many flushes may run (`flush.concurrency.max`).
  */
 import { constants, writeSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
@@ -72,7 +72,7 @@ async function measureWay({ directory, scale }: ProbeContext, way: Way, parallel
       histogram.record(nowNs() - beforeNs)
     }
   }
-  // No file is written to twice at once: there are more files than appends.
+  // No file is written to by two appends concurrently: there are more files than appends.
   await Promise.all(Array.from({ length: parallelism }, appendOnAndOn))
   const { seconds, cpuSeconds } = meter.read()
   for (const file of files) await file.close()

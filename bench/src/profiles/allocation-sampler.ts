@@ -1,6 +1,6 @@
 /**
- * Loaded first into a profiled process: samples its allocations and writes them beside the CPU profile when it ends.
- * Unlike Node's `--heap-prof` this includes objects that were collected since, which are what costs time.
+ * Loaded first into a profiled process: samples its allocations and writes them next to the CPU profile at exit. Unlike
+ * Node's `--heap-prof` this includes objects that were collected since, which are what costs time.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { type HeapProfiler, Session } from 'node:inspector'

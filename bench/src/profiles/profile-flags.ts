@@ -1,6 +1,6 @@
 /**
- * Node flags with which a process writes its CPU profile and allocation samples into a folder that names it: each level
- * of a run (workload, contender, process) adds a folder.
+ * Node flags with which a process writes its CPU profile and allocation samples into a directory that names it: each
+ * level of a run (workload, contender, process) adds a subdirectory.
  */
 import { join } from 'node:path'
 
@@ -12,7 +12,7 @@ export function profileFlags(directory: string): string[] {
   return ['--cpu-prof', `${DIRECTORY_FLAG}${directory}`, `--import=${SAMPLER}`]
 }
 
-/** The same flags with one more folder; flags without profiles stay as they are. */
+/** The same flags with one more subdirectory; flags without profiles stay as they are. */
 export function profiledAs(nodeFlags: readonly string[], name: string): string[] {
   const folder = name.replaceAll(/[^\w.@-]+/g, '-')
   return nodeFlags.map((flag) => (flag.startsWith(DIRECTORY_FLAG) ? join(flag, folder) : flag))

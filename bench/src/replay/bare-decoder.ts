@@ -14,7 +14,7 @@ export interface BareCounts {
   readonly fileBytes: number
 }
 
-/** In this thread. Throws on damage. */
+/** Runs in this thread. Throws on corruption. */
 export function decodeBare(paths: readonly string[]): BareCounts {
   const counts = { recordCount: 0, contentBytes: 0, fileBytes: 0 }
   for (const path of paths) {

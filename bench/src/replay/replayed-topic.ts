@@ -47,7 +47,10 @@ export class ReplayedTopic {
       .sort()
   }
 
-  /** Waits until the broker has noted all committed offsets for readers of its folder, which it does once a second. */
+  /**
+   * Waits until the broker has noted all committed offsets for readers of its data directory, which it does once per
+   * second.
+   */
   async waitForMarks(): Promise<void> {
     const { dataDir, topic, partitionCount, recordCount } = this.#options
     await using source = folderSource(dataDir)
@@ -75,7 +78,10 @@ export class ReplayedTopic {
     if (status !== 0) throw new Error(`cat ended with ${status}`)
   }
 
-  /** Removes the files from the page cache, so that the next reader gets them from the disk. Needs GNU `dd`, and no rights. */
+  /**
+   * Removes the files from the page cache, so that the next reader gets them from the disk. Needs GNU `dd`, but no
+   * privileges.
+   */
   async dropFromCache(): Promise<void> {
     await run('sync')
     for (const path of this.paths) await run('dd', [`if=${path}`, 'iflag=nocache', 'count=0', 'status=none'])

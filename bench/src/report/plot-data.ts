@@ -1,4 +1,4 @@
-/** What a plot shows: one figure of one workload in one class of durability, by case and contender. */
+/** The data of a plot: one figure of one workload in one class of durability, by case and contender. */
 import { keysOf, measuredOf } from '../results/figure-tables.ts'
 import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from '../results/figures.ts'
 import { type Sample, valuesOf } from '../results/samples.ts'

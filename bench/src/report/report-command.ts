@@ -14,7 +14,7 @@ const BENCH = join(import.meta.dirname, '../..')
 export const PUBLISHED_DIRECTORY: string = join(BENCH, 'results/latest')
 export const README_PATH: string = join(BENCH, 'README.md')
 
-/** Where runs go by default. Not in the repository. */
+/** Default directory of runs; not in the repository. */
 const OUT_DIRECTORY = join(BENCH, 'out')
 
 interface ReportFlags {
@@ -27,7 +27,7 @@ export function reportCommand(): Command {
     .description('write a page with plots, and the figures of the published runs into bench/README.md')
     .option(
       '--from <dir>',
-      'take the newest run of each workload in this folder, not the published ones',
+      'take the newest run of each workload in this directory, not the published ones',
       (dir: string) => resolve(dir),
     )
     .option('--publish', 'keep the runs of --from in bench/results/latest', false)

@@ -45,7 +45,7 @@ export function tickText(value: number): string {
 const SIZE = /^(\d+(?:\.\d+)?) (B|KiB|MiB)$/
 const UNITS: Readonly<Record<string, number>> = { B: 1, KiB: 1024, MiB: 1024 * 1024 }
 
-/** Bytes that the name of a case says, like `1 KiB`; null for other names. */
+/** The size in a case name such as `1 KiB`, in bytes; null for other names. */
 export function sizeOf(name: string): number | null {
   const match = SIZE.exec(name)
   return match === null ? null : Number(match[1]) * (UNITS[match[2] ?? ''] ?? 1)

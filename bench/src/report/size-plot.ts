@@ -11,7 +11,7 @@ const RIGHT = 430
 const TOP = 10
 const BOTTOM = 272
 const LABEL_HEIGHT = 14
-/** Room above the highest and below the lowest value, as a factor. */
+/** Margin above the highest and below the lowest value, as a factor. */
 const MARGIN = 1.25
 
 interface Line {
@@ -84,7 +84,7 @@ function labels(lines: readonly Line[], y: Scale): Markup[] {
   )
 }
 
-/** Moves ascending places down until each is `distance` after the one before, then those beyond `end` up again. */
+/** Moves ascending positions down until each is `distance` after the one before, then those beyond `end` up again. */
 export function spreadApart(
   places: readonly number[],
   { distance, end }: { readonly distance: number; readonly end: number },

@@ -84,7 +84,7 @@ function oursBeside(keys: readonly SampleKey[], over: SampleKey): SampleKey | nu
   return ours(keys.slice(0, keys.indexOf(over))).at(-1) ?? ours(keys)[0] ?? null
 }
 
-/** Through its own client, or through another one: `stratalog/java`. */
+/** Whether the contender is Stratalog, through its own client or another one, such as `stratalog/java`. */
 function isOurs({ contender }: SampleKey): boolean {
   return contender === OURS || contender.startsWith(`${OURS}/`)
 }

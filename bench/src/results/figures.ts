@@ -79,7 +79,7 @@ export const FIGURES = {
 
 export type FigureName = keyof typeof FIGURES
 
-/** Figures whose names begin alike stand together in tables and plots. */
+/** Figures with a common name prefix are grouped in tables and plots. */
 export interface FigureGroup {
   readonly title: string
   readonly prefixes: readonly string[]

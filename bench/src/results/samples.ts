@@ -1,4 +1,4 @@
-/** What a contender measured, compared round by round, so that drifts of the machine cancel out. */
+/** The measurements of a contender, compared round by round, so that drifts of the machine cancel out. */
 import type { DurabilityClass } from '../systems/system.ts'
 import type { FigureName } from './figures.ts'
 

@@ -1,4 +1,4 @@
-/** Median, spread and percentiles of a few values, and how they stand in tables. */
+/** Median, spread and percentiles of a few values, and their format in tables. */
 
 export interface Spread {
   readonly min: number

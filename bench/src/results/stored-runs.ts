@@ -25,7 +25,7 @@ export async function readRun(path: string): Promise<StoredRun> {
   return run
 }
 
-/** The newest run of each workload in a folder, in order of name; other files are ignored. */
+/** The newest run of each workload in a directory, in order of name; other files are ignored. */
 export async function readNewestRuns(directory: string): Promise<StoredRun[]> {
   const files = (await readdir(directory)).filter((file) => file.endsWith('.json')).sort()
   const newest = new Map<string, StoredRun>()

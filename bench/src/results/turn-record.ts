@@ -1,4 +1,4 @@
-/** What is kept of a contender's turn besides its figures: its duration, and how busy the machine was otherwise. */
+/** The metadata of a contender's turn: its duration, and how busy the machine was otherwise. */
 import type { MachineNoise } from '../host-usage/cpu-times.ts'
 import type { DurabilityClass } from '../systems/system.ts'
 
@@ -14,7 +14,7 @@ export interface TurnRecord extends TurnName {
   readonly noise: MachineNoise | null
 }
 
-/** Largest share of CPU time that other guests may take; with more, a turn's figures say little. */
+/** Largest share of CPU time that other guests may take; with more, a turn's figures are unreliable. */
 export const STEAL_SHARE_MAX = 0.05
 
 const PERCENT = 100

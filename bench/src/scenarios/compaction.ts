@@ -1,6 +1,6 @@
 /**
  * The scenario `compaction`: a topic of one partition and three replicas gets many updates of few keys and is compacted
- * at the same time, while a reader reads it again and again, brokers are killed and leaderships move.
+ * at the same time, while a reader reads it repeatedly, brokers are killed and leaderships move.
  *
  * In the end every replica must have the last update of every key at its acknowledged offset, deleted keys must not
  * come back, and all replicas must have the same batches at the same offsets.
@@ -125,7 +125,7 @@ class Run {
   /** Resolves with a leader other than `formerId`; rejects when there is none after a minute. */
   async #otherLeader(formerId: number | null): Promise<number> {
     await using client = createClient({ bootstrap: this.#bootstrap })
-    // A broker that was just killed or started may answer with an error.
+    // A broker that was just killed or started may respond with an error.
     return await retried(async () => {
       const [topic] = await client.admin.describeTopics([TOPIC])
       const leaderId = topic?.partitions[0]?.leaderId ?? null
@@ -182,7 +182,7 @@ class Run {
   }
 }
 
-/** About keys whose last record is not the last update. */
+/** Describes the keys whose last record is not their last update. */
 function differences({ lastRecords }: CompactedFolder, last: ReadonlyMap<string, KeyUpdate>): string[] {
   const sentences: string[] = []
   for (const [key, { value, offset }] of last) {

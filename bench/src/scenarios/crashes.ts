@@ -46,7 +46,7 @@ export class CrashedTopic {
     this.#load = load
   }
 
-  /** Resolves when all copies of the topic are live and caught up. */
+  /** Resolves when all replicas of the topic are live and caught up. */
   async untilReplicated(): Promise<void> {
     await (this.system.untilReplicated?.(this.#load.topic) ?? sleep(CATCH_UP_MS))
   }

@@ -1,8 +1,8 @@
 /**
- * The scenario `failover`: the leader of a partition is killed (SIGKILL), or stopped without closing its connections (SIGSTOP), again
- * and again, while a probe writes a record every millisecond. Measures the longest time without an acknowledged write around each
- * loss. Before the next one the server is there again and all replicas have caught up. In the end everything is read: no record may
- * be lost or repeated.
+ * The scenario `failover`: the leader of a partition is killed (SIGKILL), or stopped without closing its connections
+ * (SIGSTOP), repeatedly, while a probe writes a record every millisecond. Measures the longest time without an
+ * acknowledged write around each loss. Before the next one the server is back and all replicas have caught up. In the
+ * end everything is read: no record may be lost or repeated.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
@@ -43,7 +43,7 @@ export const failoverScenario = defineScenario(parametersSchema, ({ trials, loss
   }),
 )
 
-/** Each asks for the leader at the last moment, as the leadership returns to the server that was lost before. */
+/** Each looks up the leader at the last moment, because leadership returns to the server that was lost before. */
 const LOSSES = {
   kill: { title: 'kill -9 of the leader', lose: killLeader },
   standstill: { title: 'standstill of the leader', lose: stopLeader },

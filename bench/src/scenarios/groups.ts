@@ -1,7 +1,7 @@
 /**
  * The scenario `groups`: many consumer groups with one coordinator. Members join and send heartbeats to the end;
  * commits are measured in a closed loop. Then the coordinator is killed, and the time is measured until the next one
- * accepts a commit, and until it has answered for every group. Acknowledged offsets must not be lost. For Stratalog
+ * accepts a commit, and until it has responded for every group. Acknowledged offsets must not be lost. For Stratalog
  * only.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -119,8 +119,8 @@ async function measureCommits(
 }
 
 /**
- * Measures the time until the next coordinator accepts a commit, and until it has answered for every group. Throws when
- * an offset is lost.
+ * Measures the time until the next coordinator accepts a commit, and until it has responded for every group. Throws
+ * when an offset is lost.
  */
 async function measureFailover(
   cluster: DevCluster,

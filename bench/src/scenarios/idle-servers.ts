@@ -1,4 +1,4 @@
-/** What idle servers cost. */
+/** Measures the resource usage of idle servers. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readProcessStats } from '../host-usage/process-stats.ts'
 import { readSentSegments } from '../host-usage/server-traffic.ts'
@@ -11,7 +11,7 @@ export function memoryMebibytes(system: RunningSystem): number {
   return pids.reduce((sum, pid) => sum + readProcessStats(pid).rssBytes, 0) / MEBIBYTE
 }
 
-/** Measures cores, memory, and frames a second between servers. */
+/** Measures cores, memory, and frames per second between servers. */
 export async function watchIdle(system: RunningSystem, seconds: number): Promise<TurnSample['figures']> {
   const pids = Object.values(system.pids())
   const read = async () => ({

@@ -1,4 +1,4 @@
-/** What several scenarios work out of a load's result. */
+/** Figures that several scenarios derive from a load's result. */
 import type { LoadResult } from '../load/job.ts'
 import { MILLION } from './scenario.ts'
 
@@ -14,7 +14,7 @@ export interface RequestFigures {
   readonly clientCpuMicroseconds: number
 }
 
-/** Of a load whose records are requests with one latency. */
+/** Figures of a load whose records are requests with one latency. */
 export function requestFigures(load: LoadResult, latency: string): RequestFigures {
   const { records, seconds, cpuSeconds, latencies } = load
   const { p50, p99 } = latencies[latency]!

@@ -1,7 +1,8 @@
 /**
- * The scenario `partitions`: what very many partitions cost. They are made, left alone, lose one server and then all, and are deleted.
+ * The scenario `partitions`: the cost of very many partitions. They are created, left idle, lose one server and then
+ * all, and are deleted.
  *
- * A few of them are in use: what counts after a loss is when each of these takes records again.
+ * A few of them are in use; after each loss, the time until all of these accept records again is measured.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
@@ -13,7 +14,7 @@ import { inTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   partitionCount: count,
-  /** Until servers without load are measured. */
+  /** Idle time before servers are measured. */
   settleSeconds: z.number().min(0).default(20),
   measuredSeconds: z.number().positive().default(15),
 })

@@ -1,6 +1,6 @@
 /**
- * The scenario `queues`: jobs gather in a work queue. Then more are put, some are taken and ended one by one, and others brought to a handler.
- * A job that comes twice voids the run.
+ * The scenario `queues`: a backlog builds up in a work queue. Then more jobs are put, some are taken and acknowledged
+ * one by one, and others are delivered to a handler. A duplicate delivery invalidates the run.
  */
 import { z } from 'zod'
 import type { LoadResult } from '../load/job.ts'
@@ -11,19 +11,19 @@ import { inTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   cells: z.array(z.strictObject({ name: z.string().min(1), valueBytes: count })).min(1),
-  /** Calls, or jobs under way, at the same time. */
+  /** Concurrent calls, or jobs in flight. */
   lanes: count,
-  /** Of each of the three parts. */
+  /** Time limit for each of the three parts. */
   secondsMax: z.number().positive(),
   /** Before each of the three parts, by the same process, and not measured. */
   warmUpSeconds: z.number().positive(),
-  /** Jobs that gather at first, as far as they can be put in so many seconds. */
+  /** The initial backlog, limited to the jobs that can be put in `secondsMax`. */
   backlog: z.strictObject({ jobs: count, secondsMax: z.number().positive(), lanes: count }),
 })
 
 /** More than any system does in the time. */
 const JOBS_MAX = 10_000_000
-/** Of the jobs that were put, those that may be taken one by one; half of the others are left over, so that no worker waits. */
+/** Fraction of the put jobs that may be taken one by one. Half of the rest is left over, so that no worker waits. */
 const TAKEN_SHARE = 0.3
 
 export const queuesScenario = defineScenario(parametersSchema, (parameters, context) =>
@@ -70,7 +70,7 @@ function perSecond(load: LoadResult | null): number {
   return load === null ? 0 : load.records / load.seconds
 }
 
-/** Of client and servers, for each job. */
+/** CPU time of client and servers per job. */
 function cpuMicroseconds(load: LoadResult | null): number {
   if (load === null) return 0
   const servers = serverSecondsOf(load)

@@ -99,7 +99,7 @@ async function writerDuringReplay(
   { scale, onProgress }: ScenarioContext,
 ): Promise<TurnSample[]> {
   if (writer === undefined) return []
-  onProgress('  a writer by itself and beside a replay')
+  onProgress('  a writer alone and during a replay')
   const { ratePerSecond, seconds } = writer
   const { alone, during } = await measureWriterEffect(
     turn,

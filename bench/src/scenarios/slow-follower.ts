@@ -1,5 +1,5 @@
 /**
- * A slow follower: stopped and resumed in turn (SIGSTOP, SIGCONT), so that it answers late but stays in the cluster.
+ * A slow follower: stopped and resumed in turn (SIGSTOP, SIGCONT), so that it responds late but stays in the cluster.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CrashableSystem } from '../systems/system.ts'

@@ -1,6 +1,6 @@
 /**
- * The scenario `take-over`: very many partitions, each with records and idle by now, lose a server. What counts is when every one that
- * it led has taken a record again. The same writes without a fault show how much of that time any write to so many takes.
+ * The scenario `take-over`: very many partitions, all with records and now idle, lose a server. Measures the time until
+ * every partition that it led has accepted a record again. The same writes without a fault give the baseline.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'

@@ -20,7 +20,7 @@ const cellSchema = z.strictObject({
   writerCount: count.default(1),
   /** 0 = no keys. */
   keyCount: z.int().min(0).default(0),
-  /** Without keys: partitions in turn, which makes the smallest batches, or as the client chooses. */
+  /** Without keys: round robin, which makes the smallest batches, or as the client chooses. */
   placement: z.enum(['in-turn', 'by-client']).default('in-turn'),
   /** Measured values. */
   mebibytes: z.number().positive(),

@@ -6,7 +6,7 @@ import { inTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   cells: z.array(z.strictObject({ name: z.string().min(1), producers: count })).min(1),
-  /** In each transaction, in turn to the partitions. */
+  /** Records per transaction, spread round robin over the partitions. */
   recordsEach: count.default(100),
   partitionCount: count.default(3),
   valueBytes: count.default(128),

@@ -68,7 +68,7 @@ function runTurn(
   })
 }
 
-/** Folder of a contender's profiles, those of all its turns. */
+/** Directory for the profiles of all turns of a contender. */
 export function turnFolder({ name, durabilityClass }: Pick<Contender, 'name' | 'durabilityClass'>): string {
   return `${name}@${durabilityClass}`
 }

@@ -16,7 +16,7 @@ const WRITER: SystemLoad = {
 }
 const READER: SystemLoad = { ...WRITER, kind: 'timed-consume' }
 
-/** A system whose writer does as told, and whose reader waits until it is ended. */
+/** A system with the given writer, and a reader that waits until it is stopped. */
 function systemThat(write: () => Promise<LoadResult | null>) {
   const reader = { isEnded: false }
   const load: RunningSystem['load'] = async ({ kind }, signal) => {
@@ -35,7 +35,7 @@ function systemThat(write: () => Promise<LoadResult | null>) {
   return { system, reader }
 }
 
-test('a writer that fails ends the reader, and its failure is told', async () => {
+test('a writer that fails ends the reader, and its failure is reported', async () => {
   const { system, reader } = systemThat(() => Promise.reject(new Error('refused')))
   await rejects(writeAndRead(system, WRITER, READER), /refused/)
   equal(reader.isEnded, true)

@@ -1,8 +1,12 @@
 /**
- * `npm run sim -- --broker`: runs seeds of the simulation of whole brokers, prints what they saw, and exits with 1 if an
- * invariant was violated. With `--power-losses R` all brokers lose power at once, under load, until that was R times.
- * With `--every-fault` four seeds one after another have every kind of fault. With `--partitions N` there are so many. With
- * `--transactions` clients also write transactions. With `--hanging-disks` every seed has disks that hang and then fail.
+ * `npm run sim -- --broker`: runs seeds of the whole-broker simulation, prints their statistics, and exits with 1 if an
+ * invariant was violated.
+ *
+ * - `--power-losses R`: all brokers lose power simultaneously under load, R times in total.
+ * - `--every-fault`: any four consecutive seeds cover every kind of fault.
+ * - `--partitions N`: uses N partitions.
+ * - `--transactions`: clients also write transactions.
+ * - `--hanging-disks`: every seed has disks that hang and then fail.
  */
 import { parseArgs } from 'node:util'
 import { runSimCommand } from '@stratalog/broker/simulation'

@@ -1,8 +1,8 @@
 /**
  * Seeds that once found a bug in the broker.
  *
- * A seed stands for the same run only as long as the simulation draws the same numbers. So each bug is described, and the
- * planted bugs of `mutants` keep their kinds for good.
+ * A seed reproduces the same run only as long as the simulation draws the same numbers. Each bug is therefore described
+ * here, and the mutants in `mutants` cover these classes of bugs permanently.
  */
 export const REGRESSION_SEEDS: ReadonlyMap<number, string> = new Map([
   [1, 'after a failed sync and a restart, recovery did not write batches again that the page cache called clean'],
@@ -14,11 +14,14 @@ export const REGRESSION_SEEDS: ReadonlyMap<number, string> = new Map([
   [24, 'a broker whose replica of the metadata log was damaged never started again'],
   [60, 'a data folder restored from an old copy voted a second time in a term'],
   [6023, 'a late registration of an earlier start cost a healthy broker all its replicas'],
-  [8022, 'a broker with old metadata refused for ever all brokers from which it could have got newer metadata'],
+  [8022, 'a broker with old metadata permanently refused all brokers from which it could have got newer metadata'],
   [377906565756, 'a disk that was full before the log was open counted as a lasting failure'],
   [18, 'a broker with a damaged replica of the metadata waited for that replica to report that it was replaced'],
   [1071358058645, 'the rest of a write to a full disk came back in a sealed segment, which then counted as damaged'],
-  [1071358059349, 'a broker with an old replica of the metadata registered through that replica, and waited for ever'],
+  [
+    1071358059349,
+    'a broker with an old replica of the metadata registered through that replica, and waited indefinitely',
+  ],
   [1071358059411, 'the scrubber read a log while it was truncated, and reported damage'],
   [1071358059424, 'old rejections on a slow link counted as evidence that a replica had lost data'],
   [384, 'a new replica on a slow line got its first entries again and again, and never its members'],

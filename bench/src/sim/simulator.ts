@@ -18,7 +18,7 @@ export interface BrokerSimulator extends Simulator<BrokerSimReport> {
 
 export const brokerSimulator: BrokerSimulator = simulatorOf('--broker', drawBrokerOptions)
 
-/** Power losses of the whole cluster and nothing else: what is acknowledged is on a majority's disks, or it is lost here. */
+/** Only power losses of the whole cluster: acknowledged records are lost here unless they are on a majority's disks. */
 export const powerLossSimulator: BrokerSimulator = simulatorOf('--broker --power-losses 1', powerLossOptions)
 
 function powerLossOptions(seed: number): BrokerSimOptions {
@@ -33,10 +33,10 @@ function powerLossOptions(seed: number): BrokerSimOptions {
   }
 }
 
-/** How many seeds of {@link everyFaultSimulator} one after another have every kind of fault. */
+/** Number of consecutive seeds of {@link everyFaultSimulator} that cover every kind of fault. */
 export const EVERY_FAULT_SEEDS = 4
 
-/** Deals the kinds of faults out to seeds, and strikes so often that none is missed, whatever course the run takes. */
+/** Distributes the kinds of faults over seeds, and injects them often enough that none is missed in any run. */
 export const everyFaultSimulator: BrokerSimulator = simulatorOf('--broker --every-fault', everyFaultOptions)
 
 function everyFaultOptions(seed: number): BrokerSimOptions {
@@ -48,10 +48,13 @@ function everyFaultOptions(seed: number): BrokerSimOptions {
   }
 }
 
-/** Most partitions that a seed has by itself. */
+/** Maximum partitions that a seed draws by itself. */
 export const OWN_PARTITIONS_MAX = 6
 
-/** With more, as they take long to simulate: longest part with faults, and longest mean time between two of them, virtual ms. */
+/**
+ * Limits for runs with more partitions, which are slow to simulate: the fault phase, and the mean time between faults,
+ * virtual ms.
+ */
 const FAULTY_MS_MAX = 20_000
 const FAULT_EVERY_MS_MAX = 1500
 
@@ -68,7 +71,7 @@ export function withPartitions(simulator: BrokerSimulator, partitionCount: numbe
 const TRANSACTION_EVERY_MS = 100
 const COMPACTED_PARTITIONS = 2
 
-/** The same seeds with clients that write transactions beside the others, some of them to a compacted topic. */
+/** The same seeds with additional clients that write transactions, some of them to a compacted topic. */
 export function withTransactions(simulator: BrokerSimulator): BrokerSimulator {
   return changed(simulator, '--transactions', (options) => {
     return { ...options, transactionEveryMs: TRANSACTION_EVERY_MS, compactedPartitionCount: COMPACTED_PARTITIONS }
@@ -104,7 +107,7 @@ function simulatorOf(flags: string, optionsOf: (seed: number) => BrokerSimOption
   }
 }
 
-/** What the history checker finds is a violation like any other. */
+/** Runs a simulation and reports anomalies of the history as violations. */
 export async function runChecked(
   options: BrokerSimOptions,
   log: ((line: string) => void) | null = null,

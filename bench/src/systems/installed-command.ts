@@ -1,6 +1,6 @@
 /**
- * Lets the brokers of a checkout start as those of the installed package do: their modules are joined to a few files, which load in a
- * third of the processor time.
+ * Starts the brokers of a checkout like those of the installed package: their modules are bundled into a few files,
+ * which load in a third of the CPU time.
  */
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
@@ -10,15 +10,15 @@ import { promisify } from 'node:util'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const COMMAND = join(ROOT, 'deploy', 'dist', 'main.js')
-/** Has processes begin with joined programs, as in `npm test`. */
+/** Makes processes start from bundled programs, as in `npm test`. */
 const HOOK = join(ROOT, 'deploy', 'checks', 'quick-imports.mjs')
 const JOIN = join(ROOT, 'deploy', 'packaging', 'join-command.mjs')
-/** Has a folder for each run, named after its process. */
+/** Has a directory for each run, named after its process. */
 const JOINED = join(ROOT, 'node_modules', '.cache', 'installed-command')
 
 let flags: Promise<readonly string[]> | null = null
 
-/** Node flags with which the command of this checkout begins in the joined files. They are made once for each run. */
+/** Node flags that make this checkout's CLI start from the bundles, which are built once per run. */
 export function installedCommandFlags(): Promise<readonly string[]> {
   flags ??= joinCommand()
   return flags

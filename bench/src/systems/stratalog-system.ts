@@ -68,7 +68,7 @@ class StratalogSystem implements CrashableSystem {
     this.#options = options
     const tls = usesTls(options.client) ? TLS_MODES : {}
     this.settings = { 'flush.policy': flushPolicyOf(options), ...tls, ...options.brokerSettings }
-    // Before all other listeners: while brokers write, removing their folder at exit would never finish.
+    // Before all other listeners: while brokers write, removing their directory at exit would never finish.
     process.prependOnceListener('exit', this.#killAtExit)
   }
 
@@ -118,7 +118,7 @@ class StratalogSystem implements CrashableSystem {
   }
 }
 
-/** Loads use TLS. Topics are made without it. */
+/** Loads use TLS. Topics are created without it. */
 const TLS_MODES = { tls: 'optional', 'peer.tls': 'required' }
 
 async function securedBy(directory: string): Promise<Record<string, string>> {

@@ -2,12 +2,12 @@
  * A system that can be measured: Stratalog, a peer, or a bare limit of the machine.
  *
  * A `SystemKind` knows whether it is installed and starts a `RunningSystem`: server processes with their data in one
- * folder. Loads run against it through one of the kind's client libraries or tools.
+ * directory. Loads run against it through one of the kind's client libraries or tools.
  */
 import type { LoadJob, LoadResult } from '../load/job.ts'
 import type { Recipe } from '../peers/install.ts'
 
-/** What an acknowledgement promises, see {@link CLASS_MEANINGS}. Figures are compared only within a class. */
+/** The guarantee of an acknowledgement, see {@link CLASS_MEANINGS}. Figures are compared only within a class. */
 export type DurabilityClass = (typeof DURABILITY_CLASSES)[number]
 export const DURABILITY_CLASSES = ['D0', 'D1', 'D2', 'D3', 'D4'] as const
 
@@ -33,7 +33,7 @@ export type Installation =
 
 export interface StartOptions {
   readonly durabilityClass: DurabilityClass
-  /** Server processes, and replicas of each topic. 1 in the classes with one copy. */
+  /** Server processes, and replicas of each topic. 1 in the classes with one replica. */
   readonly brokerCount: number
   /** Empty, on the disk to be measured. */
   readonly directory: string
@@ -68,9 +68,9 @@ export interface SystemTopic {
   readonly partitionCount: number
 }
 
-/** Disposing ends its processes; the folder stays. */
+/** Disposing stops its processes; the directory stays. */
 export interface RunningSystem extends AsyncDisposable {
-  /** What matters for speed, for the report. */
+  /** The settings that affect performance, for the report. */
   readonly settings: Readonly<Record<string, string | number | boolean>>
   /** Process ids of the servers by name, such as `broker 1`. */
   pids(): Readonly<Record<string, number>>
@@ -84,7 +84,7 @@ export interface CrashableSystem extends RunningSystem {
   /** Name of the server that leads partition 0 of the topic. */
   leaderOf(topic: string): Promise<string>
   kill(process: string): Promise<void>
-  /** Starts a killed server on its data. May resolve before the server answers. */
+  /** Starts a killed server on its data. May resolve before the server responds. */
   restart(process: string): Promise<void>
   /** Absent where topics have no partitions with leaders. */
   readonly partitions?: PartitionAdmin

@@ -7,7 +7,7 @@ import { FIGURES, type FigureName } from '../results/figures.ts'
 import { DURABILITY_CLASSES } from '../systems/system.ts'
 
 const targetSchema = z.strictObject({
-  /** What is to be reached, in words. */
+  /** A description of the target. */
   says: z.string().min(1),
   workload: z.string().min(1),
   /** Default: the worst case of the workload. */

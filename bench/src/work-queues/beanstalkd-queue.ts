@@ -1,4 +1,4 @@
-/** Beanstalkd over one connection: commands need not wait for answers. */
+/** Beanstalkd over one connection, with pipelined commands. */
 import { BeanstalkdConnection } from '../clients/beanstalkd-connection.ts'
 import { type OpenWorkQueue, workInLanes } from './work-queue.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Puts jobs that come due evenly over some minutes into a queue of a running cluster, works on them, and says how late each was, whether each
- * came once, and how much memory the brokers had meanwhile:
+ * Puts jobs with due times spread evenly over some minutes into a queue of a running cluster and processes them.
+ * Reports their lateness, duplicate deliveries and the brokers' memory use:
  *
  *     npm run node -- bench/src/work-queues/delays.ts --bootstrap 127.0.0.1:9400 --jobs 1000000 --minutes 10
  */
@@ -22,9 +22,9 @@ const MIB = 1024 * 1024
 
 const { bootstrap, jobs, minutes, lead } = new Command('delays')
   .requiredOption('--bootstrap <host:port>', 'a broker of the cluster')
-  .option('--jobs <n>', 'how many', positive, 1_000_000)
-  .option('--minutes <n>', 'over which they come due', positive, 10)
-  .option('--lead <seconds>', 'until the first is due; all must be put by then', positive, 120)
+  .option('--jobs <n>', 'number of jobs', positive, 1_000_000)
+  .option('--minutes <n>', 'period over which the jobs become due', positive, 10)
+  .option('--lead <seconds>', 'time until the first job is due; all must be put by then', positive, 120)
   .parse()
   .opts<{ readonly bootstrap: string; readonly jobs: number; readonly minutes: number; readonly lead: number }>()
 

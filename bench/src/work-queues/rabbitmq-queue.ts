@@ -1,6 +1,6 @@
 /**
- * RabbitMQ's quorum queues, with confirms. Jobs come under a prefetch in both cases: `basic.get` is slower, and its manual advises against it.
- * RabbitMQ does not answer acknowledgements, so nobody knows when they are stored.
+ * RabbitMQ's quorum queues, with confirms. Jobs come under a prefetch in both cases: `basic.get` is slower, and its
+ * manual advises against it. RabbitMQ does not confirm acknowledgements, so it is unknown when they are stored.
  */
 
 import { withResolvers } from '@stratalog/proto'
@@ -63,7 +63,7 @@ export const openRabbitmqQueue: OpenWorkQueue = async ({ address, queue: topic, 
       const over = withResolvers<void>()
       let isOver = false
       await channel.basicConsume({ queue }, ({ deliveryTag, body }) => {
-        // What comes after the end goes back when the channel is closed.
+        // Jobs that arrive after the end are requeued when the channel is closed.
         if (isOver) return
         channel.basicAck({ deliveryTag })
         isOver = !handle(body)

@@ -1,6 +1,6 @@
 /**
- * Redis as a work queue, in the two ways that keep a job when its worker dies: a list of jobs under way beside the queue (`LMOVE`, `LREM`),
- * and a stream with a group (`XREADGROUP`, `XACK`).
+ * Redis as a work queue, in the two ways that keep a job when its worker dies: a list of jobs in flight in addition to
+ * the queue (`LMOVE`, `LREM`), and a stream with a group (`XREADGROUP`, `XACK`).
  */
 import { importPeerPackage } from '../peers/peers-folder.ts'
 import { type OpenWorkQueue, workInLanes } from './work-queue.ts'

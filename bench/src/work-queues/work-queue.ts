@@ -1,13 +1,14 @@
-/** A work queue as a load process sees it: jobs go in, and each is taken and ended once. */
+/** A work queue as a load process sees it: jobs go in, and each is taken and acknowledged once. */
 export interface WorkQueue extends AsyncDisposable {
   /** Resolves when the job is stored. */
   put(value: Buffer): Promise<void>
-  /** Takes one job of those that are there and ends it. Resolves with its value when that is stored. */
+  /** Takes one available job and acknowledges it. Resolves with its value when the acknowledgement is stored. */
   takeOne(): Promise<Buffer>
   /**
-   * Has jobs brought as fast as they are handled, and ends each. Resolves when `handle` has returned false and the ends are stored.
+   * Receives jobs as fast as they are handled, and acknowledges each. Resolves when `handle` has returned false and the
+   * acknowledgements are stored.
    *
-   * @param prefetch jobs under way at the same time
+   * @param prefetch maximum jobs in flight
    */
   work(prefetch: number, handle: (value: Buffer) => boolean): Promise<void>
 }
@@ -22,7 +23,7 @@ export interface QueueTarget {
 
 export type OpenWorkQueue = (target: QueueTarget) => Promise<WorkQueue>
 
-/** For systems that bring nothing by themselves: as many calls of `takeOne` at the same time. */
+/** For systems without push delivery: runs concurrent calls of `takeOne`. */
 export async function workInLanes(
   count: number,
   takeOne: () => Promise<Buffer>,

@@ -1,4 +1,4 @@
-/** How clients gather records, in workload files. */
+/** The client batching settings in workload files. */
 import { z } from 'zod'
 
 const KIBIBYTE = 1024

@@ -14,9 +14,9 @@ export const WORKLOAD_SETS = ['smoke', 'core', 'all'] as const
 export type WorkloadSet = (typeof WORKLOAD_SETS)[number]
 
 const workloadSchema = z.strictObject({
-  /** What it shows, as a heading. */
+  /** A heading that names what it measures. */
   title: z.string().min(1),
-  /** What runs, in a sentence or two. */
+  /** A description of the workload in a sentence or two. */
   description: z.string().min(1),
   scenario: z.string(),
   /** Besides `all`, in which every workload is unless it is long. */

@@ -12,7 +12,7 @@ import (
 )
 
 func franzClient(brokers []string, rest ...kgo.Opt) (*kgo.Client, error) {
-	// It retries for ever, and only its log says why.
+	// It retries indefinitely, and only its log shows why.
 	logger := kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)
 	options := append(rest, kgo.SeedBrokers(brokers...), kgo.ClientID("franz-go"), kgo.WithLogger(logger))
 	if own != nil {

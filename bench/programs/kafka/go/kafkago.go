@@ -11,7 +11,7 @@ import (
 	"github.com/segmentio/kafka-go/sasl/scram"
 )
 
-// kafkaGoMechanism needs a login; kafka-go has no OAUTHBEARER.
+// kafkaGoMechanism needs credentials; kafka-go has no OAUTHBEARER.
 func kafkaGoMechanism() (sasl.Mechanism, error) {
 	switch own.mechanism {
 	case "SCRAM-SHA-512":

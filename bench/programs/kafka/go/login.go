@@ -7,13 +7,13 @@ import (
 	"os"
 )
 
-// login is what a secured cluster needs: see README.md.
+// login holds the TLS and SASL settings for a secured cluster: see README.md.
 type login struct {
 	tls                       *tls.Config
 	mechanism, user, password string
 }
 
-// own is nil for a cluster that is open.
+// own is nil for an unsecured cluster.
 var own *login
 
 func readLogin() (*login, error) {

@@ -8,7 +8,7 @@ import (
 	"github.com/xdg-go/scram"
 )
 
-// scramClient is what sarama wants for SCRAM, as it has none itself.
+// scramClient implements SCRAM for sarama, which has no implementation of its own.
 type scramClient struct {
 	*scram.ClientConversation
 	hash scram.HashGeneratorFcn

@@ -1,6 +1,6 @@
 /**
- * A broker process of a failure run: what `stratalog broker` runs, on a disk with injected faults. Ends in order at
- * SIGTERM, and when the run's process is gone.
+ * A broker process of a failure run: the same as `stratalog broker`, on a disk with injected faults. Shuts down
+ * gracefully on SIGTERM or when the parent process exits.
  */
 import { Broker, installFailStop, loadConfig } from '@stratalog/broker'
 import {
@@ -54,7 +54,7 @@ function stopAsked(): Promise<void> {
   })
 }
 
-/** The report leaves the process before it ends. */
+/** Sends the report before the process exits. */
 async function losePower(seed: number): Promise<void> {
   const report = lossy === null ? NOTHING_LOST : await lossy.powerLoss(seededRandom(seed))
   process.send?.({ kind: 'power-lost', report } satisfies BrokerMessage, () => process.kill(process.pid, 'SIGKILL'))

@@ -5,19 +5,19 @@ import type { DiskFaults, PowerLossReport } from '@stratalog/broker/testing'
 export interface BrokerSpec {
   /** Settings of docs/config.md. */
   readonly settings: Readonly<Record<string, string>>
-  /** Folder for removed files: the disk then loses at a power cut what is not synced. Null = it loses nothing. */
+  /** Directory for removed files. If set, the disk loses unsynced data at a power cut; if null, it loses nothing. */
   readonly atticDir: string | null
   readonly diskFaults: DiskFaults
 }
 
 export type BrokerOrder =
   | { readonly kind: 'disk'; readonly faults: DiskFaults }
-  /** Cuts the power; the process ends by itself. */
+  /** Cuts the power; the process then exits. */
   | { readonly kind: 'power-loss'; readonly seed: number }
 
 export type BrokerMessage =
   | { readonly kind: 'ready' }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string }
-  /** The faults of the last `disk` order are in force. */
+  /** The faults of the last `disk` command are in effect. */
   | { readonly kind: 'disk-set' }
   | { readonly kind: 'power-lost'; readonly report: PowerLossReport }

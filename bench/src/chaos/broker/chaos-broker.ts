@@ -1,7 +1,7 @@
 /**
  * One broker of a failure run: a process that is started, killed, paused and given disk faults, any number of times.
  *
- * Invariant: at most one process runs for it. An end that nobody asked for is reported to `onUnexpectedEnd`.
+ * Invariant: at most one process runs for it. An unexpected exit is reported to `onUnexpectedEnd`.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -18,10 +18,10 @@ export interface ChaosBrokerOptions {
   /** `host:port` for clients. */
   readonly address: string
   readonly settings: Readonly<Record<string, string>>
-  /** Called at each start: whether the disk loses at a power cut what is not synced. */
+  /** Called at each start: whether the disk loses unsynced data at a power cut. */
   readonly isNextLossy: () => boolean
   readonly startTimeoutMs: number
-  /** Further variables of its environment. */
+  /** Additional environment variables. */
   readonly environment: Readonly<Record<string, string>>
   readonly onUnexpectedEnd: (sentence: string) => void
 }
@@ -96,7 +96,7 @@ export class ChaosBroker {
     this.#state = 'running'
   }
 
-  /** Sets the faults of its disk, at once and for later starts. */
+  /** Sets the faults of its disk, now and for later starts. */
   async setDisk(faults: DiskFaults): Promise<void> {
     this.#diskFaults = faults
     const child = this.#child
@@ -108,7 +108,7 @@ export class ChaosBroker {
     done.abort()
   }
 
-  /** Simulates a power cut. @returns what the disk lost; null when the process had ended before */
+  /** Simulates a power cut. @returns what the disk lost; null when the process had exited before */
   async losePower(seed: number): Promise<PowerLossReport | null> {
     let report: PowerLossReport | null = null
     await this.#end((child) => {
@@ -120,7 +120,7 @@ export class ChaosBroker {
     return report
   }
 
-  /** Whether its process may end without being asked to, as after a failed fsync. */
+  /** Sets whether the process may exit by itself, as after a failed fsync. */
   mayEnd(may: boolean): void {
     this.#endExpected = may
   }

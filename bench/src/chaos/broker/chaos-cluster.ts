@@ -1,11 +1,12 @@
 /**
- * The brokers of a failure run: processes on this host, each behind the proxy for its peers, data and logs in one folder.
+ * The brokers of a failure run: processes on this host, each behind the proxy for its peers, data and logs in one
+ * directory.
  *
  * ```
  *  FOLDER/broker-1, broker-2, ...   data       FOLDER/logs/broker-1.log, ...   FOLDER/history/...
  *  broker a ──peer.advertised of b──> proxy ──peer.listen of b──> broker b
  * ```
- * Clients reach the brokers without the proxy: a broker cut off from its peers is still asked by them.
+ * Clients reach the brokers without the proxy: a broker cut off from its peers still receives their requests.
  */
 import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -21,12 +22,12 @@ export interface ChaosClusterOptions {
   readonly folder: string
   /** Whether peers talk through the proxy; without it links cannot be cut. */
   readonly hasProxy: boolean
-  /** Called at each start of a broker: whether its disk loses at a power cut what is not synced. Default: never. */
+  /** Called at each start of a broker: whether its disk loses unsynced data at a power cut. Default: never. */
   readonly isNextLossy?: () => boolean
   readonly settings?: Readonly<Record<string, string>>
   /** Further variables for the environment of a broker, by `broker-1`, ... Default: none. */
   readonly environmentFor?: (name: string) => Readonly<Record<string, string>>
-  /** Gives each broker a disk of its own of that size, where this process may mount some. Default: none. */
+  /** Gives each broker its own disk of this size, if this process may mount disks. Default: none. */
   readonly diskBytes?: number | null
 }
 
@@ -38,7 +39,7 @@ export class ChaosCluster implements AsyncDisposable {
   readonly proxy: ProxyProcess | null
   readonly client: Client
   readonly bootstrap: string
-  /** Sentences about brokers that ended without being asked to. */
+  /** Descriptions of unexpected broker exits. */
   readonly unexpectedEnds: readonly string[]
   readonly hasSmallDisks: boolean
   readonly #disks: string[] = []
@@ -133,7 +134,9 @@ export class ChaosCluster implements AsyncDisposable {
     await Promise.all(this.brokers.map((broker) => broker.stop()))
   }
 
-  /** Copies what is on the small disks to the folders below them, because the disks are gone after the run. */
+  /**
+   * Copies the content of the small disks to their mount point directories, because the disks are gone after the run.
+   */
   async keepDisks(): Promise<void> {
     for (const dataDir of this.#disks.splice(0)) {
       await cp(dataDir, `${dataDir}.kept`, { recursive: true })

@@ -1,4 +1,7 @@
-/** Whether a cluster has recovered: every broker up, every partition led, every replica caught up. */
+/**
+ * Checks whether a cluster has recovered: every broker is up, every partition has a leader, and every replica has
+ * caught up.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PartitionDescription } from '@stratalog/client'
 import type { ChaosCluster } from './chaos-cluster.ts'
@@ -16,7 +19,7 @@ export function partitionsOf(topic: string, partitionCount: number): readonly Wa
 const LOOK_EVERY_MS = 100
 const CALL_TIMEOUT_MS = 5000
 
-/** Sentences about what is wrong; empty when healthy. */
+/** Describes the cluster's problems; empty if it is healthy. */
 export async function clusterProblems(
   cluster: ChaosCluster,
   partitions: readonly WatchedPartition[],
@@ -63,7 +66,7 @@ function wrongWith(found: PartitionDescription, replicaCount: number): string[] 
 export interface Recovery {
   readonly isHealthy: boolean
   readonly tookMs: number
-  /** What is still wrong; of a healthy cluster, what was wrong at the last check before. */
+  /** The remaining problems; for a healthy cluster, those of the previous check. */
   readonly problems: readonly string[]
 }
 
@@ -92,7 +95,7 @@ export async function untilHealthy(
     if (problems.length === 0) return { isHealthy: true, tookMs, problems: last }
     last = problems
     if (tookMs > timeoutMs) return { isHealthy: false, tookMs, problems }
-    // Thousands of partitions are work for the brokers, which have better things to do.
+    // Describing thousands of partitions loads the brokers, so wait at least as long as the check took.
     await sleep(Math.max(LOOK_EVERY_MS, performance.now() - askedMs))
   }
 }

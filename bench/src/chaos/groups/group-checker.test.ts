@@ -41,7 +41,7 @@ const seen = (at: number, owned: [string, number[]][], offsets: [number, number]
 }
 
 describe('what is allowed', () => {
-  it('a partition that is given up and goes on elsewhere', () => {
+  it('a partition that is released and continued by another member', () => {
     const verdict = verdictOf(
       written(4),
       assigned('a.1', 10, 1),
@@ -116,14 +116,14 @@ describe('what is allowed', () => {
     assert.deepEqual(kindsOf(...lines), [])
   })
 
-  it('records that were written while nobody could have processed them for long', () => {
+  it('records that were written while no member could have processed them for long', () => {
     const lines = [assigned('a.1', 10, 1), written(1, 9000), done('a.1', 100, 'paused'), done('a.1', 8000, 'resumed')]
     assert.deepEqual(kindsOf(...lines, ...processed('a.1', 9001, 0)), [])
   })
 })
 
 describe('what is found', () => {
-  it('a record that nobody processed', () => {
+  it('a record that no member processed', () => {
     const verdict = verdictOf(written(5), assigned('a.1', 10, 1), ...processed('a.1', 11, 0, 1, 4))
     assert.deepEqual(verdict.violations, [
       { kind: 'not-processed', count: 2, examples: ['partition 0: 2 from offset 2 on'] },
@@ -178,7 +178,7 @@ describe('what is found', () => {
     assert.deepEqual(kindsOf(assigned('a.1', 10, 1), ...processed('a.1', 11, 3, 2)), ['not-in-order'])
   })
 
-  it('a partition given to who has it', () => {
+  it('a partition assigned to its current owner', () => {
     assert.deepEqual(kindsOf(assigned('a.1', 10, 1), assigned('a.1', 11, 1), revoked('a.1', 12)).slice(0, 1), [
       'assigned-twice',
     ])

@@ -1,5 +1,5 @@
 /**
- * Checks the history of a group run. Events of one source come in their order, sources in any.
+ * Checks the history of a group run. Events of one source must be in order; sources may come in any order.
  *
  * Owners of a partition are ordered by member epoch, not by time: a member that was paused may report a partition long
  * after others had it. Within an epoch (a member that restarted under its name) they are ordered by time.
@@ -33,11 +33,11 @@ export interface GroupVerdict {
   readonly violations: readonly GroupViolation[]
   readonly writtenCount: number
   readonly processedCount: number
-  /** Processings beyond the first of each record. */
+  /** Number of times that records were processed again. */
   readonly duplicateCount: number
   /** Records processed while the partition was lost, or after. */
   readonly lateCount: number
-  /** How often a member that had been paused still read a partition that another one owned. */
+  /** Number of times that a resumed member still read a partition that another member owned. */
   readonly wokenCount: number
   readonly ownershipCount: number
   readonly groupEpochs: number

@@ -1,6 +1,6 @@
 /**
- * Events of a group run: one NDJSON file for each member process, one for the feed, one for the run itself. Times are of the
- * host's monotonic clock, ms, the same for all processes.
+ * Events of a group run: one NDJSON file for each member process, one for the feed, one for the run itself. Times come
+ * from the host's monotonic clock, ms, the same for all processes.
  */
 import type { FaultEvent } from '../../history/index.ts'
 
@@ -43,7 +43,7 @@ export interface SeenEvent extends Timed {
   readonly kind: 'seen'
   readonly state: string
   readonly groupEpoch: number
-  /** What members own, including partitions that they still have to release. */
+  /** The partitions of each member, including those that it has yet to release. */
   readonly owned: readonly (readonly [memberId: string, partitions: readonly number[]])[]
   /** Committed offsets; partitions without one are missing. */
   readonly offsets: readonly PartitionOffset[]

@@ -1,4 +1,7 @@
-/** Faults of a group run: of its members, of brokers, of the group's coordinator. Their times follow the session timeout. */
+/**
+ * Faults of a group run, which affect members, brokers or the group's coordinator. Their durations depend on the
+ * session timeout.
+ */
 import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import {
   type FaultContext,
@@ -36,7 +39,7 @@ export function groupFaults(sessionTimeoutMs: number): GroupFaults {
     },
     'member-kill-several': {
       ...around,
-      text: 'kill -9 of three members at once',
+      text: 'kill -9 of three members simultaneously',
       begin: ({ members, random }) => killed(...shuffled(random, members).slice(0, SEVERAL)),
     },
     'member-pause': {
@@ -56,17 +59,17 @@ export function groupFaults(sessionTimeoutMs: number): GroupFaults {
     },
     'member-restart': {
       ...within,
-      text: 'a member closed in order, started again within the session timeout',
+      text: 'a member closed gracefully, restarted within the session timeout',
       begin: ({ members, random }) => stopped(pick(random, members)),
     },
     'member-away': {
       ...beyond,
-      text: 'a member closed in order, started again after the session timeout',
+      text: 'a member closed gracefully, restarted after the session timeout',
       begin: ({ members, random }) => stopped(pick(random, members)),
     },
     'members-roll': {
       ...within,
-      text: 'every member closed in order and started again, one after another',
+      text: 'every member closed gracefully and restarted, one after another',
       begin: ({ members, random }) => restartedInTurn(shuffled(random, members)),
     },
     'broker-kill': PROCESS_FAULTS.kill,
@@ -87,7 +90,7 @@ export function groupFaults(sessionTimeoutMs: number): GroupFaults {
     },
     'coordinator-and-member-kill': {
       ...around,
-      text: "kill -9 of the group's coordinator and of a member at once",
+      text: "kill -9 of the group's coordinator and of a member simultaneously",
       begin: ({ coordinator, members, random }) => killed(coordinator(), pick(random, members)),
     },
   }

@@ -1,5 +1,5 @@
 /**
- * Asks the coordinator about the group again and again, for the history and to see whether the group has settled.
+ * Polls the coordinator for the group's state, for the history and to see whether the group has settled.
  *
  * Settled: the group is stable, every member is in it, every partition has an owner, and the lag of every partition is
  * 0 or its committed offset has grown since the wait began.
@@ -23,7 +23,7 @@ export interface GroupWatchOptions {
 export interface Settling {
   readonly isSettled: boolean
   readonly tookMs: number
-  /** What is still wrong; of a group that has settled, what was wrong at the check before. */
+  /** The remaining problems; for a settled group, those of the previous check. */
   readonly problems: readonly string[]
 }
 
@@ -71,7 +71,7 @@ export class GroupWatch {
       try {
         this.#take(await client.admin.describeGroup(group, { timeoutMs: CALL_TIMEOUT_MS, signal }))
       } catch (error) {
-        // There is no answer while brokers are down, and before the first member has joined.
+        // The request fails while brokers are down, and before the first member has joined.
         if (!isStratalogError(error)) throw error
       }
       await sleep(LOOK_EVERY_MS)

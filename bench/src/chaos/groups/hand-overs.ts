@@ -1,4 +1,4 @@
-/** For how long partitions were not read when their owner changed. */
+/** Measures how long partitions were not read when their owner changed. */
 import type { Ownership } from './ownership.ts'
 
 /**
@@ -26,7 +26,7 @@ export function handOversOf(
     const former = owners[index]!
     const { sinceMs } = owner
     if (former.end !== 'revoked') {
-      // Records that a paused member processes after it is resumed are no progress of the group.
+      // Records that a paused member processes after it is resumed do not count as progress of the group.
       const pause = pausesOf(former.source).find(([fromMs, toMs]) => fromMs < sinceMs && sinceMs <= toMs)
       const fromMs = Math.min(former.lastProgressMs, pause?.[0] ?? Number.POSITIVE_INFINITY)
       return { kind: 'taken-over', tookMs: Math.max(0, sinceMs - fromMs) }

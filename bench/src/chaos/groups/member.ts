@@ -1,7 +1,7 @@
 /**
  * A member of a group run: the real consumer library, offsets committed after processing, every event in the history.
  *
- * Like an application under a supervisor: when its subscription ends with an error that may pass, it subscribes again.
+ * Like an application under a supervisor: when its subscription fails with a transient error, it subscribes again.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import {

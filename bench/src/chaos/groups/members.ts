@@ -1,6 +1,6 @@
 /**
- * A client of a run whose processes are killed, paused, stopped and started again, and keep its name: a member of a group, a worker of
- * a queue, a service, or one that runs transactions.
+ * A client that keeps its name while its processes are killed, paused, stopped and restarted: a group member, a queue
+ * worker, a service or a transactional client.
  */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ import type { ProcessChange } from './group-event.ts'
 type OwnFields = 'historyPath' | 'startCount'
 
 export interface GroupMemberOptions {
-  /** Gets a history for each process of the member, and one log. */
+  /** Directory for the history of each of the member's processes, and one log. */
   readonly folder: string
   readonly job:
     | Omit<GroupMemberJob, OwnFields>

@@ -1,6 +1,6 @@
 /**
- * Which member process owned a partition when, by the events of that process: one `Ownership` from `assigned` to its
- * end, with what was processed and committed meanwhile.
+ * Derives partition ownership from the events of one member process: one `Ownership` from `assigned` to its end, with
+ * the records processed and committed during it.
  */
 import type { MemberEvent } from './group-event.ts'
 
@@ -10,7 +10,7 @@ export interface Ownership {
   readonly sinceMs: number
   /** The member's epoch when it got the partition: a later owner never has a lower one. */
   readonly memberEpoch: number
-  /** `open`: until the process ended, or the run. */
+  /** `open`: owned until the process exited or the run ended. */
   end: 'open' | 'revoked' | 'lost'
   untilMs: number
   firstProcessed: number | null

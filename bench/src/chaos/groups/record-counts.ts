@@ -1,4 +1,4 @@
-/** How often each record was processed, and which were written. Needs two bytes for each offset up to the highest. */
+/** Tracks which records were written and how often each was processed. Needs two bytes per offset up to the highest. */
 import { invariant } from '@stratalog/proto'
 
 const OFFSET_MAX = 2 ** 28
@@ -22,7 +22,7 @@ export class RecordCounts {
   readonly #partitions = new Map<number, PartitionCounts>()
   writtenCount = 0
   processedCount = 0
-  /** Processings beyond the first of each record. */
+  /** Number of times that records were processed again. */
   duplicateCount = 0
 
   written(partition: number, first: number, count: number): void {

@@ -1,5 +1,5 @@
 /**
- * The scenario `groups`: members of one consumer group read a topic that is written to all the time, while members and
+ * The scenario `groups`: members of one consumer group read a topic that is written to continuously, while members and
  * brokers are killed, paused and restarted; at the end the histories are checked.
  *
  * ```
@@ -20,17 +20,17 @@ import { GroupMember } from './members.ts'
 
 export interface GroupRunOptions extends FaultRunOptions {
   readonly memberCount: number
-  /** Client libraries, which the members take in turn; default: Stratalog's own. */
+  /** Client libraries, assigned to the members in rotation; default: Stratalog's own. */
   readonly libraries?: readonly LibraryName[]
   readonly partitionCount: number
   /** Records that are written; null = as many as the time allows, until the group has settled after the last fault. */
   readonly recordCount: number | null
-  /** Records a second. */
+  /** Records per second. */
   readonly rate: number
   readonly sessionTimeoutMs: number
   /** Longest time in which the group may settle after the last fault, ms. */
   readonly settleBarMs: number
-  /** Folder of `.log` files whose lines are written; null = the demo's flights. */
+  /** Directory of `.log` files whose lines are written; null = the demo's flights. */
   readonly input: string | null
 }
 
@@ -52,7 +52,7 @@ const AUTO_COMMIT_INTERVAL_MS = 500
 const GROUP = 'readers'
 const TOPIC = 'lines'
 
-/** Errors: the run itself could not be made. */
+/** Errors: the run could not be set up or executed. */
 export async function runGroups(options: GroupRunOptions): Promise<GroupReport> {
   const { sessionTimeoutMs, partitionCount } = options
   const settings = {
@@ -101,7 +101,7 @@ class GroupRun implements AsyncDisposable {
     }
     const last = await this.#settled(watch, 'the last fault')
     if (last.isSettled && last.tookMs > settleBarMs) run.problems.push(notSettled('the last fault', last, settleBarMs))
-    run.log(`settled ${Math.round(last.tookMs)} ms after the last fault; the feed goes on to its end`)
+    run.log(`settled ${Math.round(last.tookMs)} ms after the last fault; the feed continues to its end`)
     await run.attempt('the feed', () => (this.#options.recordCount === null ? feed.stop() : feed.done))
     const drained = await watch.settled(DRAIN_TIMEOUT_MS, true)
     if (!drained.isSettled) run.problems.push(notSettled('the end of the feed', drained, DRAIN_TIMEOUT_MS))
@@ -161,7 +161,7 @@ class GroupRun implements AsyncDisposable {
         await this.#settled(watch, after)
       },
       history: this.#history,
-      // The session of each member that it struck is over then, so the group need not wait for any of them.
+      // By then the session of every affected member has expired, so the group need not wait for any of them.
       lastHoldMsMin: sessionTimeoutMs,
     })
   }

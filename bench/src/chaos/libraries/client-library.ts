@@ -1,7 +1,7 @@
 /** A client library as the failure suite uses it: to send single values, and to read partitions from any offset. */
 
 export const LIBRARY_NAMES = ['stratalog', 'java', 'librdkafka'] as const
-/** Stratalog's own, or one of Kafka's protocol. */
+/** Stratalog's own library, or a Kafka client. */
 export type LibraryName = (typeof LIBRARY_NAMES)[number]
 
 export interface Place {
@@ -17,14 +17,14 @@ export type Outcome =
   | {
       readonly kind: 'ok'
       readonly offset: number
-      /** Unset where the protocol does not say it. */
+      /** Unset where the protocol does not report it. */
       readonly durability?: string
-      /** Epoch of the leader that answered, if known. */
+      /** Epoch of the leader that responded, if known. */
       readonly leader?: number
       /** The broker had the value already: it was sent again. */
       readonly isDuplicate: boolean
     }
-  /** `fail`: refused, in no log. `info`: of unknown outcome. After a fatal one the sender is of no more use. */
+  /** `fail`: rejected and in no log. `info`: outcome unknown. The sender is unusable after a fatal error. */
   | { readonly kind: 'fail' | 'info'; readonly error: string; readonly isFatal: boolean }
 
 export interface SenderOptions {
@@ -48,7 +48,7 @@ export interface ReadBatch extends Place, Iterable<{ readonly offset: number; re
   readonly leaderEpoch: number
   /** Epoch of the leader that served it; unset when unknown. */
   readonly servingEpoch?: number
-  /** Where reading goes on. */
+  /** The offset at which reading continues. */
   readonly nextOffset: number
 }
 
@@ -67,7 +67,7 @@ export interface Reading extends AsyncDisposable {
 }
 
 export interface ClientLibrary {
-  /** Whether the others are still written only once after a value that was refused or took too long. */
+  /** Whether other values are still written exactly once after one was rejected or timed out. */
   readonly bearsFailures: boolean
   openSender(options: SenderOptions): Sender
   openReading(options: ReadingOptions): Promise<Reading>

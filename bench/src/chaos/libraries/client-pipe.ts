@@ -1,4 +1,4 @@
-/** A client program of bench/drivers as a child process: orders go in as lines, answers come out as lines. */
+/** Runs a client program of bench/drivers as a child process, with one command or response per line. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -8,7 +8,7 @@ import type { ProgramCommand } from '../../peers/kafka/client-programs.ts'
 export class ClientPipe {
   readonly #child: ChildProcess
   readonly #exited: Promise<unknown>
-  /** To be read by one reader, until the program has ended. */
+  /** For a single reader, until the program exits. */
   readonly answers: AsyncIterable<string>
 
   constructor({ command, env }: ProgramCommand, args: readonly string[]) {
@@ -20,7 +20,7 @@ export class ClientPipe {
     this.#child = child
     this.#exited = once(child, 'exit')
     this.answers = createInterface(child.stdout)
-    // Orders to a program that has ended are lost, and its end says so.
+    // Commands to a program that has exited are lost; the exit is reported separately.
     child.stdin.on('error', () => {})
   }
 
@@ -28,10 +28,10 @@ export class ClientPipe {
     this.#child.stdin?.write(`${words.join(' ')}\n`)
   }
 
-  /** Closes its input and waits until it has ended. */
+  /** Closes its input and waits for it to exit. */
   async close(): Promise<void> {
     this.#child.stdin?.end()
-    // Answers that nobody reads would keep it from ending.
+    // Unread output would keep it from exiting.
     this.#child.stdout?.resume()
     await this.#exited
   }

@@ -1,4 +1,7 @@
-/** Kafka's Java client and librdkafka, each in a process of its own behind a pipe: bench/drivers/KafkaPipe.java says how. */
+/**
+ * Kafka's Java client and librdkafka, each in a process of its own behind a pipe; bench/drivers/KafkaPipe.java
+ * describes the protocol.
+ */
 import { StratalogError } from '@stratalog/client'
 import { type ClientProgram, type ProgramCommand, programCommand } from '../../peers/kafka/client-programs.ts'
 import type {
@@ -16,7 +19,7 @@ import { ClientPipe } from './client-pipe.ts'
 import { PolledBatch, recordOf } from './polled-batch.ts'
 
 const REQUEST_TIMEOUT_MS = 10_000
-/** Below the largest record of the topics, so that a value that is too large takes no others with it. */
+/** Below the topics' record size limit, so that an oversized value does not make others in its batch fail. */
 const BATCH_BYTES_MAX = 16 * 1024
 const ENDED: Outcome = { kind: 'info', error: 'CLIENT_CLOSED', isFatal: true }
 
@@ -96,7 +99,7 @@ class PipedReading implements Reading {
       'client.id': clientId,
       'enable.auto.commit': false,
       'isolation.level': 'read_committed',
-      // An offset that was reached by reading must exist: no jump to another one hides that it does not.
+      // An offset reached by reading must exist: an automatic reset would hide that it does not.
       'auto.offset.reset': program === 'java' ? 'none' : 'error',
       ...(program === 'java' ? {} : { 'group.id': clientId }),
     }

@@ -41,7 +41,7 @@ export class PolledBatch implements ReadBatch {
   }
 }
 
-/** @param words of an answer "record" */
+/** @param words the fields of a "record" response */
 export function recordOf([topic = '', partition, offset, leaderEpoch, value = '']: readonly string[]): PolledRecord {
   return {
     topic,

@@ -1,4 +1,4 @@
-/** Faults of clocks: those of brokers and clients jump, while the others go on. */
+/** Clock faults: the clocks of brokers and clients jump, while the others run normally. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FakeClocks } from './fake-clocks.ts'
 import { type FaultKind, pick } from './fault.ts'
@@ -15,7 +15,7 @@ const PAUSE_MS_MAX = 1000
 
 export const CLOCK_FAULTS: Readonly<Record<string, FaultKind<ClockFaultContext>>> = {
   'clock-jumps': {
-    text: 'clocks of brokers and clients jump again and again, an hour ahead or behind, and stay there until the next such fault',
+    text: 'clocks of brokers and clients jump repeatedly, an hour ahead or behind, and stay there until the next such fault',
     holdMsMin: 2000,
     holdMsMax: 12_000,
     begin: async ({ clocks, random }) => {

@@ -1,4 +1,4 @@
-/** Faults of a broker's disk: full, slow, hanging or failing; files damaged, deleted or replaced by old ones. */
+/** Faults of a broker's disk: full, slow, hanging or failing; files corrupted, deleted or replaced by old ones. */
 import { cp, open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -67,7 +67,7 @@ export const DISK_FAULTS = {
   },
   'flip-down': {
     ...DISK,
-    text: 'a bit flips in a segment of a broker that is down; nobody reads it, the broker has to find it by itself',
+    text: 'a bit flips in a segment of a broker that is down; no client reads it, so the broker must detect it',
     damages: true,
     holdMsMin: 100,
     holdMsMax: 1000,
@@ -85,7 +85,7 @@ export const DISK_FAULTS = {
   },
   'flip-up': {
     ...DISK,
-    text: 'a bit flips in a segment of a broker that runs; nobody reads it, the broker has to find it by itself',
+    text: 'a bit flips in a segment of a running broker; no client reads it, so the broker must detect it',
     damages: true,
     begin: async (context) => {
       const broker = pick(context.random, context.cluster.brokers)
@@ -95,7 +95,7 @@ export const DISK_FAULTS = {
   },
   truncate: {
     ...DISK,
-    text: 'a segment of a broker that is down is cut',
+    text: 'a segment of a broker that is down is truncated',
     damages: true,
     holdMsMin: 100,
     holdMsMax: 1000,
@@ -103,17 +103,17 @@ export const DISK_FAULTS = {
   },
   wipe: {
     ...DISK,
-    text: "a broker's data folder is deleted",
+    text: "a broker's data directory is deleted",
     damages: true,
     begin: async (context) =>
       whileDown(context, async (broker) => {
         await rm(broker.options.dataDir, { recursive: true, force: true })
-        return 'data folder deleted'
+        return 'data directory deleted'
       }),
   },
   'lost-partition': {
     ...DISK,
-    text: 'the folder of one partition of a broker is deleted',
+    text: 'the directory of one partition of a broker is deleted',
     damages: true,
     begin: async (context) =>
       whileDown(context, async (broker) => {
@@ -124,7 +124,7 @@ export const DISK_FAULTS = {
   },
   'stale-disk': {
     ...DISK,
-    text: "a broker's data folder is replaced by a copy from some seconds before",
+    text: "a broker's data directory is replaced by a copy from some seconds before",
     damages: true,
     holdMsMin: 2000,
     begin: async (context) => {
@@ -145,7 +145,7 @@ export const DISK_FAULTS = {
   },
 } as const satisfies Record<string, FaultKind>
 
-/** Also starts a broker that ended by itself. */
+/** Also starts a broker that exited by itself. */
 async function healed(broker: ChaosBroker): Promise<void> {
   await broker.setDisk({})
   await broker.start()
@@ -214,7 +214,7 @@ function describeFlip(flipped: FlippedBit | null): string {
   return flipped === null ? 'nothing to flip' : `bit ${flipped.bit} of byte ${flipped.position} of ${flipped.path}`
 }
 
-/** Waits until the flipped byte is gone: the damage was found and the replica replaced, or the log truncated. */
+/** Waits until the flipped byte is gone: the corruption was found and the replica replaced, or the log truncated. */
 async function replaced(flipped: FlippedBit | null): Promise<void> {
   if (flipped === null) return
   const deadlineMs = performance.now() + FIND_TIMEOUT_MS

@@ -1,6 +1,6 @@
 /**
- * The clocks of the processes of a run, which libfaketime sets: each process has a file with its offset, and looks at it once a second. The
- * machine's own clock, and the monotonic ones that order the histories, go on as they are.
+ * Sets the wall clocks of a run's processes with libfaketime: each process rereads a file with its offset once per
+ * second. The machine's clock, and the monotonic clocks that order the histories, are unaffected.
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ const LIBRARY = 'faketime/libfaketimeMT.so.1'
 const FOLDERS = ['/usr/lib', '/usr/local/lib']
 
 export interface FakeClockOptions {
-  /** For programs that stand still when their clock is set back: later offsets that are less count as the last one. */
+  /** For programs that hang when their clock is set back: an offset below the last one is ignored. */
   readonly neverGoesBack?: boolean
 }
 
@@ -24,7 +24,7 @@ export class FakeClocks {
     this.#folder = folder
   }
 
-  /** Null where libfaketime is not installed. @param folder for the offsets */
+  /** Returns null if libfaketime is not installed. @param folder directory for the offset files */
   static find(folder: string): FakeClocks | null {
     const places = FOLDERS.filter((path) => existsSync(path)).flatMap((path) => {
       return [path, ...readdirSync(path).map((name) => join(path, name))]
@@ -33,7 +33,7 @@ export class FakeClocks {
     return found === undefined ? null : new FakeClocks(found, folder)
   }
 
-  /** Of the processes that were given one. */
+  /** Names of the processes that have a fake clock. */
   get names(): readonly string[] {
     return [...this.#clocks.keys()]
   }

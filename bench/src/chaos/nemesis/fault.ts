@@ -1,4 +1,4 @@
-/** A fault begins, holds for a while, and ends. All that it draws comes from a seed of its own. */
+/** A fault begins, lasts for a while, and ends. All its random choices come from its own seed. */
 import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import type { ChaosCluster } from '../broker/chaos-cluster.ts'
 import type { WatchedPartition } from '../broker/cluster-health.ts'
@@ -8,12 +8,12 @@ export interface FaultContext {
   readonly partitions: readonly WatchedPartition[]
   /** Draws from [0, 1). */
   readonly random: () => number
-  /** A folder for copies; empty, and removed after the fault. */
+  /** A directory for copies; empty, and removed after the fault. */
   readonly scratch: string
 }
 
 export interface ActiveFault {
-  /** Which brokers or partitions the fault affects, and how. */
+  /** Describes which brokers or partitions the fault affects, and how. */
   readonly detail: string
   /** Removes the cause; the cluster then has to recover by itself. */
   end(): Promise<void>
@@ -58,7 +58,7 @@ interface FaultyProcess {
   resume(): void
 }
 
-/** kill -9 of all at once; started again at the end. */
+/** kill -9 of all simultaneously; restarted at the end. */
 export async function killed(...processes: readonly FaultyProcess[]): Promise<ActiveFault> {
   await Promise.all(processes.map((each) => each.kill()))
   return startedLater(processes)

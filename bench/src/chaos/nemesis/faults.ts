@@ -1,4 +1,4 @@
-/** Every kind of fault, and the plan of a run: which, when, for how long, all from one seed. */
+/** All kinds of faults, and the plan of a run: their order, start and duration, derived from one seed. */
 import { seededRandom } from '@stratalog/broker/testing'
 import { DISK_FAULTS } from './disk-faults.ts'
 import { type FaultKind, pick } from './fault.ts'
@@ -55,7 +55,7 @@ export function checkFaultNames(
 }
 
 /**
- * The plan, without end: the same for the same seed and kinds. Each kind comes once a round, in a new order (or in the
+ * An endless plan, the same for the same seed and kinds. Each kind comes once per round, in a new order (or in the
  * order given), so that even a short run has all of them.
  */
 export function* planFaults(

@@ -1,4 +1,4 @@
-/** Disks that files of another program fill up to the last byte; then they are emptied, and all brokers restart. */
+/** Fills disks completely with files of another program; then frees the space and restarts all brokers. */
 import { mkdir, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -6,7 +6,7 @@ import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import type { ChaosCluster } from '../broker/chaos-cluster.ts'
 import { type FaultKind, pick, shuffled } from './fault.ts'
 
-/** Space that a broker frees meanwhile is taken again at once. */
+/** Space that a broker frees meanwhile is refilled immediately. */
 const REFILL_MS = 50
 /** Large pieces to be fast, small ones for the rest. */
 const PIECE_BYTES = [1024 * 1024, 4096] as const
@@ -14,7 +14,7 @@ const PIECE_BYTES = [1024 * 1024, 4096] as const
 /** Only the scenario `full-disk` uses them. */
 export const FULL_DISK_FAULTS = {
   'disks-fill': {
-    text: 'disks of one broker, of some or of all fill up to the last byte, and are emptied; then all brokers restart at once',
+    text: 'disks of one broker, of some or of all fill up to the last byte, and are emptied; then all brokers restart simultaneously',
     holdMsMin: 1000,
     holdMsMax: 8000,
     begin: async ({ cluster, random }) => {
@@ -40,7 +40,7 @@ async function fill({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promi
     await broker.setDisk({ isFull: true })
     return () => broker.setDisk({})
   }
-  // A folder that file systems make for themselves, and that brokers leave alone.
+  // A directory that file systems create for themselves and that brokers ignore.
   const folder = join(broker.options.dataDir, 'lost+found')
   await mkdir(folder, { recursive: true })
   const path = join(folder, 'filler')

@@ -1,6 +1,4 @@
-/**
- * What operators do to a healthy cluster, unnoticed by clients: they move leaderships and replicas and drain brokers.
- */
+/** Administrative operations that clients must not notice: moving leaderships and replicas, and draining brokers. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/client'
 import { type FaultContext, type FaultKind, pick, shuffled } from './fault.ts'
@@ -82,8 +80,8 @@ async function replicasOf(topic: string, partition: number, cluster: FaultContex
 }
 
 /**
- * Retries until the operation succeeds ('') or is refused for a reason that lasts (a note of it). A cluster that has
- * not recovered yet is right to refuse.
+ * Retries until the operation succeeds (returns '') or is rejected permanently (returns the reason). A cluster that has
+ * not recovered yet may reject it temporarily.
  */
 async function operate(operation: () => Promise<unknown>): Promise<string> {
   const deadlineMs = performance.now() + PATIENCE_MS

@@ -1,4 +1,4 @@
-/** Faults of broker processes: killed, paused, stopped, all at once, their power cut. */
+/** Faults of broker processes: kills, pauses, shutdowns and power cuts, of single brokers or of all. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import { untilHealthy } from '../broker/cluster-health.ts'
@@ -46,7 +46,7 @@ export const PROCESS_FAULTS = {
   },
   'kill-all': {
     ...HOLD,
-    text: 'kill -9 of all brokers at once',
+    text: 'kill -9 of all brokers simultaneously',
     holdMsMax: 2000,
     begin: ({ cluster }) => killed(...cluster.brokers),
   },

@@ -7,7 +7,7 @@ import { FaultProxy } from './fault-proxy.ts'
 import { between, isolated, majoritiesRing, oneWay } from './link-rules.ts'
 import { helloBrokerId } from './peer-hello.ts'
 
-/** A frame as brokers begin with, by hand: PeerFrame{hello: PeerHello{protocol_version: 1, broker_id}}. */
+/** The first frame of a broker, encoded manually: PeerFrame{hello: PeerHello{protocol_version: 1, broker_id}}. */
 function hello(brokerId: number): Buffer {
   const varint = brokerId < 128 ? [brokerId] : [(brokerId & 0x7f) | 0x80, brokerId >> 7]
   const message = Buffer.from([0x08, 1, 0x1a, 1, 0x63, ...(brokerId === 0 ? [] : [0x20, ...varint])])
@@ -18,7 +18,7 @@ function hello(brokerId: number): Buffer {
   return Buffer.concat([prefix, header])
 }
 
-/** Says back what it hears, in upper case. */
+/** Echoes its input in upper case. */
 let echo: Server
 let proxy: FaultProxy
 const sockets: Socket[] = []
@@ -61,7 +61,7 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-test('the hello tells who connects, whole or in pieces', () => {
+test('the hello identifies the connecting broker, whole or in pieces', () => {
   for (const brokerId of [0, 1, 127, 300]) {
     const bytes = hello(brokerId)
     for (let length = 0; length < bytes.length; length++) {
@@ -78,7 +78,7 @@ test('without rules bytes pass both ways', async () => {
   await until(() => heard().endsWith('ABC'))
 })
 
-test('a cut link holds bytes back until it heals; the other direction goes on', async () => {
+test('a cut link holds bytes back until it heals; the other direction keeps working', async () => {
   const one = await peer(1)
   const three = await peer(3)
   await until(() => one.heard() !== '' && three.heard() !== '')

@@ -1,6 +1,6 @@
 /**
- * Stands between the brokers: their peers connect to the proxy, which passes bytes on as the rules of the links say.
- * The first frame of a connection tells which broker opened it. Without rules the proxy is transparent.
+ * A proxy between the brokers that forwards bytes according to the rules of each link. The first frame of a connection
+ * identifies the broker that opened it. Without rules the proxy is transparent.
  */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'

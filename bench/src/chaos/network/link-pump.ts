@@ -1,5 +1,5 @@
 /**
- * One direction of a proxied connection: passes bytes from one socket to the other as the link's rule says.
+ * One direction of a proxied connection: passes bytes from one socket to the other according to the link's rule.
  *
  * Keeps their order. Bound: while more than 1 MiB waits nothing is read, as with a full TCP window.
  */
@@ -49,7 +49,7 @@ export class LinkPump {
     this.passOnDue()
   }
 
-  /** Passes on what is due. To be called when the rule has changed. */
+  /** Forwards the data that is due. Call it when the rule has changed. */
   passOnDue(): void {
     const rule = this.#rule()
     if (rule.isRefused === true) {

@@ -1,5 +1,5 @@
 /**
- * What is wrong with the network between brokers: a rule for each ordered pair.
+ * Network faults between brokers: a rule for each ordered pair.
  *
  * A link is one direction: the bytes that `from` sends to `to`, on any connection. A rule leaves the other direction as
  * it is, which no real network does for TCP: the harsher case.

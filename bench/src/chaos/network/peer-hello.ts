@@ -11,7 +11,7 @@ const HELLO_FIELD = 1
 const BROKER_ID_FIELD = 4
 const FRAME_BYTES_MAX = 64 * 1024
 
-/** The id; `more` while the frame is not whole; `unknown` when it is no hello. */
+/** The id; `more` while the frame is not whole; `unknown` when it is not a hello. */
 export function helloBrokerId(bytes: Buffer): number | 'more' | 'unknown' {
   if (bytes.length < PREFIX_BYTES) return 'more'
   const frameBytes = bytes.readUInt32BE(0)

@@ -1,4 +1,4 @@
-/** The proxy's process: gets its targets first, then rules, and answers each message when it has taken effect. */
+/** The proxy's process: gets its targets first, then rules, and acknowledges each message when it has taken effect. */
 import { FaultProxy, type ProxyTarget } from './fault-proxy.ts'
 import type { LinkFault } from './link-rules.ts'
 

@@ -10,7 +10,7 @@ const EXTENSION = import.meta.filename.slice(-3)
 
 type Ports = Readonly<Record<number, number>>
 
-/** Orders are answered in their order. */
+/** Commands are acknowledged in order. */
 export class ProxyProcess {
   readonly #child: ChildProcess
   #waiting: { readonly resolve: (ports: Ports) => void; readonly reject: (error: Error) => void }[] = []

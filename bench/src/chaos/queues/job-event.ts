@@ -1,5 +1,6 @@
 /**
- * Events of a queue run: one NDJSON file for each process. Times are of the host's monotonic clock, ms, the same for all processes.
+ * Events of a queue run: one NDJSON file for each process. Times come from the host's monotonic clock, ms, the same for
+ * all processes.
  *
  * Jobs have numbers, which are in their values. An id (partition and offset) tells two records of the same job apart.
  */
@@ -11,7 +12,7 @@ interface Timed {
   readonly at: number
 }
 
-/** One time that a job was handed out. */
+/** One delivery of a job. */
 export interface SeenDelivery {
   readonly job: number
   readonly id: string
@@ -28,13 +29,13 @@ export type JobEvent = Timed &
     /** `put` has resolved. */
     | { readonly kind: 'stored'; readonly job: number }
     | ({ readonly kind: 'begun' } & SeenDelivery)
-    /** The worker says what became of it; written before that is sent. */
+    /** The worker's outcome for the job; written before it is sent. */
     | ({ readonly kind: 'ending'; readonly how: JobEnd } & SeenDelivery)
-    /** The broker has answered; null = it agreed. */
+    /** The broker has responded; `refusal` is null if it accepted the outcome. */
     | ({ readonly kind: 'ended'; readonly how: JobEnd; readonly refusal: string | null } & SeenDelivery)
-    /** The worker was told that others get it. */
+    /** The worker was notified that the job goes to another worker. */
     | ({ readonly kind: 'lost' } & SeenDelivery)
-    /** Found among the dead letters when all was over. */
+    /** Found among the dead letters at the end of the run. */
     | { readonly kind: 'dead'; readonly job: number; readonly attempt: number }
     /** All faults are healed, until the next one begins: jobs that are put now must begin soon. */
     | { readonly kind: 'calm' }
@@ -45,7 +46,7 @@ export type QueueEvent = JobEvent | FaultEvent
 
 export type QueueHistory = HistoryFile<QueueEvent>
 
-/** Without a buffer: what a process has done is known although it was killed. */
+/** Unbuffered, so that the events of a killed process are not lost. */
 export function openQueueHistory(path: string): QueueHistory {
   return new HistoryFile<QueueEvent>(path, 0)
 }

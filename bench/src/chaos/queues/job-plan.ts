@@ -1,4 +1,4 @@
-/** What a job of a queue run is to go through, by its number, so that every process knows it. */
+/** The planned behaviour of each job of a queue run, derived from its number so that all processes agree. */
 
 export interface PlannedJob {
   readonly job: number
@@ -10,13 +10,13 @@ const DELAYED_EVERY = 20
 const DELAY_MS_MIN = 500
 const DELAY_MS_MAX = 4000
 
-/** 0 = it is put at once. */
+/** Returns 0 for a job without delay. */
 export function delayMsOf(job: number): number {
   if (job >= FIRST_PROBE || job % DELAYED_EVERY !== 0) return 0
   return DELAY_MS_MIN + ((job * 37) % (DELAY_MS_MAX - DELAY_MS_MIN))
 }
 
-/** What the worker makes of it, and after how long. */
+/** The worker's outcome for the job, and how long it takes. */
 export function workOn(
   job: number,
   attempt: number,

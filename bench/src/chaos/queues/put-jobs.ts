@@ -1,4 +1,4 @@
-/** Puts numbered jobs at a steady rate, some of them to be put later. */
+/** Puts numbered jobs at a steady rate, some of them delayed. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createQueue } from '@stratalog/consumer'
 import { isStratalogError } from '@stratalog/proto'
@@ -7,7 +7,7 @@ import { openQueueHistory } from './job-event.ts'
 import { delayMsOf, type PlannedJob } from './job-plan.ts'
 
 const TICK_MS = 20
-/** Beyond it a slow cluster gets no more. */
+/** Limit on unacknowledged puts, so that a slow cluster is not flooded. */
 const UNANSWERED_MAX = 2000
 
 export function putJobs({ bootstrap, historyPath, queue: name, rate, first, step }: PutJobsJob): RunningClient {

@@ -27,7 +27,7 @@ const done = (source: string, at: number, job = 1, delivery = DELIVERY): Line[] 
 ]
 const fault = (at: number): Line => ['run', { kind: 'fault', phase: 'begin', id: 0, fault: 'kill', detail: '', at }]
 
-test('a job that is put and done is in order, and one that nobody did is missed', () => {
+test('a job that is put and done is valid, and one that no worker did is reported', () => {
   assert.deepEqual(kindsOf(...put(0), begun('a', 5), ...done('a', 10)), [])
   assert.deepEqual(kindsOf(...put(0), begun('a', 5)), ['not-done'])
   assert.deepEqual(kindsOf(...put(0), ['run', { kind: 'dead', at: 50, job: 1, attempt: 5 }]), [])

@@ -1,4 +1,7 @@
-/** Checks the history of a queue run, whose queue is empty at its end. Events of one source come in their order, sources in any. */
+/**
+ * Checks the history of a queue run, whose queue is empty at its end. Events of one source must be in order; sources
+ * may come in any order.
+ */
 import type { QueueEvent, SeenDelivery } from './job-event.ts'
 import { FIRST_PROBE } from './job-plan.ts'
 
@@ -24,11 +27,11 @@ export interface QueueVerdict {
   }[]
   readonly storedCount: number
   readonly deadCount: number
-  /** Dead letters beyond the first of a job: a coordinator may fail between the letter and the note of it. */
+  /** Duplicate dead letters: a coordinator may fail between writing a dead letter and recording that. */
   readonly repeatedDeadCount: number
-  /** Times that jobs were handed out. */
+  /** Number of deliveries. */
   readonly deliveryCount: number
-  /** Jobs whose end was said by more than one worker. */
+  /** Jobs that more than one worker reported as finished. */
   readonly repeatedCount: number
   /** From `put` to the worker, of jobs that were put while there was no fault and workers waited, ms. */
   readonly waitsMs: readonly number[]
@@ -37,7 +40,7 @@ export interface QueueVerdict {
 
 export interface QueueLimits {
   readonly attemptsMax: number
-  /** Within which a waiting worker gets a ready job, ms. */
+  /** Maximum time until a waiting worker gets a ready job, ms. */
   readonly waitMsMax: number
 }
 
@@ -45,7 +48,7 @@ interface Delivery extends SeenDelivery {
   readonly source: string
   readonly begunMs: number
   endingMs: number
-  /** Null until the broker has agreed that the job is over. */
+  /** Null until the broker has acknowledged that the job is finished. */
   finishedMs: number | null
   isRefused: boolean
   how: 'done' | 'retry' | 'fail' | null
@@ -65,7 +68,7 @@ interface Span {
 }
 
 const EXAMPLES_MAX = 5
-/** Clocks of processes differ in what they round. */
+/** Tolerance for rounding differences between the clocks of processes. */
 const CLOCK_MS = 5
 
 export class QueueChecker {

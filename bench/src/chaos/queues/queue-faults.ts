@@ -6,7 +6,7 @@ import { NETWORK_FAULTS } from '../nemesis/network-faults.ts'
 import { PROCESS_FAULTS } from '../nemesis/process-faults.ts'
 import { isolated } from '../network/link-rules.ts'
 
-/** @param lockMs which has the part of the session timeout. */
+/** @param lockMs plays the role of the session timeout. */
 export function queueFaults(lockMs: number): Readonly<Record<string, FaultKind<GroupFaultContext>>> {
   return {
     ...groupFaults(lockMs),

@@ -1,9 +1,9 @@
 /**
- * The scenario `queues`: jobs are put and worked on, while workers and brokers are killed, paused and cut off; at the end the histories
- * are checked.
+ * The scenario `queues`: jobs are put and worked on, while workers and brokers are killed, paused and cut off; at the
+ * end the histories are checked.
  *
  * ```
- *  fault ─> heal ─> the queue is calm: nothing waits, a new job begins at once ─> next fault ... ─> the queue is empty ─> check
+ *  fault ─> heal ─> the queue is calm: nothing waits, a new job begins promptly ─> next fault ... ─> the queue is empty ─> check
  * ```
  */
 import { readdir } from 'node:fs/promises'
@@ -24,13 +24,13 @@ import { QueueChecker, type QueueVerdict } from './queue-checker.ts'
 import { queueFaults } from './queue-faults.ts'
 
 export interface QueueRunOptions extends FaultRunOptions {
-  /** Every other one works by hand. */
+  /** Every second worker takes jobs manually instead of using a handler. */
   readonly workerCount: number
   readonly partitionCount: number
-  /** Jobs a second. */
+  /** Jobs per second. */
   readonly rate: number
   readonly lockMs: number
-  /** Within which a waiting worker gets a ready job while there is no fault, ms. */
+  /** Maximum time until a waiting worker gets a ready job while there is no fault, ms. */
   readonly waitMsMax: number
 }
 
@@ -44,17 +44,17 @@ const QUEUE = 'jobs'
 const ATTEMPTS_MAX = 5
 const PUTTER_COUNT = 2
 const LOOK_EVERY_MS = 200
-/** Without any progress, on however slow a machine. */
+/** Time without progress that counts as stuck, even on a slow machine. */
 const STUCK_MS = 30_000
 /** The longest back-off may have to pass before the last jobs are done. */
 const DRAIN_STUCK_MS = 60_000
-/** In a row, in which workers wait, and no more jobs than are on their way to them. */
+/** Consecutive checks in which workers must be waiting, with no more jobs than are being delivered to them. */
 const CALM_LOOKS = 10
 const PROBE_COUNT = 10
 const PROBE_PAUSE_MS = 50
 const DEAD_AT_ONCE = 500
 
-/** Errors: the run itself could not be made. */
+/** Errors: the run could not be set up or executed. */
 export async function runQueues(options: QueueRunOptions): Promise<QueueReport> {
   await using run = await FaultRun.start(options, partitionsOf(QUEUE, options.partitionCount), { hasProxy: true })
   await using queueRun = new QueueRun(options, run)
@@ -141,11 +141,11 @@ class QueueRun implements AsyncDisposable {
     })
   }
 
-  /** Waits until nothing is left of a fault, and puts jobs that must begin at once. */
+  /** Waits until nothing is left of a fault, and puts jobs that must begin promptly. */
   async #calm(after: string): Promise<void> {
     const run = this.#run
     await run.clusterRecovered(after)
-    // What producers have kept during the fault may come in a burst, after the cluster has recovered.
+    // Jobs that producers buffered during the fault may arrive in a burst after the cluster has recovered.
     let calmLooks = 0
     const isCalm = ({ ready, waitingWorkers }: Counts): boolean => {
       calmLooks = ready <= this.#options.rate / 2 && waitingWorkers > 0 ? calmLooks + 1 : 0
@@ -169,7 +169,7 @@ class QueueRun implements AsyncDisposable {
     await sleep(this.#options.waitMsMax)
   }
 
-  /** @returns whether it came to that; false, and a problem of the run, when nothing was done for `stuckMs`. */
+  /** @returns whether the condition was reached; false, with a problem recorded, after `stuckMs` without progress. */
   async #waitFor(after: string, stuckMs: number, isReached: (stats: Counts) => boolean): Promise<boolean> {
     const startedMs = performance.now()
     let progress = { doneCount: 0, atMs: startedMs }

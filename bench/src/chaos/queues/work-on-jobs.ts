@@ -1,4 +1,7 @@
-/** A worker of a queue run: the real library, with handlers or by hand, every event in the history. */
+/**
+ * A worker of a queue run. Uses the real library, with handlers or manual takes, and records every event in the
+ * history.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createQueue, type Job, type Queue } from '@stratalog/consumer'
 import { isStratalogError } from '@stratalog/proto'
@@ -8,7 +11,7 @@ import { type PlannedJob, workOn } from './job-plan.ts'
 
 const CONCURRENCY = 8
 const RETRY_MS = 200
-/** Of takes by hand: some are given up soon. */
+/** Probability that a manual take is abandoned early. */
 const IMPATIENT_CHANCE = 0.1
 const GIVE_UP_MS_MAX = 400
 const PATIENCE_MS = 30_000
@@ -48,7 +51,7 @@ class Worker {
     this.#signal = signal
   }
 
-  /** Says itself what became of every other job, and leaves the others to `run`. */
+  /** Reports the outcome of every second job itself, and leaves the others to `run`. */
   async handle(job: Job<PlannedJob>): Promise<void> {
     const seen = this.#begin(job)
     const { how, tookMs } = workOn(seen.job, job.attempt)

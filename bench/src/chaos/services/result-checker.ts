@@ -1,15 +1,15 @@
 /**
- * Checks what services made of numbered orders: each has its result once in every topic of results, and those of a key are in the order of
- * the orders.
+ * Checks the results of numbered orders: each order has exactly one result in every result topic, and the results of a
+ * key are in the sequence of its orders.
  */
 
 export interface Result {
   readonly topic: string
   readonly key: string
   readonly order: number
-  /** Of the process that sent it. */
+  /** Name of the process that sent it. */
   readonly by: string
-  /** Whether the handler threw after it had sent this: nobody may ever read it. */
+  /** Whether the handler threw after sending it, in which case it must never be read. */
   readonly isDropped: boolean
 }
 
@@ -31,7 +31,7 @@ export class ResultChecker {
   readonly #violations: string[] = []
   #violationCount = 0
 
-  /** @param topics which have a result of each order */
+  /** @param topics the topics that get a result for each order */
   constructor(topics: readonly string[]) {
     this.#topics = topics
   }
@@ -50,7 +50,7 @@ export class ResultChecker {
     this.#lastOfKey.set(`${topic} ${key}`, result)
   }
 
-  /** @param orderCount which were written: 0, 1, ... */
+  /** @param orderCount number of orders written, numbered from 0 */
   finish(orderCount: number): ResultVerdict {
     for (const topic of this.#topics) {
       for (let order = 0; order < orderCount; order++) {

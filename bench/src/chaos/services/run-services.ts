@@ -1,6 +1,6 @@
 /**
- * The scenario `services`: processes that read orders and write results are killed again and again, soon after they have begun to work. Each
- * order must have its results once.
+ * The scenario `services`: processes that read orders and write results are killed repeatedly, soon after they have
+ * begun to work. Each order must have its results exactly once.
  *
  * ```
  *  orders are written all the time ─> a process works ─> kill -9 ─> the next one ... ─> the last ones finish everything ─> results are read
@@ -21,7 +21,7 @@ export interface ServiceRunOptions extends Pick<FaultRunOptions, 'seed' | 'broke
   readonly serviceCount: number
   readonly killCount: number
   readonly sessionTimeoutMs: number
-  /** Orders a second. */
+  /** Orders per second. */
   readonly rate: number
 }
 
@@ -37,14 +37,16 @@ const RESULTS = ['invoices', 'ledger'] as const
 const PARTITION_COUNT = 6
 const KEY_COUNT = 100
 const FEED_EVERY_MS = 50
-/** A process lives so long at most once it works: some are killed before their first transaction has ended, others after a few. */
+/**
+ * Maximum lifetime of a working process: some are killed before their first transaction has ended, others after a few.
+ */
 const LIFE_MS_MAX = 1200
-/** Without any progress, on however slow a machine. */
+/** Time without progress that counts as stuck, even on a slow machine. */
 const STUCK_MS = 60_000
 const LOOK_EVERY_MS = 200
 const LOG_EVERY_KILLS = 20
 
-/** Errors: the run itself could not be made. */
+/** Errors: the run could not be set up or executed. */
 export async function runServices(options: ServiceRunOptions): Promise<ServiceReport> {
   const whole = {
     ...options,
@@ -116,7 +118,7 @@ class ServiceRun {
     }
   }
 
-  /** Ends when all services together were killed as often as they are to be, or at a problem. */
+  /** Returns when the planned number of kills over all services is reached, or on a problem. */
   async #killAgainAndAgain(service: GroupMember, random: () => number): Promise<void> {
     while (this.#dueCount < this.#options.killCount && this.#run.problems.length === 0) {
       this.#dueCount++
@@ -171,8 +173,8 @@ class ServiceRun {
   }
 
   /**
-   * Reads to a record behind all results, not to where the log can be read now: a killed process may have written records that it had not
-   * committed, and readers wait there until the cluster aborts its transaction.
+   * Reads up to a record after all results, not to the current readable end: a killed process may have left uncommitted
+   * records, which block readers until the cluster aborts its transaction.
    */
   async #readResults(checker: ResultChecker): Promise<void> {
     const { cluster } = this.#run

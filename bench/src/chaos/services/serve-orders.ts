@@ -1,8 +1,9 @@
 /**
- * A service that reads orders and writes results, as docs/transactions.md has it: `consumer.run` with a producer for its transactions.
+ * A service that reads orders and writes results, as described in docs/transactions.md: `consumer.run` with a producer
+ * for its transactions.
  *
- * Some handlers throw after they have sent something, and are called again. When the run ends with an error that may pass, it begins again,
- * like an application under a supervisor.
+ * Some handlers throw after they have sent something, and are called again. When the run fails with a transient error,
+ * it restarts, like an application under a supervisor.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer, isStratalogError } from '@stratalog/consumer'
@@ -71,7 +72,7 @@ async function run(
     sessionTimeoutMs,
     concurrency: CONCURRENCY,
     onError: { retry: { attempts: ATTEMPTS, initialBackoffMs: 5 }, otherwise: 'fail' },
-    // No record ends these processes, and some are ended often at the same one.
+    // No record crashes these processes, but some are killed repeatedly at the same record.
     maxDeliveries: null,
     transactions,
     handler: async ({ key, value }, { tx }) => {

@@ -1,4 +1,4 @@
-/** The failure suite in short: a few faults on real processes, as in every CI run; `npm run chaos` is the whole of it. */
+/** A short run of the failure suite for CI: a few faults on real processes. `npm run chaos` runs the full suite. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -42,11 +42,11 @@ test('the suite finds what a disk loses that lies about its syncs', async () => 
     lossyChance: 1,
     faults: ['lying-power-loss'],
     seed: 2,
-    // What it has lost it does not serve any more.
+    // A broker no longer serves data that it has lost.
     healthTimeoutMs: 5000,
   })
-  // Who finds it depends on what was lost: the checks of what had been read, or the broker, which knows that its log was
-  // flushed further and does not serve it any more.
+  // Depending on what was lost, either the history checks detect it, or the broker does, which knows that its log was
+  // flushed further and stops serving it.
   assert.ok(!report.verdict.valid || report.problems.length > 0)
   await cleanUp()
 })

@@ -1,4 +1,4 @@
-/** The scenario `groups` in short: members and brokers of one group under a few faults, as in every CI run. */
+/** A short run of the scenario `groups` for CI: the members and brokers of one group under a few faults. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -23,7 +23,7 @@ test('members killed, paused past their session and restarted, the coordinator k
     isFixedOrder: true,
     healthTimeoutMs: 60_000,
     sessionTimeoutMs: 2000,
-    // Another suite may have the machine: how fast a group settles is measured by `npm run chaos`.
+    // Other tests may load the machine; `npm run chaos` measures how fast a group settles.
     settleBarMs: 30_000,
     input: null,
     folder,

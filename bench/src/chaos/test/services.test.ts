@@ -1,4 +1,4 @@
-/** The scenario `services` in short: a few processes killed while they work, as in every CI run. */
+/** A short run of the scenario `services` for CI: a few processes are killed while they work. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

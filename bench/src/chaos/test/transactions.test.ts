@@ -1,4 +1,4 @@
-/** The scenario `transactions` in short: writers and copiers under a few faults, as in every CI run. */
+/** A short run of the scenario `transactions` for CI: writers and copiers under a few faults. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

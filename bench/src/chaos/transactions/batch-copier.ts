@@ -1,4 +1,4 @@
-/** Copies batches of one topic to another, each in a transaction with the offset behind it, by any library. */
+/** Copies batches from one topic to another with any client library, each in one transaction with its end offset. */
 import type { Place, ReadBatch } from '../libraries/client-library.ts'
 import type { HistoryFile } from '../workload/history-file.ts'
 import type { CopyRecordsJob, RunPartition } from '../workload/job.ts'
@@ -10,7 +10,7 @@ const FAIL_CHANCE = 0.02
 
 export interface BatchCopierOptions<Tx extends SendingTransaction> {
   readonly job: CopyRecordsJob
-  /** In the history, as a consumer. */
+  /** Its consumer number in the history. */
   readonly number: number
   readonly history: HistoryFile
   readonly lane: TransactionLane<Tx>
@@ -52,7 +52,7 @@ export class BatchCopier<Tx extends SendingTransaction> {
     return outcome === 'ok'
   }
 
-  /** Its next record may be any: the checker sees by the committed transactions whether one was skipped. */
+  /** Records a new read position. The checker detects skipped records from the committed transactions. */
   place(place: Place): void {
     const { number, history } = this.#options
     history.append({ kind: 'place', consumer: number, partition: this.#partition(place).number, offset: -1 })

@@ -1,17 +1,17 @@
 /**
- * Stops this process while it commits a transaction, when the run asks for it: the moment at which a client's answer, its
- * repetition, and the cluster's own abort meet.
+ * Pauses this process during a transaction commit when the run requests it. This is where the response to the client,
+ * its retry and the cluster's own abort race.
  */
 import type { ClientMessage } from '../workload/job.ts'
 
-/** The run gives up waiting much later, so no process stops when nobody expects it. */
+/** A request expires after this time. The run waits much longer, so no process pauses unexpectedly. */
 const ASKED_MS_MAX = 30_000
 /** Some commits stop before anything is sent, the others at any moment of the time that a commit takes, or soon after. */
 const AT_ONCE_CHANCE = 0.2
 
 export class CommitPause {
   #askedMs = Number.NEGATIVE_INFINITY
-  /** Of the last commit. */
+  /** Duration of the last commit. */
   #commitMs = 5
 
   /** The next commit stops the process. */
@@ -19,7 +19,7 @@ export class CommitPause {
     this.#askedMs = performance.now()
   }
 
-  /** A transaction is about to be committed. @returns to be called when that is over */
+  /** Called before a transaction is committed. @returns a function to call when the commit has finished */
   begin(): () => void {
     const beganMs = performance.now()
     if (beganMs - this.#askedMs < ASKED_MS_MAX) {

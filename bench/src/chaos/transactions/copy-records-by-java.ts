@@ -51,7 +51,7 @@ async function copyAll(
       const { firstOffset, nextOffset } = batch
       const commitOffset = (tx: ProgramTransaction): void => tx.commitOffset(batch, nextOffset)
       if (await copier.copy(batch, [firstOffset, nextOffset], commitOffset)) continue
-      // Everything that is not committed comes again, also of the other partitions.
+      // All uncommitted records are redelivered, including those of other partitions.
       client.rewind()
       for (const each of batches) copier.place(each)
       break

@@ -1,9 +1,8 @@
 /**
- * A member of a group that reads one topic and writes to another: what it sends and the offsets behind what it has read are committed
- * together.
+ * A group member that reads one topic and writes to another, committing its records and its consumed offsets together.
  *
- * When a transaction fails, by itself or on purpose, its records come again. When the subscription ends with an error that may pass, the
- * member subscribes again, like an application under a supervisor.
+ * When a transaction fails, spontaneously or on purpose, its records are redelivered. When the subscription fails with
+ * a transient error, the member subscribes again, like an application under a supervisor.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer, type GroupSubscription, isStratalogError } from '@stratalog/consumer'
@@ -45,7 +44,7 @@ class OwnMember {
   constructor(job: CopyRecordsJob) {
     const { bootstrap, historyPath, name, client, startCount } = job
     this.#job = job
-    // In the history, as a producer and as a consumer.
+    // Its producer and consumer number in the history.
     const number = laneNumber(client, startCount, 0)
     this.#history = new HistoryFile(historyPath, 0)
     this.#producer = createProducer({ bootstrap, clientId: name }, { requestTimeoutMs: REQUEST_TIMEOUT_MS })

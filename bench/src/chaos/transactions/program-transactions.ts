@@ -1,4 +1,7 @@
-/** Transactions of Kafka's Java client or librdkafka, each in a program of its own: bench/drivers/KafkaTransactions.java says how to talk to it. */
+/**
+ * Transactions of Kafka's Java client or librdkafka, each in a program of its own; bench/drivers/KafkaTransactions.java
+ * describes the protocol.
+ */
 import { StratalogError } from '@stratalog/client'
 import { type ClientProgram, programCommand } from '../../peers/kafka/client-programs.ts'
 import type { Place, SentRecord } from '../libraries/client-library.ts'
@@ -27,14 +30,14 @@ export interface Poll {
   /** Partitions that the group has given to this member since the last poll. */
   readonly assigned: readonly Place[]
   readonly batches: readonly PolledBatch[]
-  /** Null = it went well. */
+  /** Null on success. */
   readonly error: string | null
 }
 
 export class ProgramTransactions {
   readonly #pipe: ClientPipe
   readonly #reading: Promise<void>
-  /** By lane, whose last transaction is ending. */
+  /** Callbacks of the transactions that are ending, by lane. */
   readonly #ending = new Map<string, (answer: readonly string[]) => void>()
   #assigned: Place[] = []
   #batches: PolledBatch[] = []
@@ -51,7 +54,7 @@ export class ProgramTransactions {
     return new ProgramTransactions(new ClientPipe(await programCommand(program, 'transactions'), args))
   }
 
-  /** One transaction after another, beside those of other lanes. */
+  /** A lane runs one transaction after another, concurrently with other lanes. */
   lane(number: number): TransactionSource<ProgramTransaction> {
     const lane = String(number)
     return {

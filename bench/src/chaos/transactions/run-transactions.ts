@@ -1,10 +1,11 @@
 /**
- * The scenario `transactions`: clients write to several partitions at once, and copy records together with their offsets, while clients
- * and brokers are killed, paused and cut off; at the end everything is read and the histories are checked.
+ * The scenario `transactions`: clients write to several partitions atomically, and copy records together with their
+ * offsets, while clients and brokers are killed, paused and cut off; at the end everything is read and the histories
+ * are checked.
  *
  * ```
  *  fault ─> heal ─> a transaction over all partitions is committed, none is left over ─> next fault ...
- *        ─> writers end ─> copies go on ─> copiers end ─> two last transactions ─> final reads ─> check
+ *        ─> writers end ─> copying continues ─> copiers end ─> two last transactions ─> final reads ─> check
  * ```
  */
 import { join } from 'node:path'
@@ -42,7 +43,7 @@ export interface TransactionRunOptions extends FaultRunOptions {
   /** Members of each of the two groups. */
   readonly copierCount: number
   readonly sessionTimeoutMs: number
-  /** Client libraries, which the client processes take in turn. */
+  /** Client libraries, assigned to the client processes in rotation. */
   readonly libraries: readonly LibraryName[]
   /** After the last fault, the clients continue until this many transactions are committed. */
   readonly committedCountMin?: number
@@ -58,29 +59,29 @@ type ClientSpec = Omit<SendTransactionsJob, OwnFields> | Omit<CopyRecordsJob, Ow
 
 const TOPICS = ['alpha', 'beta'] as const
 const PARTITION_COUNT = 3
-/** All partitions, with the numbers by which the history calls them. */
+/** All partitions, with their numbers in the history. */
 const PARTITIONS: readonly RunPartition[] = TOPICS.flatMap((topic) => partitionsOf(topic, PARTITION_COUNT)).map(
   (each, number) => ({ number, ...each }),
 )
-/** Each copies what the other one has written. One leaves most of it out, so that no value goes round for ever. */
+/** Each group copies what the other has written. One drops most of it, so that no value circulates indefinitely. */
 const COPIES = [
   { group: 'alpha-to-beta', from: 'alpha', to: 'beta', share: 1 },
   { group: 'beta-to-alpha', from: 'beta', to: 'alpha', share: 0.25 },
 ] as const
 const READERS = [1, 2]
 const FINAL_READER = 9
-/** After it the cluster has ended what nobody else ends. */
+/** Time by which the cluster must have aborted an abandoned transaction. */
 const OVERDUE_MS = TRANSACTION_TIMEOUT_MS + 2000
-/** For a transaction while nothing is wrong. */
+/** Timeout of a transaction while there is no fault. */
 const PROBE_TIMEOUT_MS = 30_000
 const PROBE_VALUE_BYTES = 64
 const LOOK_EVERY_MS = 200
-/** Without any progress, on however slow a machine. */
+/** Time without progress that counts as stuck, even on a slow machine. */
 const STUCK_MS = 30_000
 /** A client may have to start a Java program first. */
 const CLIENT_STUCK_MS = 60_000
 
-/** Errors: the run itself could not be made. */
+/** Errors: the run could not be set up or executed. */
 export async function runTransactions(options: TransactionRunOptions): Promise<TransactionReport> {
   const { sessionTimeoutMs, brokerCount, libraries, folder } = options
   // Compiles it once, before all clients need it.
@@ -98,7 +99,7 @@ function environmentBy(clocks: FakeClocks | null): (name: string) => Readonly<Re
   return (name) => clocks?.environmentFor(name) ?? {}
 }
 
-/** Errors: an unknown name; one of a clock where none can be set. */
+/** Errors: an unknown name; a clock fault where clocks cannot be set. */
 function faultNames({ sessionTimeoutMs, brokerCount, faults, folder, log }: TransactionRunOptions): readonly string[] {
   const kinds = transactionFaults(sessionTimeoutMs)
   checkFaultNames(faults ?? [], Object.keys(kinds), (name) => name in kinds)
@@ -141,7 +142,7 @@ class TransactionRun implements AsyncDisposable {
       signal: AbortSignal.abort(),
     })
     this.#writers = Array.from({ length: writerCount }, (_, index) => {
-      // Every other one gives up soon, and then has to ask for the outcome.
+      // Every second writer times out early, and then has to query the outcome.
       const deliveryTimeoutMs = index % 2 === 0 ? 120_000 : 3000
       const library = libraryOf(index)
       const job = { kind: 'send-transactions', library, laneCount, pauseMs, deliveryTimeoutMs } as const
@@ -208,11 +209,11 @@ class TransactionRun implements AsyncDisposable {
 
   #client(name: string, client: number, job: ClientSpec): GroupMember {
     const { bootstrap } = this.#run.cluster
-    // It waits by the system's clock, and for an hour when that is set back by one.
+    // Java waits by the system clock, so it would hang for an hour when the clock is set back by one.
     const clock = { neverGoesBack: job.library === 'java' }
     return new GroupMember({
       folder: this.#options.folder,
-      // What happens to a client is in the history as a fault.
+      // Changes to a client process are already recorded as faults.
       history: { append: () => {} },
       job: { ...job, bootstrap, name: `${name}-${client}`, client, partitions: PARTITIONS },
       onUnexpectedEnd: (sentence) => this.#run.problems.push(sentence),
@@ -232,7 +233,7 @@ class TransactionRun implements AsyncDisposable {
     })!
   }
 
-  /** Asks again as a producer does: leaders go back to their preferred brokers also in a healthy cluster. */
+  /** Retries as a producer does: leadership returns to the preferred brokers even in a healthy cluster. */
   async #transactionCoordinatorId(): Promise<number> {
     const untilMs = performance.now() + STUCK_MS
     for (;;) {
@@ -284,7 +285,7 @@ class TransactionRun implements AsyncDisposable {
     })
   }
 
-  /** Waits until the cluster has ended all transactions that are so old or older: it does so by itself. */
+  /** Waits until the cluster has by itself ended all transactions that are at least `ageMsMin` old. */
   async #noneOpen(after: string, ageMsMin: number): Promise<void> {
     const untilMs = performance.now() + OVERDUE_MS
     let last = ''
@@ -303,7 +304,7 @@ class TransactionRun implements AsyncDisposable {
     this.#run.problems.push(`transactions are open ${OVERDUE_MS} ms after ${after}: ${last}`)
   }
 
-  /** Lets copies go on, ends the clients, and reads all partitions from their beginning. */
+  /** Waits for copying to progress, stops the clients, and reads all partitions from the beginning. */
   async #readAll(reader: ClientProcess): Promise<void> {
     const run = this.#run
     for (const writer of this.#writers) await run.attempt(`the end of ${writer.name}`, () => writer.stop())
@@ -312,7 +313,7 @@ class TransactionRun implements AsyncDisposable {
     await this.#noneOpen('the end of all clients', 0)
     await run.attempt('a transaction behind those of the clients', () => this.#commitBehindAll())
     await run.attempt('reading the committed offsets', () => this.#noteGroupOffsets())
-    // The last thing in each partition is then a value: the marker of an abort behind it would count for the end, and not be read.
+    // Each partition must end with a value: a trailing abort marker would count towards the end but never be read.
     await run.attempt('the last transaction', () => this.#commitBehindAll())
     run.log('final reads')
     await run.attempt('final reads', async () => {
@@ -324,8 +325,8 @@ class TransactionRun implements AsyncDisposable {
   }
 
   /**
-   * Commits a transaction, and waits until readers get to it. One of a killed client may hold them up although it is in no list: a new
-   * coordinator learns of it only when its partitions ask again.
+   * Commits a transaction and waits until readers can see it. A killed client's transaction may block them although it
+   * is not listed: a new coordinator learns of it only when its partitions query it again.
    */
   async #commitBehindAll(): Promise<void> {
     const before = await this.#ends()
@@ -349,7 +350,10 @@ class TransactionRun implements AsyncDisposable {
     return ends
   }
 
-  /** Waits until each partition that was left to be copied has gone on, or is copied: the whole rest may take minutes. */
+  /**
+   * Waits until each partition with records left to copy has progressed or finished; copying everything may take
+   * minutes.
+   */
   async #copiesGoOn(): Promise<void> {
     const first = new Map<string, number | null>()
     let progress = { left: '', atMs: performance.now() }
@@ -365,7 +369,10 @@ class TransactionRun implements AsyncDisposable {
     }
   }
 
-  /** @param first committed offsets when it was first called, by group and partition @returns those partitions that still stand there; empty = none */
+  /**
+   * @param first committed offsets at the first call, by group and partition @returns the partitions that have not
+   * progressed; empty = none
+   */
   async #leftToCopy(first: Map<string, number | null>): Promise<string> {
     try {
       const groups = await Promise.all(COPIES.map(({ group }) => this.#run.cluster.client.admin.describeGroup(group)))

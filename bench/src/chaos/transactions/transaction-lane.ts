@@ -1,8 +1,8 @@
 /**
- * Runs one transaction after another, and writes into the history what each of them sends and reads, and what becomes of it.
+ * Runs one transaction after another, and writes into the history what each of them sends and reads, and its outcome.
  *
- * Several lanes may share a producer: their transactions then run at the same time. In the history each lane is a producer of its
- * own, with values of its own.
+ * Several lanes may share a producer: their transactions then run at the same time. In the history each lane is a
+ * producer of its own, with values of its own.
  */
 import { isStratalogError, TransactionOutcomeError } from '@stratalog/producer'
 import { encodeValue, type OffsetRange, type TransactionOutcome } from '../../history/index.ts'
@@ -11,7 +11,7 @@ import type { HistoryFile } from '../workload/history-file.ts'
 import type { RunPartition } from '../workload/job.ts'
 import type { CommitPause } from './commit-pause.ts'
 
-/** After it the cluster aborts a transaction that nobody ends, unless a client asks for another time. */
+/** Time after which the cluster aborts an abandoned transaction, unless the client requests another timeout. */
 export const TRANSACTION_TIMEOUT_MS = 10_000
 
 interface TransactionName {
@@ -19,7 +19,7 @@ interface TransactionName {
   readonly transaction: number
 }
 
-/** What a transaction of any library can do. */
+/** The operations of a transaction in any client library. */
 export interface SendingTransaction {
   send(record: SentRecord): Promise<unknown>
 }
@@ -29,7 +29,7 @@ export interface TransactionSource<Tx extends SendingTransaction> {
   transaction(work: (tx: Tx) => Promise<void>): Promise<void>
 }
 
-/** The client cannot tell what became of a transaction, now or later. */
+/** The client cannot determine the outcome of a transaction, now or later. */
 export class OutcomeGivenUp extends Error {
   override readonly name = 'OutcomeGivenUp'
 }
@@ -40,7 +40,7 @@ export interface LaneOptions<Tx extends SendingTransaction> {
   readonly number: number
   readonly history: HistoryFile
   readonly pause: CommitPause | null
-  /** Once aborted, an outcome that no broker tells stays unknown. */
+  /** Once aborted, an outcome that no broker has reported stays unknown. */
   readonly signal: AbortSignal
 }
 
@@ -110,7 +110,7 @@ export class TransactionLane<Tx extends SendingTransaction> {
   }
 }
 
-/** What a transaction of a lane does. */
+/** The operations of a lane's transaction. */
 export class LaneTransaction<Tx extends SendingTransaction> {
   reads: readonly OffsetRange[] = []
   group: string | null = null
@@ -137,7 +137,10 @@ export class LaneTransaction<Tx extends SendingTransaction> {
     }
   }
 
-  /** What was read counts as processed by the group once the transaction is committed. @param commit as the library does it */
+  /**
+   * Marks records as processed by the group once the transaction commits. @param commit the library's way to commit the
+   * offsets
+   */
   async commitOffsets(group: string, read: OffsetRange, commit: (tx: Tx) => unknown): Promise<void> {
     await commit(this.#transaction)
     this.reads = [read]

@@ -15,7 +15,7 @@ export interface HistoryFindings {
 /** How long after a fault's end a gap in the writes is still attributed to it, ms. */
 const SETTLE_MS = 3000
 
-/** Checks all `.ndjson` files of the folder. Errors: HistoryFormatError. */
+/** Checks all `.ndjson` files of the directory. Errors: HistoryFormatError. */
 export async function checkHistories(folder: string, durability: string | null): Promise<HistoryFindings> {
   const names = (await readdir(folder)).filter((name) => name.endsWith('.ndjson')).sort()
   const checker = new HistoryChecker(durability)

@@ -53,7 +53,7 @@ test('what lies above the high watermark may differ', async () => {
   })
 })
 
-test('a replica that differs, is short, or is gone is told', async () => {
+test('a replica that differs, is short, or is gone is reported', async () => {
   await replicas([{ 0: [A, B, C] }, { 0: [A, await batch(2, ['x']), C] }, { 0: [A] }], async (folders) => {
     const { problems } = await compareReplicas([...folders, { brokerId: 4, folder: `${folders[0]!.folder}-gone` }], 6)
     assert.equal(problems.filter((problem) => problem.includes('differs')).length, 3)

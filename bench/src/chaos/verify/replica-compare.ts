@@ -1,6 +1,6 @@
 /**
  * Compares the replicas of a partition below its high watermark, batch by batch. Segments may be rolled at different
- * places. Works on the files of stopped brokers.
+ * offsets. Works on the files of stopped brokers.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ export interface ReplicaComparison {
   readonly problems: readonly string[]
 }
 
-/** Most problems reported of one folder: damage in one place makes every later index entry wrong. */
+/** Maximum problems reported per directory: corruption in one place invalidates every later index entry. */
 const PROBLEMS_SHOWN_MAX = 3
 
 interface Batch {

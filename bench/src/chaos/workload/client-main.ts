@@ -1,4 +1,7 @@
-/** The process of a client: runs the job of its only argument until it is stopped, and ends when the run's process is gone. */
+/**
+ * A client process: runs the job given as its only argument until it is stopped, and exits when the parent process
+ * does.
+ */
 import { feed } from '../groups/feed.ts'
 import { kafkaMember } from '../groups/kafka-member.ts'
 import { groupMember } from '../groups/member.ts'

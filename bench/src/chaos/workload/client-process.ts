@@ -8,16 +8,16 @@ import { isProcessStopped } from '../../host-usage/process-stats.ts'
 import type { ClientJob, ClientMessage, ClientOrder } from './job.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
-/** Within which a client that runs transactions commits one, whatever has happened to the brokers. */
+/** Maximum time for a transactional client to commit a transaction, whatever has happened to the brokers. */
 const COMMIT_MS = 60_000
 /** Longer than the longest delivery timeout. */
 const STOP_MS = 180_000
 
 export class ClientProcess {
   readonly name: string
-  /** Resolves with what the client counted. Errors: its failure; an unexpected end. */
+  /** Resolves with the client's counters. Errors: its failure; an unexpected exit. */
   readonly done: Promise<Readonly<Record<string, number>>>
-  /** Resolves when the client says that it has got its first record; only services do. */
+  /** Resolves when the client reports its first record; only services do. */
   readonly working: Promise<void>
   readonly #child: ChildProcess
 
@@ -52,7 +52,7 @@ export class ClientProcess {
       execArgv: process.execArgv,
       env: { ...process.env, ...environment },
       stdio: ['ignore', log, log, 'ipc'],
-      // A process group of its own: what pauses the client pauses the programs that it runs.
+      // Its own process group, so that pausing the client also pauses its child programs.
       detached: true,
     })
     closeSync(log)
@@ -61,7 +61,7 @@ export class ClientProcess {
     return client
   }
 
-  /** Errors: its failure; it does not end, and is killed. */
+  /** Errors: its failure; it does not exit and is killed. */
   async stop(): Promise<Readonly<Record<string, number>>> {
     this.#order('stop')
     const late = new AbortController()
@@ -88,7 +88,8 @@ export class ClientProcess {
     await pausing.catch((error: unknown) => {
       throw new Error(`${this.name} has committed no transaction for ${COMMIT_MS} ms`, { cause: error })
     })
-    // It says so before it stops itself. A SIGCONT in between would be lost, and it would stay paused for ever.
+    // The client reports before it stops itself. A SIGCONT in between would be lost, and it would stay paused
+    // indefinitely.
     while (isProcessStopped(this.#child.pid!) === false) await sleep(1, undefined, { signal })
   }
 

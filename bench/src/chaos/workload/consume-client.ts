@@ -1,8 +1,8 @@
 /**
  * Consumers of a failure run: a real library, every partition, batch by batch into the history.
  *
- * Each seeks back now and then, and sometimes replaces its subscription by a new one. Meanwhile another client keeps
- * asking the leaders where the partitions end.
+ * Each seeks back now and then, and sometimes replaces its subscription by a new one. Meanwhile another client polls
+ * the leaders for the end offsets.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient, isStratalogError } from '@stratalog/client'
@@ -128,7 +128,7 @@ class ConsumerLoad {
     this.#history.append({ kind: 'place', consumer: this.#consumer, partition, offset })
   }
 
-  /** An error that may pass is no finding; that an offset reached by reading does not exist is one. */
+  /** A transient error is not a violation; a missing offset that was reached by reading is. */
   #interrupted(error: unknown): void {
     this.#counts.interruptions++
     if (!isStratalogError(error)) throw error
@@ -145,7 +145,7 @@ class ConsumerLoad {
   }
 }
 
-/** Asks where partitions end, one after another. Calls that fail are not in the history. */
+/** Queries the end offsets of the partitions in turn. Failed calls are not recorded. */
 async function ask(
   job: ConsumeJob,
   history: HistoryFile,

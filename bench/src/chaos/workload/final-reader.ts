@@ -1,5 +1,5 @@
 /**
- * The last reads: where each partition ends, then everything from its beginning to there.
+ * The final reads: queries each partition's end offset, then reads everything up to it.
  *
  * Ends by position, not by the last record. Errors: the partitions are not readable in time.
  */

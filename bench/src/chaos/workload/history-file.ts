@@ -1,7 +1,8 @@
 /**
- * Writes one process's history: a line an event, in the order of its clock.
+ * Writes one process's history: one line per event, in the order of its clock.
  *
- * Durability: page cache, once `flush` was called or the buffer was full. The kill of a process loses what it has buffered.
+ * Durability: page cache, once `flush` was called or the buffer was full. The kill of a process loses what it has
+ * buffered.
  */
 import { closeSync, createReadStream, mkdirSync, openSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -23,7 +24,7 @@ export class HistoryFile<Event extends Timed = HistoryEvent> {
   #buffer = ''
   #lastMs = 0
 
-  /** Creates the file and its folder. @param bufferCharacters 0 = every event is written at once */
+  /** Creates the file and its directory. @param bufferCharacters 0 = every event is written immediately */
   constructor(path: string, bufferCharacters = BUFFER_CHARACTERS) {
     mkdirSync(dirname(path), { recursive: true })
     this.#descriptor = openSync(path, 'w')

@@ -21,7 +21,7 @@ export interface ProduceJob extends Job {
   readonly producers: readonly {
     readonly producer: number
     readonly acks: 'all' | 'leader'
-    /** Values a second. */
+    /** Values per second. */
     readonly rate: number
     readonly deliveryTimeoutMs: number
     readonly valueBytesMin: number
@@ -31,7 +31,7 @@ export interface ProduceJob extends Job {
   readonly recordBytesMax: number
 }
 
-/** Consumers in one process; each reads all partitions, seeks now and then, and asks where partitions end. */
+/** Consumers in one process; each reads all partitions, seeks now and then, and queries end offsets. */
 export interface ConsumeJob extends Job {
   readonly kind: 'consume'
   readonly library: LibraryName
@@ -53,9 +53,9 @@ export interface FeedJob {
   readonly topic: string
   readonly partitionCount: number
   readonly recordCount: number
-  /** Records a second. */
+  /** Records per second. */
   readonly rate: number
-  /** Folder of `.log` files; null = the demo's flights. */
+  /** Directory of `.log` files; null = the demo's flights. */
   readonly input: string | null
 }
 
@@ -79,7 +79,7 @@ export interface PutJobsJob {
   readonly bootstrap: string
   readonly historyPath: string
   readonly queue: string
-  /** Jobs a second. */
+  /** Jobs per second. */
   readonly rate: number
   /** The number of the first job, and what is added for each next one. */
   readonly first: number
@@ -122,7 +122,7 @@ export interface CopyRecordsJob extends TransactionJob {
   readonly group: string
   readonly from: string
   readonly to: string
-  /** Of the records, how many are copied, 0..1. */
+  /** Fraction of the records that is copied, 0..1. */
   readonly share: number
   readonly sessionTimeoutMs: number
 }
@@ -153,21 +153,21 @@ export type ClientJob =
   | CopyRecordsJob
   | ServeOrdersJob
 
-/** To a client. */
+/** A command to a client. */
 export type ClientOrder = 'stop' | 'pause-at-commit'
 
 export type ClientMessage =
   | { readonly kind: 'started' }
   /** It has got its first record. */
   | { readonly kind: 'working' }
-  /** It stops itself, as it was asked to. */
+  /** It is about to pause itself, as requested. */
   | { readonly kind: 'pausing' }
   | { readonly kind: 'done'; readonly notes: Readonly<Record<string, number>> }
   | { readonly kind: 'failed'; readonly message: string }
 
 export interface RunningClient {
   readonly ended: Promise<void>
-  /** Has the next commit of a transaction stop the process (SIGSTOP). */
+  /** Makes the next transaction commit pause the process (SIGSTOP). */
   pauseAtCommit?(): void
   /** Closes the clients; resolves with their counts. */
   stop(): Promise<Record<string, number>>

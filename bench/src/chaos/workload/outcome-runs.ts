@@ -11,9 +11,9 @@ type Outcome =
       readonly kind: 'ok'
       readonly offset: number
       readonly acks: 'all' | 'leader'
-      /** Unset where the protocol does not say it. */
+      /** Unset where the protocol does not report it. */
       readonly durability?: string
-      /** Epoch of the leader that answered; unset when unknown. */
+      /** Epoch of the leader that responded; unset when unknown. */
       readonly leader?: number
     }
   | { readonly kind: 'fail' | 'info'; readonly error: string }

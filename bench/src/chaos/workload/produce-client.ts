@@ -18,7 +18,7 @@ const OUTSTANDING_MAX = 20_000
 /** How long `close` waits for acknowledgements, ms. Values without one then have an unknown outcome. */
 const CLOSE_TIMEOUT_MS = 30_000
 const OVERSIZED_CHANCE = 0.001
-/** For libraries that bear no failures: no value takes so long. */
+/** For libraries that cannot tolerate failures: long enough that no value times out. */
 const DELIVERY_TIMEOUT_MS_MIN = 120_000
 /** Numbers reserved for each producer of the job: its successors, after fatal errors, take the next ones. */
 const SERIES_LENGTH = 1000

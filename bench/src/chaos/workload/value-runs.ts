@@ -1,5 +1,6 @@
 /**
- * A consumer's batch as the history has it: ranges of consecutive values, and records that are no values of the run.
+ * Converts a consumer's batch for the history: ranges of consecutive values, and records that are not values of the
+ * run.
  */
 import { decodeValue, type ValueRun } from '../../history/index.ts'
 import type { ReadBatch } from '../libraries/client-library.ts'
@@ -10,7 +11,7 @@ export interface BatchContent {
   readonly strange: readonly { readonly offset: number; readonly reason: string }[]
 }
 
-/** Writes a batch into the history. @param partition as the history calls it @returns the number of its values */
+/** Writes a batch into the history. @param partition its number in the history @returns the number of its values */
 export function appendBatch(history: HistoryFile, consumer: number, partition: number, batch: ReadBatch): number {
   const { runs, strange } = batchContent(partition, batch)
   const place = { consumer, partition }

@@ -3,7 +3,7 @@ import type { AnomalyKind } from '../anomaly.ts'
 import { HistoryChecker, type Verdict } from '../history-checker.ts'
 import type { HistoryEvent } from '../history-event.ts'
 
-/** Leaves `at` to the line's place. */
+/** An event without `at`, which is derived from its position in the list. */
 export type Untimed<E> = E extends HistoryEvent ? Omit<E, 'at'> : never
 
 export function check(events: readonly Untimed<HistoryEvent>[]): Verdict {
@@ -16,7 +16,7 @@ export function verdictOf(events: readonly HistoryEvent[]): Verdict {
   return checker.finish()
 }
 
-/** What is illegal about it. */
+/** The kinds of illegal anomalies in a verdict. */
 export function kinds(verdict: Verdict): AnomalyKind[] {
   return verdict.anomalies.filter(({ illegal }) => illegal).map(({ kind }) => kind)
 }

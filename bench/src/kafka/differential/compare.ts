@@ -19,7 +19,7 @@ import { Choices, type Step, type Trial } from './trial.ts'
 const PAGE = new URL('../../../../docs/kafka.md', import.meta.url)
 const TRIAL_COUNT = 200
 
-/** Of the reference, and of the broker under test. Each is the only broker of its cluster. */
+/** Addresses of the reference and of the broker under test. Each is the only broker of its cluster. */
 type Addresses = readonly [kafka: string, stratalog: string]
 
 export async function compareRandomRequests(

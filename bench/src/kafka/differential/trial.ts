@@ -5,7 +5,7 @@ import type { RequestTarget } from '../requests/request-case.ts'
 export interface Step {
   /** The name of the request. */
   readonly api: string
-  /** What was chosen at random. It is printed with a difference, and known differences are recognized by it. */
+  /** The random input. It is printed with a difference, and known differences are recognized by it. */
   readonly input: object
   /** Returns what must be equal on both brokers: no ids, times or error messages. */
   readonly run: (target: RequestTarget) => Promise<unknown>

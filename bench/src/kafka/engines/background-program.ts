@@ -1,4 +1,4 @@
-/** A program of others that runs beside a check until it is stopped. */
+/** A third-party program that runs in the background during a check until it is stopped. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -34,9 +34,9 @@ export class BackgroundProgram implements AsyncDisposable {
   }
 
   /**
-   * Waits for something that the program does. What `isDone` throws counts as not yet.
+   * Waits for a condition that the program brings about. An exception in `isDone` counts as "not yet".
    *
-   * Errors: the program has ended, or five minutes were not enough; with the end of its output.
+   * Errors: the program has exited, or five minutes have passed; the message includes the end of its output.
    */
   async until(what: string, isDone: () => Promise<boolean>): Promise<void> {
     const deadlineMs = performance.now() + DEADLINE_MS
@@ -56,7 +56,7 @@ export class BackgroundProgram implements AsyncDisposable {
     }
   }
 
-  /** Ends it as an operator would, and kills it when it does not end within a minute. */
+  /** Stops it gracefully, and kills it if it does not exit within a minute. */
   async [Symbol.asyncDispose](): Promise<void> {
     const timer = setTimeout(this.#kill, STOP_MS)
     this.#child.kill('SIGTERM')

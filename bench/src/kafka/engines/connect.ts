@@ -19,7 +19,7 @@ export async function checkConnect(report: Report): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-connect-'))
   try {
     await using server = await startStratalog(3)
-    await report.check('Connect copies a file into a topic and into another file, and goes on after a restart', () =>
+    await report.check('Connect copies a file into a topic and into another file, and resumes after a restart', () =>
       copies(jars, folder, server),
     )
   } finally {

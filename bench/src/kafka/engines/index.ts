@@ -1,4 +1,4 @@
-/** Engines that people have beside Kafka, each against a cluster of three brokers. */
+/** Checks data processing engines that are commonly used with Kafka, each against a cluster of three brokers. */
 import type { Report } from '../report.ts'
 import { checkConnect } from './connect.ts'
 import { checkDebezium } from './debezium.ts'

@@ -1,4 +1,7 @@
-/** MirrorMaker 2, configured as docs/kafka-migration.md says, copies a topic and the offsets of groups from Apache Kafka and back. */
+/**
+ * MirrorMaker 2, configured as in docs/kafka-migration.md, copies a topic and the offsets of groups from Apache Kafka
+ * and back.
+ */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -24,9 +27,9 @@ const [FAST_GROUP, SLOW_GROUP] = ['billing', 'audit']
 const PARTITION_COUNT = 3
 /** In each partition. */
 const RECORD_COUNT = 1000
-/** Where the slow group is in each partition. */
+/** Offset of the slow group in each partition. */
 const SLOW_OFFSET = 400
-/** Four years: Kafka deletes older records at once. */
+/** Four years: Kafka deletes older records immediately. */
 const RETENTION_MS = '123456789000'
 
 export async function checkMirrorMaker(report: Report): Promise<void> {

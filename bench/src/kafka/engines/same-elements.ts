@@ -1,6 +1,6 @@
-/** Whether an engine has lost or repeated something. */
+/** Detects elements that an engine has lost or duplicated. */
 
-/** Throws unless both have the same elements, each as often; says which ones differ. */
+/** Throws unless both lists have the same elements equally often; the error names the differences. */
 export function sameElements(found: readonly string[], expected: readonly string[], what: string): void {
   const counts = new Map<string, number>()
   for (const each of expected) counts.set(each, (counts.get(each) ?? 0) + 1)

@@ -28,7 +28,7 @@ const DAY = [1000, 4000] as const
 const OFFSETS = [100, 900] as const
 
 interface Spark {
-  /** Of the programs from the docs, and of their output. */
+  /** Directory of the programs from the docs, and of their output. */
   readonly folder: string
   readonly env: Readonly<Record<string, string>>
 }
@@ -80,7 +80,7 @@ async function sparkEnvironment(folder: string): Promise<Record<string, string>>
   }
 }
 
-/** Runs a query that goes on while the leader of a partition is killed. */
+/** Runs a query that continues while the leader of a partition is killed. */
 async function follow(spark: Spark, { brokers, cluster }: StratalogServer, client: Client): Promise<void> {
   await writeNumbered(client, TOPIC, 0, RECORD_COUNT / 2)
   const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`, 'startingOffsets=earliest']
@@ -100,14 +100,14 @@ async function follow(spark: Spark, { brokers, cluster }: StratalogServer, clien
   await hasWrittenAll()
 }
 
-/** By folder. */
+/** By output directory. */
 const REPLAYS: Readonly<Record<string, readonly string[]>> = {
   all: [`minPartitions=${SPLIT_COUNT}`],
   'by-time': [`startingTimestamp=${timeOf(DAY[0])}`, `endingTimestamp=${timeOf(DAY[1])}`],
   'by-offset': [`startingOffsets=${offsets(OFFSETS[0])}`, `endingOffsets=${offsets(OFFSETS[1])}`],
 }
 
-/** @returns lines as of {@link lineOf} by folder, also those of the streaming query. */
+/** @returns lines in the format of {@link lineOf} by directory, including those of the streaming query. */
 async function replay({ folder, env }: Spark, brokers: string): Promise<Map<string, string[]>> {
   const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`]
   const runs = Object.entries(REPLAYS).map(([name, options]) => ['spark_replay.py', name, ...source, ...options])

@@ -1,4 +1,4 @@
-/** In filters for ACLs: whatever it is. */
+/** The ACL filter value that matches anything. */
 export const ANY = 1
 
 export const EVERY_ACL = {

@@ -1,4 +1,4 @@
-/** Sends the same requests to two brokers, and shows where their answers differ. */
+/** Sends the same requests to two brokers, and shows where their responses differ. */
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
@@ -15,7 +15,7 @@ import { shareCases } from './share-cases.ts'
 import { topicCases } from './topic-cases.ts'
 import { transactionCases } from './transaction-cases.ts'
 
-/** It has a row for each difference that is meant. */
+/** The page that has a row for each deliberate difference. */
 const PAGE = fileURLToPath(new URL('../../../../docs/kafka.md', import.meta.url))
 
 const CASES: Readonly<Record<string, readonly RequestCase[]>> = {
@@ -51,7 +51,7 @@ export async function compareRequests(
   }
 }
 
-/** What the case returns, or why it could not be carried out. */
+/** The result of the case, or the reason why it failed. */
 async function outcomeOf(each: RequestCase, address: string): Promise<unknown> {
   try {
     using connection = await RawConnection.open(address)

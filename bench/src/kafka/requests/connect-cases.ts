@@ -1,4 +1,4 @@
-/** How connections begin: versions, unknown requests, sizes. */
+/** Connection setup: versions, unknown requests and sizes. */
 import { ApiVersions, Fetch, Heartbeat, Metadata } from '@stratalog/kafka'
 import { RawConnection } from './raw-connection.ts'
 import { type RequestCase, requestCase } from './request-case.ts'
@@ -18,7 +18,7 @@ function frameOf(head: string): Buffer {
   return Buffer.concat([int32(content.length), content])
 }
 
-/** What happens to a connection of its own after these bytes. */
+/** A case that sends these bytes on a new connection and observes the result. */
 function afterBytes(name: string, bytes: Buffer): RequestCase {
   return requestCase(name, async ({ address }) => {
     using connection = await RawConnection.open(address)
@@ -30,7 +30,7 @@ function afterBytes(name: string, bytes: Buffer): RequestCase {
 export const connectCases: readonly RequestCase[] = [
   requestCase('ApiVersions: a version that is too high is answered with the first one', async ({ address }) => {
     using connection = await RawConnection.open(address)
-    // A request that only its version makes wrong: the answer comes as version 0, and the connection goes on.
+    // A request that is invalid only in its version: the response uses version 0, and the connection stays open.
     const frame = frameOf('00120063')
     connection.sendBytes(frame)
     await connection.outcome()

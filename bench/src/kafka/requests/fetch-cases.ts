@@ -1,4 +1,4 @@
-/** Reading: which batches come, which ends are told, and what is said where nothing can be read. */
+/** Fetch cases: the returned batches, the reported end offsets, and the errors when nothing can be read. */
 import {
   type Draft,
   Fetch,
@@ -42,7 +42,7 @@ async function fetched(
   const { highWatermark, lastStableOffset, logStartOffset, abortedTransactions, preferredReadReplica } = found
   const batches = [...iterateBatches(found.records ?? Buffer.alloc(0))].map(({ header }) => header.baseOffset)
   const ends = { highWatermark, lastStableOffset, logStartOffset, preferredReadReplica }
-  // Beside an error Kafka says either that there are none or nothing.
+  // With an error, Kafka returns either an empty list of aborted transactions or null.
   const aborted = found.errorCode === 0 ? { abortedTransactions } : {}
   return { errorCode, partitionError: found.errorCode, batches, ...ends, ...aborted }
 }
@@ -216,7 +216,7 @@ const offsets: readonly RequestCase[] = [
       await listed(target, -1, 7, 0, 'no-such-topic'),
     ]
   }),
-  requestCase('OffsetForLeaderEpoch: an epoch to come, and one that nobody had', async ({ connection }) => {
+  requestCase('OffsetForLeaderEpoch: a future epoch, and one that never existed', async ({ connection }) => {
     const ask = async (leaderEpoch: number, topic = TOPIC) => {
       const topics = [{ topic, partitions: [{ partition: 0, currentLeaderEpoch: -1, leaderEpoch }] }]
       const found = (await connection.ask(OffsetForLeaderEpoch, 4, { topics })).topics[0]?.partitions[0]

@@ -1,4 +1,4 @@
-/** Classic groups: who joins, who is told what, and whose offsets are taken. */
+/** Classic groups: joining, the responses to each member, and offset commits. */
 import { DeleteGroups, DescribeGroups, FindCoordinator, ListGroups, OffsetDelete, OffsetFetch } from '@stratalog/kafka'
 import { GroupMember } from './group-member.ts'
 import { groupSettingCases } from './group-setting-cases.ts'
@@ -75,7 +75,7 @@ const joining: readonly RequestCase[] = [
     ]
   }),
   requestCase(
-    'a second member: the first is told by its heartbeat, and both get the next generation',
+    'a second member: the first is notified by its heartbeat, and both get the next generation',
     async (target) => {
       using first = await stableGroup(target, 'two')
       using second = await GroupMember.open(target, 'two')

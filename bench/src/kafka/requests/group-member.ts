@@ -1,4 +1,4 @@
-/** One member of a classic group that sends each request by hand. */
+/** One member of a classic group that sends raw requests. */
 import {
   type Draft,
   FindCoordinator,
@@ -23,7 +23,7 @@ const MEMBER_ID_REQUIRED = 79
 /** The first field of a subscription is its version. */
 const SUBSCRIPTION_VERSION = 0
 
-/** What Kafka's own consumers say of themselves. */
+/** A subscription as Kafka's own consumers encode it. */
 function subscriptionTo(topics: readonly string[]): Buffer {
   const writer = new KafkaWriter()
   writer.int16(SUBSCRIPTION_VERSION)
@@ -44,7 +44,7 @@ export class GroupMember implements Disposable {
     this.#groupId = groupId
   }
 
-  /** Waits until the coordinator is there: a new cluster makes the topic of the groups first. */
+  /** Waits for the coordinator: a new cluster first creates the offsets topic. */
   static async open({ address, connection }: RequestTarget, groupId: string): Promise<GroupMember> {
     await retried(async () => {
       const { errorCode } = await connection.ask(FindCoordinator, 2, { key: groupId })

@@ -1,4 +1,4 @@
-/** Writing: what is accepted, and what is said of the rest. */
+/** Produce cases: which batches are accepted, and the errors for the others. */
 import { Fetch, InitProducerId, ListOffsets, Metadata, Produce } from '@stratalog/kafka'
 import { encodeLeaderChange } from '@stratalog/proto/records'
 import { retried } from '../../retried.ts'
@@ -8,7 +8,7 @@ import { batchOf, createTopic, produce } from './topics.ts'
 
 const TOPIC = 'written'
 const TIMEOUT_MS = 10_000
-/** Beyond what the topic takes. */
+/** Exceeds the topic's size limit. */
 const LARGE_BYTES = 1_200_000
 
 async function codesOf(target: RequestTarget, records: Buffer | null, version?: number, acks?: number) {
@@ -16,7 +16,7 @@ async function codesOf(target: RequestTarget, records: Buffer | null, version?: 
   return { errorCode, hasOffset: baseOffset >= 0, refusedRecords: recordErrors.map(({ batchIndex }) => batchIndex) }
 }
 
-/** A producer id that nobody else uses. */
+/** Allocates an unused producer id. */
 async function newProducer({ connection }: RequestTarget): Promise<number> {
   return retried(async () => {
     const { errorCode, producerId } = await connection.ask(InitProducerId, 4, { transactionalId: null })
@@ -190,7 +190,7 @@ export const produceCases: readonly RequestCase[] = [
     [0, 40],
     [0, 41],
   ]),
-  requestCase('the sequence goes on at 0 after its greatest value', async (target) => {
+  requestCase('the sequence wraps to 0 after its greatest value', async (target) => {
     await createTopic(target, 'wrapped')
     const producer = { producerId: await newProducer(target), producerEpoch: 0 }
     const first = await produce(target, 'wrapped', batchOf(2, { ...producer, baseSequence: 2 ** 31 - 2 }))

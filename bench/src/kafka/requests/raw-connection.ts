@@ -1,4 +1,4 @@
-/** One connection to a Kafka broker that sends what it is told, also what no client library would send. */
+/** A connection to a Kafka broker that sends arbitrary requests, including ones that no client library would send. */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { type Api, type Draft, decodeResponse, encodeRequest, SIZE_BYTES } from '@stratalog/kafka'
@@ -30,7 +30,7 @@ export class RawConnection implements Disposable {
     return new RawConnection(socket)
   }
 
-  /** Rejects when the broker closes the connection instead of answering. */
+  /** Rejects when the broker closes the connection instead of responding. */
   async ask<Request, Response>(
     api: Api<Request, Response>,
     version: number,

@@ -1,4 +1,4 @@
-/** What a comparison of answers is made of. */
+/** The types of a comparison of responses. */
 import type { RawConnection } from './raw-connection.ts'
 
 export interface RequestTarget {
@@ -14,7 +14,7 @@ export interface RequestTarget {
 export interface RequestCase {
   readonly name: string
   readonly run: (target: RequestTarget) => Promise<unknown>
-  /** Why Stratalog answers otherwise; a row of docs/kafka.md has the same words. */
+  /** Why Stratalog responds differently; a row of docs/kafka.md contains the same text. */
   readonly difference?: string
 }
 

@@ -1,4 +1,4 @@
-/** Topics and records for the comparison of answers. */
+/** Topics and records for the comparison of responses. */
 import { CreateTopics, ListOffsets, NO_UUID, Produce, type ProduceResponse } from '@stratalog/kafka'
 import { type BuildOptions, type CompressionName, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
 import { retried } from '../../retried.ts'
@@ -45,7 +45,7 @@ export function batchOf(count: number, { codec = 'none', recordOf = KEYED, ...bu
   return builder.buildSync(build)
 }
 
-/** Sends records to partition 0. @returns what is said of it. */
+/** Sends records to partition 0. @returns the partition's result. */
 export async function produce(
   { connection }: RequestTarget,
   name: string,

@@ -1,4 +1,4 @@
-/** Transactions: what coordinator and partitions answer in each state, to clients of both ages. */
+/** Transactions: the responses of coordinator and partitions in each state, to clients before and after KIP-890. */
 import {
   AddOffsetsToTxn,
   AddPartitionsToTxn,
@@ -15,7 +15,7 @@ import { type RequestCase, type RequestTarget, requestCase } from './request-cas
 import { batchOf, createTopic } from './topics.ts'
 
 const TIMEOUT_MS = 10_000
-/** Clients repeat their request after these. */
+/** Transient errors, which clients retry. */
 const MOMENTARY: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS,
   KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,
@@ -29,7 +29,7 @@ interface Identity {
   readonly producerEpoch: number
 }
 
-/** The first answer that is no momentary error. */
+/** Returns the first response that is not a transient error. */
 async function lasting(ask: () => Promise<number>): Promise<number> {
   return await retried(async () => {
     const errorCode = await ask()

@@ -1,4 +1,7 @@
-/** Logins as raw requests, in order and out of it: shows where two brokers answer differently, or end the connection elsewhere. */
+/**
+ * Sends raw SASL requests, in and out of order, and reports where two brokers respond differently or close the
+ * connection at different points.
+ */
 import { ApiVersions, Metadata, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import type { Report } from '../report.ts'
 import { RawConnection } from '../requests/raw-connection.ts'
@@ -98,7 +101,7 @@ function authenticate(connection: RawConnection, message: string): Promise<unkno
   })
 }
 
-/** Of answers whose texts are each broker's own. */
+/** Reduces a response to its error code, because messages differ between brokers. */
 function codeOf(answer: unknown): unknown {
   return typeof answer === 'object' && answer !== null && 'code' in answer ? answer.code : answer
 }

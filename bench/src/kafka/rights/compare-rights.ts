@@ -1,4 +1,7 @@
-/** Gives a user one right at a time, and shows where two brokers answer the same requests with different errors. */
+/**
+ * Grants a user one permission at a time, and reports where two brokers respond to the same requests with different
+ * errors.
+ */
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { expectedRefusal, KAFKA_ROWS, RIGHTS, type RightName } from '@stratalog/broker/testing'
@@ -6,7 +9,7 @@ import { KAFKA_ERRORS } from '@stratalog/kafka'
 import type { Report } from '../report.ts'
 import { RightsBroker } from './rights-broker.ts'
 
-/** It has a row for each difference that is meant. */
+/** The page that has a row for each deliberate difference. */
 const PAGE = fileURLToPath(new URL('../../../../docs/kafka.md', import.meta.url))
 const NOT_BEGUN = 'the coordinator is asked at once, and does not know the producer'
 const NO_FOLLOWERS = 'ClusterAction allows neither'
@@ -27,7 +30,10 @@ const DIFFERENCES: Readonly<Record<string, string>> = {
 
 type Row = (typeof KAFKA_ROWS)[number]
 
-/** @param addresses of the reference and of the broker that is tested, HOST:PORT each; both enforce rights and know {@link USERS}. */
+/**
+ * @param addresses of the reference and of the broker that is tested, HOST:PORT each; both enforce ACLs and know {@link
+ * USERS}.
+ */
 export async function compareRights(
   addresses: readonly [string, string],
   report: Report,
@@ -62,7 +68,7 @@ function nameOf({ request, remark }: Row): string {
   return `rights: ${request}${remark === '' ? '' : `, ${remark}`}`
 }
 
-/** No right, each by itself, and together those of requests that need several. */
+/** The permission sets to test: none, each one alone, and the combinations that some requests need. */
 function grantsFor(rows: readonly Row[]): [readonly RightName[], readonly Row[]][] {
   const several = new Map<string, [readonly RightName[], Row[]]>()
   for (const row of rows) {

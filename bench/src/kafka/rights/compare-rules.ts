@@ -1,4 +1,4 @@
-/** Makes random ACLs, and shows where two brokers draw different conclusions from them. */
+/** Generates random ACLs, and reports where two brokers authorize differently. */
 import { randomInt } from 'node:crypto'
 import { seededRandom } from '@stratalog/broker/testing'
 import { DescribeCluster, DescribeGroups, InitProducerId, Metadata } from '@stratalog/kafka'

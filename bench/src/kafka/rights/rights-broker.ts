@@ -1,4 +1,4 @@
-/** A broker that enforces rights, asked by its administrator and by the user whose rights are tried. */
+/** A broker that enforces ACLs, with connections for its administrator and for the user under test. */
 import { GROUP, type KafkaTarget, NEW_TOPIC, type RightName, TOPIC } from '@stratalog/broker/testing'
 import {
   type Api,
@@ -25,7 +25,7 @@ import { RawConnection } from '../requests/raw-connection.ts'
 const ADMIN = 'admin'
 export const USER = 'alice'
 const PASSWORD = 'secret'
-/** Whom the broker must know; the first is a super user. */
+/** The users that the broker must know; the first is a super user. */
 export const USERS: Readonly<Record<string, string>> = { [ADMIN]: PASSWORD, [USER]: PASSWORD }
 
 const TIMEOUT_MS = 10_000
@@ -74,7 +74,7 @@ export class RightsBroker implements KafkaTarget, Disposable {
     }
   }
 
-  /** Gives the user these rights and takes all others away. */
+  /** Grants the user these permissions and revokes all others. */
   async grant(rights: readonly RightName[]): Promise<void> {
     await this.setAcls(rights.map(aclOf))
   }
@@ -106,7 +106,7 @@ export class RightsBroker implements KafkaTarget, Disposable {
     })
   }
 
-  /** Makes topic and group anew where a request has deleted them, and deletes what one has created. */
+  /** Re-creates the topic and group if a request has deleted them, and deletes what a request has created. */
   async restore(): Promise<void> {
     await this.#admin.ask(DeleteTopics, 6, { topics: [{ name: NEW_TOPIC }], timeoutMs: TIMEOUT_MS })
     const topic = { name: TOPIC, numPartitions: 1, replicationFactor: 1 }

@@ -1,4 +1,4 @@
-/** Every client writes and reads on a secured cluster, and says what is wrong when it is not let in. */
+/** Every client writes and reads on a secured cluster, and reports the reason when it is rejected. */
 import { TokenIssuer } from '@stratalog/broker/testing'
 import { type ClientProgram, ownProgram, prepareClient } from '../client-programs.ts'
 import { readsItself, WRITTEN_PREFIX } from '../clients.ts'
@@ -13,21 +13,24 @@ export interface SecuredClient {
   readonly mechanism: Mechanism
   /** Default: the Kafka client of that name. */
   readonly prepare?: () => Promise<ClientProgram>
-  /** For a program that takes the brokers alone, and writes and reads {@link ORDERS_TOPIC} until it is ended: how it takes them. */
+  /**
+   * Formats the broker list for a program that takes no other argument, and writes and reads {@link ORDERS_TOPIC} until
+   * it is stopped.
+   */
   readonly target?: (brokers: string) => string
   /** It writes and reads as the administrator, with `client.properties` as `security init` wrote it. */
   readonly isAdmin?: true
-  /** What it says where {@link REASONS} does not fit. */
+  /** The client's error messages where {@link REASONS} does not match. */
   readonly reasons?: Partial<Readonly<Record<Refusal, RegExp>>>
 }
 
 export const USER = 'app'
 export const PASSWORD = 'a=b,c ü'
-/** {@link USER} has no right to these two. */
+/** {@link USER} is not authorized for these two. */
 const PRIVATE_TOPIC = 'private'
 const ORDERS_TOPIC = 'orders'
 const LAST_ORDER = /order-99 99 cents/
-/** Longest that a client may take to say what is wrong, on a machine that is busy with others. */
+/** Maximum time for a client to report an error on a busy machine. */
 const ANSWER_MS = 120_000
 /** Longer than all clients take. */
 const TOKEN_MS = 3_600_000
@@ -46,7 +49,7 @@ const CLIENTS: readonly SecuredClient[] = [
   {
     name: 'confluent-kafka 2.16.0',
     mechanism: 'SCRAM-SHA-256',
-    // It does not tell a wrong name from a wrong authority.
+    // It does not distinguish a wrong host name from a wrong CA.
     reasons: { 'a wrong host name': /certificate verify failed/ },
   },
   { name: 'kafkajs 2.2.4', mechanism: 'PLAIN' },

@@ -1,4 +1,4 @@
-/** How the programs of `bench/programs/kafka` log in: their README.md names the environment variables. */
+/** Credentials for the programs of `bench/programs/kafka`; their README.md lists the environment variables. */
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import type { SecuredCluster } from './secured-cluster.ts'
@@ -11,7 +11,7 @@ export interface Login {
   readonly user: string
   /** For OAUTHBEARER a token. */
   readonly password: string
-  /** Whose brokers are trusted. */
+  /** The CA to trust. */
   readonly authority?: 'security' | 'foreign'
 }
 

@@ -11,16 +11,16 @@ export interface Expectation {
 
 export interface Printed {
   readonly tookMs: number
-  /** What was expected, and the rest of its line. */
+  /** The expected text and the rest of its line. */
   readonly text: string
 }
 
 const TEXT_CHARACTERS_MAX = 160
 
 /**
- * Ends the client then: many that are refused go on trying for ever.
+ * Stops the client once it has printed the text, because many rejected clients retry indefinitely.
  *
- * Errors: it ended before, or took too long.
+ * Errors: it exited earlier, or timed out.
  */
 export async function runUntil({ command, env, expected, timeoutMs }: Expectation): Promise<Printed> {
   const startedMs = performance.now()

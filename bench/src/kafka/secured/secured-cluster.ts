@@ -1,4 +1,4 @@
-/** Three brokers with TLS, logins and rights, set up with the commands of docs/security.md. */
+/** Three brokers with TLS, authentication and authorization, set up with the commands of docs/security.md. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises'
@@ -37,7 +37,7 @@ export class SecuredCluster implements AsyncDisposable {
     process.once('exit', cluster.#kill)
     try {
       await cluster.#init('security')
-      // An authority that the brokers know nothing of.
+      // A CA that the brokers do not trust.
       await cluster.#init('foreign')
       await writeFile(join(folder, 'keys.json'), cluster.tokens.keys)
       await Promise.all(BROKER_IDS.map((brokerId) => cluster.#startBroker(brokerId, more)))
@@ -53,7 +53,7 @@ export class SecuredCluster implements AsyncDisposable {
     return this.#ports.map((port) => `${host}:${port}`).join(',')
   }
 
-  /** A file that `security init` wrote. @param authority `foreign`: for a cluster with another one. */
+  /** A file that `security init` wrote. @param authority `foreign`: for a cluster with another CA. */
   path(name: string, authority: 'security' | 'foreign' = 'security'): string {
     return join(this.#folder, authority, name)
   }

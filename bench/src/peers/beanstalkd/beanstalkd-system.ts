@@ -1,7 +1,7 @@
 /**
  * Beanstalkd, a work queue, with its log on disk.
  *
- * Durability (beanstalkd(1), `-f 0`): every write of the log is synced before the answer (D2).
+ * Durability (beanstalkd(1), `-f 0`): every write of the log is synced before the response (D2).
  */
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'

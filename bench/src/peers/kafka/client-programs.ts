@@ -30,7 +30,7 @@ export async function programCommand(program: ClientProgram, name: string): Prom
   return { command: ['java', ...javaArgs(classes, CLIENT_FLAGS, mainClass, [], classes)], env: {} }
 }
 
-/** @returns a folder that belongs to this text of the sources, with the configuration of their logging */
+/** @returns the class directory for this version of the sources, with their logging configuration */
 async function compiledClasses(): Promise<string> {
   const names = (await readdir(SOURCES_FOLDER)).filter((name) => name.endsWith('.java')).sort()
   const hash = createHash('sha256').update(KAFKA_CLASS_PATH)

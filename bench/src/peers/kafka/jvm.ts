@@ -20,15 +20,15 @@ export const BROKER_FLAGS = [
 ]
 
 /**
- * For loads. With the 512 MB and the short pauses of Kafka's own tools the collector stops the client for a third of its time when records
- * are small: what is measured would be that.
+ * Flags for loads. With the 512 MB heap and short pause target of Kafka's own tools, GC stops the client for a third of
+ * its time with small records, which would dominate the measurement.
  */
 export const CLIENT_FLAGS = ['-Xms2G', '-Xmx2G', '-Xmn1G', '-XX:+UseParallelGC']
 
 /** For programs that end before optimised code would pay. */
 const SHORT_RUN_FLAGS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
-/** Producers warn of each repeat, and transactions that follow each other have thousands. */
+/** Producers log a warning for each retry, and back-to-back transactions cause thousands. */
 const LOG_CONFIGURATION = `rootLogger.level=warn
 rootLogger.appenderRef.console.ref=console
 appender.console.type=Console
@@ -44,7 +44,7 @@ logger.sender.level=error
  * Arguments of `java` that run a class of Kafka, or one that uses it.
  *
  * @param directory has the file of {@link writeLogConfiguration}
- * @param classes folder of further classes
+ * @param classes directory of further classes
  */
 export function javaArgs(
   directory: string,
@@ -58,7 +58,7 @@ export function javaArgs(
 
 function commonArgs(directory: string, classes?: string): string[] {
   const archive = existsSync(KAFKA_CLASS_ARCHIVE) ? [`-XX:SharedArchiveFile=${KAFKA_CLASS_ARCHIVE}`] : []
-  // The archive is used only when the class path begins with that of its making.
+  // The archive is used only if the class path begins with the one it was created with.
   const classPath = classes === undefined ? KAFKA_CLASS_PATH : `${KAFKA_CLASS_PATH}:${classes}`
   return [...archive, `-Dlog4j2.configurationFile=${join(directory, LOG_FILE)}`, '-cp', classPath]
 }

@@ -33,7 +33,7 @@ export interface KafkaTopic {
 }
 
 const NO_LEADER = -1
-/** Kafka's controller refuses to make 10,000 in one request. */
+/** Kafka's controller refuses to create 10,000 in one request. */
 const CREATED_COUNT_MAX = 5000
 
 /** Each call has a connection of its own, because brokers come and go. */
@@ -41,7 +41,7 @@ export class KafkaAdmin {
   readonly #address: string
   readonly #caPath: string | null
 
-  /** @param caPath PEM file with the authority of the brokers' certificates; null = without TLS */
+  /** @param caPath PEM file with the CA of the brokers' certificates; null = without TLS */
   constructor(address: string, caPath: string | null) {
     this.#address = address
     this.#caPath = caPath

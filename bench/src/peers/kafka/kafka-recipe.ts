@@ -1,4 +1,4 @@
-/** How Apache Kafka and other client libraries of its protocol are installed, and whether they are there. */
+/** Installs Apache Kafka and other Kafka client libraries, and checks whether they are installed. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Installation } from '../../systems/system.ts'

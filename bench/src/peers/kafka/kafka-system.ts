@@ -1,4 +1,4 @@
-/** Apache Kafka: nodes that are broker and controller at once, with a fresh cluster id. */
+/** Apache Kafka: nodes that are both broker and controller, with a fresh cluster id. */
 import { randomBytes } from 'node:crypto'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from './kafka-cli
 import { kafkaInstallation, kafkaRecipe } from './kafka-recipe.ts'
 import { type KafkaNode, majorityOf, nodeProperties, renderProperties } from './node-properties.ts'
 
-/** Folder with the first snapshot of the metadata: the features that a new cluster begins with. */
+/** Directory with the first snapshot of the metadata: the features that a new cluster begins with. */
 const METADATA_FOLDER = '__cluster_metadata-0'
 const ID_BYTES = 16
 
@@ -37,7 +37,7 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
     dataDirectory: join(directory, `node-${index + 1}`),
   }))
   const tls = usesTls(client) ? await writeTlsFiles(directory) : null
-  // Topics of Kafka's own, too: share groups keep there what is done.
+  // Applies to Kafka's internal topics too, where share groups store their acknowledgements.
   const flushes = isFsynced(options.durabilityClass) ? { 'log.flush.interval.messages': 1 } : {}
   await format(directory, nodes, (node) => ({ ...nodeProperties(node, nodes, tls), ...flushes }))
   const processOf = ({ dataDirectory, brokerPort }: KafkaNode) => ({
@@ -70,8 +70,8 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
 }
 
 /**
- * Writes each node's configuration, and into its data folder what Kafka's own tool writes there: by that tool for the
- * first node, and copied with other ids for the rest, as each of its runs takes two seconds of CPU time.
+ * Writes each node's configuration, and into its data directory what Kafka's own tool writes there: by that tool for
+ * the first node, and copied with other ids for the rest, as each of its runs takes two seconds of CPU time.
  */
 async function format(
   directory: string,
@@ -100,7 +100,7 @@ function randomId(): string {
 }
 
 /**
- * With several copies Kafka acknowledges what all replicas in sync have, a majority at the least. Without
+ * With several replicas Kafka acknowledges what all in-sync replicas have, a majority at the least. Without
  * `flush.messages` Kafka never calls fsync.
  */
 function topicConfigs({ durabilityClass, brokerCount }: StartOptions): Record<string, string> {

@@ -1,4 +1,4 @@
-/** The configuration of Kafka nodes that are broker and controller at once, as a `.properties` file each. */
+/** The configuration of Kafka nodes that are both broker and controller, as a `.properties` file each. */
 import type { TlsFiles } from '../../cluster/tls-files.ts'
 
 export interface KafkaNode {

@@ -20,11 +20,11 @@ import { type ClientProgram, programCommand } from './client-programs.ts'
 
 export interface ProgramLoadOptions {
   readonly address: string
-  /** Gets the values, and the latencies. */
+  /** Directory for the values and the latencies. */
   readonly directory: string
   readonly serverPids: Readonly<Record<string, number>>
   readonly signal: AbortSignal | undefined
-  /** With the authority in `directory`. */
+  /** The CA certificate is in `directory`. */
   readonly usesTls: boolean
 }
 
@@ -107,7 +107,7 @@ function loadArguments(load: SystemLoad): Record<string, string | number> {
   }
 }
 
-/** Largest request: it has room for a batch for each partition of a broker. */
+/** Maximum request size: large enough for one batch per partition of a broker. */
 const REQUEST_BYTES_MAX = 8 * 1024 * 1024
 const BUFFER_BYTES_MAX = 64 * 1024 * 1024
 
@@ -135,12 +135,12 @@ export function producerSettings(
   }
 }
 
-/** Both fetch at most 1 MiB of a partition at once, by default. */
+/** Both fetch at most 1 MiB of a partition per request, by default. */
 function consumerSettings(program: ClientProgram): Record<string, string | boolean> {
   const common = { 'client.enable.auto.commit': false, 'client.auto.offset.reset': 'earliest' }
   if (program === 'java') return common
-  // librdkafka wants a group, also where partitions are assigned by hand. By default it reads nothing for a second whenever it has 64 MiB in
-  // store, so that the rate would say how the application's pauses fall, not how fast brokers serve.
+  // librdkafka requires a group even with manual assignment. By default it stops fetching for a second whenever it has
+  // buffered 64 MiB, so the rate would reflect those pauses, not the brokers' throughput.
   return { ...common, 'client.group.id': 'bench', 'client.fetch.queue.backoff.ms': '10' }
 }
 

@@ -47,7 +47,7 @@ export class NatsAdmin {
     })
   }
 
-  /** Resolves when all copies of partition 0 are live and caught up. */
+  /** Resolves when all replicas of partition 0 are live and caught up. */
   async untilReplicated(topic: string): Promise<void> {
     await retried(async () => {
       const { replicas = [] } = await this.#clusterOf(topic)

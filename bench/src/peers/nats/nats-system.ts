@@ -2,8 +2,8 @@
  * NATS JetStream: one server or a cluster, with a stream in files for each partition.
  *
  * Durability (configuration reference, `jetstream.sync_interval`): by default files are synced every two minutes, so an
- * acknowledgement means one copy in memory (D1) or a majority of them (D3). With `always` each write is synced before
- * it is acknowledged (D2, D4).
+ * acknowledgement means one replica in memory (D1) or a majority of them (D3). With `always` each write is synced
+ * before it is acknowledged (D2, D4).
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -30,7 +30,7 @@ export async function startRabbitmqCluster(
   // Otherwise nodes start one in the background and leave it running.
   const mapper = { command: 'epmd', args: ['-port', String(epmdPort), '-address', '127.0.0.1'], directory }
   await servers.start({ 'port mapper': { ...mapper, logPath: `${directory}/epmd.log`, port: epmdPort } })
-  // RabbitMQ's own scripts: those on the path would run everything as the service's user, in its folders.
+  // RabbitMQ's own scripts: those on the path would run everything as the service's user, in its directories.
   const scriptsDirectory = `${VERSIONS_DIRECTORY}/${VERSION_PREFIX}${await installedVersion()}/sbin`
   const place = { scriptsDirectory, directory, epmdPort }
   const [first, ...others] = await Promise.all(
@@ -38,7 +38,7 @@ export async function startRabbitmqCluster(
   )
   await servers.start(Object.fromEntries([first!]))
   await servers.start(Object.fromEntries(others))
-  // A node that does not find the others runs alone, and queues have fewer copies than they should.
+  // A node that does not find the others runs alone, and queues have fewer replicas than they should.
   const [, { env }] = first!
   const args = ['--node', nodes[0]!.name, 'await_online_nodes', String(nodeCount), '--timeout', '60']
   await promisify(execFile)(join(scriptsDirectory, 'rabbitmqctl'), args, { env: { ...process.env, ...env } })

@@ -1,5 +1,6 @@
 /**
- * Runs one RabbitMQ node among others on a machine, with its own name, ports and folders, and nothing of /etc/rabbitmq.
+ * Runs one RabbitMQ node among others on a machine, with its own name, ports and directories, and nothing of
+ * /etc/rabbitmq.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -20,7 +21,7 @@ export interface RabbitmqNodePlace {
   readonly epmdPort: number
 }
 
-/** Writes the node's files. The first node must answer before the others start: they join it. */
+/** Writes the node's files. The first node must respond before the others start: they join it. */
 export async function prepareRabbitmqNode(
   node: RabbitmqNode,
   cluster: readonly RabbitmqNode[],

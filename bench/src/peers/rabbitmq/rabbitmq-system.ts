@@ -1,9 +1,9 @@
 /**
- * RabbitMQ, as Debian packages it, with a queue for each partition that has a copy on every node: one kind of system with
- * quorum queues, one with streams.
+ * RabbitMQ, as Debian packages it, with a queue for each partition that has a replica on every node: one kind of system
+ * with quorum queues, one with streams.
  *
- * What a confirm promises (RabbitMQ's documentation, "Quorum Queues" and "Streams"): a majority of the copies has written
- * the record. Quorum queues have synced it too (D4); streams leave that to the operating system (D3).
+ * The guarantee of a confirm (RabbitMQ's documentation, "Quorum Queues" and "Streams"): a majority of the replicas has
+ * written the record. Quorum queues have synced it too (D4); streams leave that to the operating system (D3).
  */
 import type { ClientName } from '../../clients/load-client.ts'
 import { declareQueues } from '../../clients/rabbitmq-client.ts'

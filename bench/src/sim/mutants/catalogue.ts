@@ -1,4 +1,6 @@
-/** All planted bugs: of the log and its disk, of what replication stores, of what is served, of lost copies. */
+/**
+ * All mutants of the broker: of the log and its disk, the stored replication state, the served data, and lost replicas.
+ */
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { type Mutant, plant } from './mutant.ts'
 import { TRANSACTION_MUTANTS } from './transaction-mutants.ts'
@@ -31,7 +33,7 @@ const HANGING_DISKS: Mutant['focus'] = {
   produceEveryMs: 40,
   faultEveryMs: 4000,
 }
-/** More is written than the lines carry at once, and nothing else gives a reason to elect another leader. */
+/** Writes exceed the capacity of the links, and nothing else causes an election. */
 const SLOW_LINES: Mutant['focus'] = {
   faults: ['slow-disk'],
   link: { loss: 0, duplication: 0, delayMaxMs: 5, reorders: false, bytesPerSecond: 100_000 },
@@ -45,7 +47,7 @@ const SLOW_LINES: Mutant['focus'] = {
   readEveryMs: 100,
 }
 
-/** Brokers come and go, and most groups are silent. */
+/** Brokers stop and restart, and most groups are quiescent. */
 const MANY_GROUPS: Mutant['focus'] = {
   idlePartitionCount: 200,
   faults: ['kill', 'restart', 'power-loss', 'stall'],

@@ -1,4 +1,4 @@
-/** Runs in a child process with a planted bug: simulates seeds until one of them violates an invariant. */
+/** Runs in a child process with a mutant applied: simulates seeds until one violates an invariant. */
 import { drawBrokerOptions, huntSeeds } from '@stratalog/broker/simulation'
 import { runChecked } from '../simulator.ts'
 

@@ -1,4 +1,4 @@
-/** `npm run mutants -- --broker`: plants every bug in turn and prints which invariant catches it. */
+/** `npm run mutants -- --broker`: applies each mutant in turn and prints which invariant catches it. */
 import { runHuntCommand } from '@stratalog/broker/simulation'
 import { MUTANT_HUNT } from './mutant-hunt.ts'
 

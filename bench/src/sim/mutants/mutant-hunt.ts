@@ -1,4 +1,4 @@
-/** How the planted bugs of the broker are hunted. */
+/** The mutation testing setup of the broker. */
 import type { BugHunt } from '@stratalog/broker/simulation'
 import { MUTANTS } from './catalogue.ts'
 import type { Mutant } from './mutant.ts'

@@ -1,4 +1,4 @@
-/** A planted bug of the broker; its files are below `broker/src`. */
+/** A mutant of the broker; its file paths are relative to `broker/src`. */
 import type { BrokerSimOptions, PlantedBug } from '@stratalog/broker/simulation'
 
 export { plant } from '@stratalog/broker/simulation'

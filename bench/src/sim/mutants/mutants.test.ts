@@ -1,4 +1,4 @@
-/** The planted bugs of the broker in CI: a sample. `npm run mutants -- --broker` hunts for all of them. */
+/** Runs a sample of the broker's mutants in CI. `npm run mutants -- --broker` runs all of them. */
 import { testPlantedBugs } from '@stratalog/broker/simulation'
 import { QUICK_MUTANTS } from './catalogue.ts'
 import { MUTANT_HUNT } from './mutant-hunt.ts'

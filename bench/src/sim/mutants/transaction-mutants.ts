@@ -1,4 +1,4 @@
-/** Planted bugs of how partitions keep transactions. */
+/** Mutants of the transaction state of partitions. */
 import { type Mutant, plant } from './mutant.ts'
 
 const TRANSACTIONS: Mutant['focus'] = {
