@@ -1,6 +1,6 @@
 /**
- * The Python and the Go program of docs/other-languages.md, as they stand there: each writes, reads in a group and commits against
- * three brokers, of which one is killed.
+ * The Python and Go programs in examples/: each produces, consumes in a group and commits against three brokers, of
+ * which one is killed.
  *
  * What they need comes from the languages' package registries, once for all checkouts of a user. Python's is there in seconds. Go
  * compiles its packages for minutes, so its program runs only if `TEST_DEPTH` is above 1.
@@ -8,16 +8,16 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { IS_DEEP, missingTool } from '@stratalog/test-support'
 import { TestCluster } from '../cluster/test-cluster.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
-import { examplesOf, ROOT } from './examples.ts'
+import { ROOT } from './examples.ts'
 
-const PAGE = 'docs/other-languages.md'
+const EXAMPLES = join(ROOT, 'examples')
 const SCHEMA = join(ROOT, 'proto/schema')
 const SCHEMA_FILES = ['common', 'fetch', 'groups', 'produce'].map((name) => join(SCHEMA, `stratalog/v1/${name}.proto`))
 const CACHE = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'stratalog-tests')
@@ -84,7 +84,7 @@ async function installGo(): Promise<NodeJS.ProcessEnv> {
   return { ...environment, PATH: [plugins, process.env['PATH']].join(delimiter) }
 }
 
-/** A program of the page that runs. */
+/** A running example program. */
 class Worker {
   readonly lines = new Set<string>()
   readonly #child: ChildProcess
@@ -157,8 +157,7 @@ test('the Python program writes, reads in a group and commits', async (t) => {
     return environment
   })
   if (env === null) return
-  const [program] = examplesOf(PAGE, 'python')
-  writeFileSync(folder.join('worker.py'), program!.text)
+  copyFileSync(join(EXAMPLES, 'python/worker.py'), folder.join('worker.py'))
   const options = { cwd: folder.path, env }
   await check((addresses) => new Worker('python3', ['worker.py', `ipv4:${addresses.join(',')}`], options))
 })
@@ -167,13 +166,12 @@ const skipGo = !IS_DEEP && 'compiling its packages takes minutes: npm run test:l
 
 test('the Go program writes, reads in a group and commits', { skip: skipGo }, async (t) => {
   using folder = new TemporaryFolder()
-  const [program] = examplesOf(PAGE, 'go')
   const options = { cwd: folder.path }
   const isReady = await prepared(t, async () => {
     const env = await installGo()
     const out = [`--go_out=${folder.path}`, `--go-grpc_out=${folder.path}`]
     await run('python3', ['-m', 'grpc_tools.protoc', '-I', SCHEMA, ...out, ...SCHEMA_FILES], { env })
-    writeFileSync(folder.join('main.go'), program!.text)
+    copyFileSync(join(EXAMPLES, 'go/main.go'), folder.join('main.go'))
     await run('go', ['mod', 'init', 'worker'], options)
     const modules = [`google.golang.org/grpc@v${GRPC_VERSION}`, `google.golang.org/protobuf@v${PROTOBUF_VERSION}`]
     await run('go', ['get', ...modules], options)
