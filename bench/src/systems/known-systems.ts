@@ -1,6 +1,5 @@
 /** Every system that the bench can measure, by name. */
 import { beanstalkdSystem } from '../peers/beanstalkd/beanstalkd-system.ts'
-import { earlierSystem } from '../peers/earlier/earlier-system.ts'
 import { kafkaSystem } from '../peers/kafka/kafka-system.ts'
 import { natsSystem } from '../peers/nats/nats-system.ts'
 import { rabbitmqStreamSystem, rabbitmqSystem } from '../peers/rabbitmq/rabbitmq-system.ts'
@@ -15,7 +14,6 @@ export const KNOWN_SYSTEMS: ReadonlyMap<string, SystemKind> = new Map(
     stratalogSystem,
     bareSystem,
     nullBrokerSystem,
-    earlierSystem,
     kafkaSystem,
     natsSystem,
     rabbitmqSystem,
