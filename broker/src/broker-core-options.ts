@@ -1,4 +1,4 @@
-/** Options of a broker's core. */
+/** Options of {@link BrokerCore}. */
 import type { InvariantError, StratalogError } from '@stratalog/proto'
 import type { BalanceLimits } from './cluster/balance/cluster-balancer.ts'
 import type { ProcessInfo } from './cluster/broker-report.ts'
@@ -26,19 +26,19 @@ export interface BrokerCoreLimits {
   readonly indexCacheBytes: number
   readonly catchUpBytesPerSecond: Live<number>
   readonly retentionCheckMs: number
-  /** 0 = no background check. */
+  /** 0 disables the background corruption scan. */
   readonly scrubBytesPerSecond: Live<number>
-  /** ms from the end of a check to the start of the next one of the same replica. */
+  /** ms from the end of one scan of a replica to the start of its next. */
   readonly scrubIntervalMs: Live<number>
-  /** ms between two searches for work. */
+  /** ms between checks for partitions that are due for compaction. */
   readonly compactionBackoffMs: Live<number>
-  /** Bytes read and written; 0 = no limit. */
+  /** Counts bytes read and written; 0 = no limit. */
   readonly compactionBytesPerSecond: Live<number>
-  /** Size of the map of keys. */
+  /** Size of the compaction key map. */
   readonly compactionMapBytes: Live<number>
-  /** With more Raft groups at its start a broker leaves their elections for later, see DormantGroups. Default 1000. */
+  /** A broker that starts with more Raft groups than this defers their elections; see DormantGroups. Default 1000. */
   readonly awakeGroupsMax?: number
-  /** Free space reserved for operations that free more; null: depends on the size of the disk. */
+  /** Disk space reserved for operations that free space; null derives it from the disk size. */
   readonly diskReserveBytes?: number | null
 }
 
@@ -46,9 +46,9 @@ export interface GroupSettings {
   readonly config: GroupConfig
   readonly transactionTimeoutMaxMs: Live<number>
   readonly transactionalIdExpirationMs: Live<number>
-  /** For the offsets topic, if this broker has it created. */
+  /** Partition count of the offsets topic, if this broker triggers its creation. */
   readonly partitionCount: number
-  /** Smallest growth of a partition between two checkpoints. */
+  /** Minimum growth of a partition between two checkpoints. */
   readonly checkpointBytesMin: number
 }
 
@@ -56,24 +56,24 @@ export interface BrokerCoreOptions {
   /** The cluster id and the founding id are set once they are known. */
   readonly identity: () => PeerIdentity
   readonly rack: string
-  /** The first controllers of the cluster, with peer addresses. */
+  /** The cluster's initial controllers and their peer addresses. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
-  /** Peer addresses of brokers whose cluster this one is to join. */
+  /** Peer addresses of brokers in the cluster to join. */
   readonly join: readonly PeerAddress[]
   /** Advertised to clients. */
   readonly clientAddress: PeerAddress
-  /** Learns where clients reach the other brokers at further listeners. */
+  /** Tracks the addresses of other brokers' additional listeners. */
   readonly listeners?: ListenerAddresses
   /** Advertised to brokers. */
   readonly peerAddress: PeerAddress
   /** Bound, not yet started. */
   readonly network: PeerNetwork
-  /** Folder for the file of committed offsets; null: none is written. */
+  /** Directory for the committed offsets file; null disables the file. */
   readonly dataDirectory: string | null
   readonly topicsDirectory: string
   readonly metadataDirectory: string
   readonly topicDefaults: TopicDefaults
-  /** Learns what was set while brokers ran. */
+  /** Receives the dynamic settings. */
   readonly dynamicSettings?: SettingsFollower
   readonly fileSystem: FileSystem
   readonly store: KeyValueStore
@@ -92,31 +92,31 @@ export interface BrokerCoreOptions {
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
   /** See FoundingOptions.storeFoundingId. */
   readonly storeFoundingId: (foundingId: string) => Promise<void>
-  /** The broker must stop. */
+  /** Called on an error that requires the broker to stop. */
   readonly onFatal: (error: unknown) => void
   /** This broker was decommissioned and must stop serving. Called at most once, possibly during the start. */
   readonly onRemoved?: (error: StratalogError) => void
-  /** Must end the process, which can no longer vouch for its data. Default: {@link onFatal}. */
+  /** Must exit the process, because its data can no longer be trusted. Default: {@link onFatal}. */
   readonly onInvariantBroken?: (error: InvariantError) => void
   /** For tests. */
   readonly onReplicaLost?: (lost: LostReplica) => void
   readonly process: () => ProcessInfo
-  /** What is wrong with the broker outside the core, each a sentence. */
+  /** Health problems detected outside the core, one sentence each. */
   readonly problems?: () => readonly string[]
-  /** In use for TLS. */
+  /** The TLS certificates in use. */
   readonly certificates?: () => readonly CertificateExpiry[]
   /** The certificate that this broker presents to its peers; null without TLS between brokers. */
   readonly peerCertificate?: () => CertificateIdentity | null
   /** See MetadataFreshnessOptions.ageMsMax; default null. */
   readonly metadataAgeMsMax?: (() => number) | null
   readonly limits: BrokerCoreLimits
-  /** How the cluster is balanced while this broker is the active controller. */
+  /** Limits for balancing while this broker is the active controller. */
   readonly balance?: BalanceLimits
   /** Runs compaction rounds. */
   readonly compactionEngine: CompactionEngine
   readonly groups: GroupSettings
   readonly clients: ClientSettings
   readonly logger: EventLog
-  /** Ends a start that waits for other brokers. */
+  /** Aborts a start that is waiting for other brokers. */
   readonly signal?: AbortSignal
 }

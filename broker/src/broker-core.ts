@@ -1,11 +1,11 @@
 /**
- * A broker without its API: its replicas, its connections with other brokers and its part in the cluster, started in order.
+ * A broker without its client API: replicas, peer connections and cluster membership, started in this order.
  *
  * ```
  *  peers ── its replica of the metadata log ── registered with the controllers ── metadata followed ── partitions open
  * ```
- * Time, chance, disk, store and network are given, so that a whole cluster of these runs in a simulation under a seed as
- * it runs in production. Owner: broker.ts, or a simulation.
+ * Clock, randomness, disk, store and network are injected, so a whole cluster can run the production code in a seeded
+ * simulation. Owner: broker.ts, or a simulation.
  */
 import { dirname } from 'node:path'
 import { StratalogError, toBrokerId } from '@stratalog/proto'
@@ -68,9 +68,9 @@ import type { GroupApi } from './service/group-api.ts'
 import { coreStore, isOfStore, type RecoveringStore, storeProblems } from './storage/recovering-store.ts'
 
 const RAFT_TICK_MS = 100
-/** How often failed replicas are checked: those that may recover are opened again. */
+/** Interval at which failed replicas are checked and, if recoverable, reopened. */
 const REPAIR_MS = 2000
-/** For the report of all partitions that a broker leads: megabytes in a large cluster, maybe over a slow line. */
+/** Timeout for a broker's report on all partitions that it leads, which can be megabytes over a slow link. */
 const SURVEY_TIMEOUT_MS = 15_000
 
 type CoreOptions = BrokerCoreOptions & { readonly store: RecoveringStore }
@@ -176,16 +176,17 @@ export class BrokerCore {
   }
 
   /**
-   * Starts a core and resolves when it is part of its cluster and its partitions are open or known to be damaged.
+   * Starts a core. Resolves when it has joined its cluster and each partition is open or known to be corrupt.
    *
-   * Waits for a majority of the controllers, however long. Errors: StratalogError when the cluster refuses this broker, or
-   * SHUTTING_DOWN when `signal` aborts; MetadataError, StoreError for what is stored. What was started is stopped again.
+   * Waits indefinitely for a controller majority. Errors: StratalogError if the cluster rejects this broker, or
+   * SHUTTING_DOWN if `signal` aborts; MetadataError and StoreError for stored state. A failed start stops whatever it
+   * had started.
    * @param onCreated called before the core starts; for simulations.
    */
   static async start(options: BrokerCoreOptions, onCreated?: (core: BrokerCore) => void): Promise<BrokerCore> {
     const teardown = new Teardown(options.logger)
     const onFatal = (error: unknown): void => {
-      // A core that stops does not wait for a store that fails.
+      // A stopping core does not wait for a failing store.
       if (!store.hasGivenUp || !isOfStore(error)) options.onFatal(error)
     }
     const store = coreStore(options.store, options.clock, options.logger, onFatal)
@@ -205,7 +206,7 @@ export class BrokerCore {
     }
   }
 
-  /** The cluster, as far as this broker has followed. */
+  /** The cluster metadata that this broker has applied so far. */
   get image(): MetadataImage {
     return this.#member.image
   }
@@ -218,30 +219,30 @@ export class BrokerCore {
     return this.#member.metadataLog
   }
 
-  /** Partitions of this broker, that of the metadata log among them. */
+  /** This broker's partitions, including the metadata log. */
   *partitions(): Generator<Partition> {
     if (this.#member.openPartition !== null) yield this.#member.openPartition
     yield* this.registry.all()
   }
 
-  /** Transfers the partitions that this broker leads, as far as that works within the time; to be called before a close. */
+  /** Transfers as many leaderships as possible within the timeout. Call it before `close`. */
   async transferLeaderships(timeoutMs: number): Promise<void> {
     const served = (): Partition[] => [...this.partitions()].filter((each) => each.isServing)
     this.#balancer?.close()
     await transferAllLeaderships(this.#context, served, (id) => !isLeaving(this.image, id), timeoutMs)
   }
 
-  /** Drops what is in memory only to be read faster. */
+  /** Drops the read caches. */
   releaseCaches(): void {
     this.environment.tailCaches.trim(0)
   }
 
-  /** Tells the other brokers that this one will stand still for up to so long. */
+  /** Notifies the other brokers that this one will pause for up to `forMs`. */
   announcePause(forMs: number): void {
     this.#options.network.announcePause(forMs)
   }
 
-  /** Stops cleanly: what is acknowledged is on disk, the logs are closed. */
+  /** Stops cleanly: acknowledged records are on disk and the logs are closed. */
   async close(): Promise<void> {
     this.#options.store.giveUp()
     this.#resources.endWaiting()
@@ -278,7 +279,8 @@ export class BrokerCore {
     signal?.removeEventListener('abort', abort)
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
     this.#teardown.add('metadata polling', this.freshness.start())
-    // Long before the logs are closed: until then the other brokers elect leaders for partitions that could not be transferred.
+    // Stops well before the logs close, so other brokers can meanwhile elect leaders for partitions that were not
+    // transferred.
     this.#teardown.add('replication', () => this.registry.stop())
     await this.metadata.subscribe(this.#follower)
     if (registration.storageLost) this.#rebuild.begin()
@@ -414,7 +416,7 @@ export class BrokerCore {
     return { topicId, partition: partition.partition, leaderId: this.environment.brokerId, leaderEpoch }
   }
 
-  /** A partition of this broker began or ceased to serve, or another leads it now. */
+  /** Called when a local partition starts or stops serving, or its leader changes. */
   #onLeadership(partition: LedPartition): void {
     const served = this.registry.get(partition.topic, partition.partition)
     if (served === partition && served.isServing) {
@@ -424,7 +426,10 @@ export class BrokerCore {
     this.status.leadersChanged()
   }
 
-  /** Announces partitions that served before the registry had them, as those with one replica do. @param topic all when null. */
+  /**
+   * Announces partitions that began serving before they were registered, such as single-replica ones. @param topic null
+   * for all topics.
+   */
   #consider(topic: string | null): void {
     for (const partition of this.#servedHere()) {
       if (topic !== null && partition.topic !== topic) continue

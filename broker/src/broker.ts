@@ -1,11 +1,12 @@
 /**
- * One broker as a process has it: data folder, peer network, core and API, started in order and stopped in reverse.
+ * A complete broker: data directory, peer network, core and client API, started in order and stopped in reverse.
  *
  * ```
- *  data folder -> listening -> core (peers, metadata, registered, partitions recovered) -> serving -> ready
+ *  data directory -> listening -> core (peers, metadata, registered, partitions recovered) -> serving -> ready
  * ```
- * Ready means: the broker is part of its cluster, all partitions are recovered or known to be damaged, and connections are
- * served. A broker that is decommissioned stops by itself. Signals, exit codes and the process itself belong to the command that starts it.
+ * A broker is ready when it has joined its cluster, each partition is recovered or known to be corrupt, and it serves
+ * connections. A decommissioned broker stops itself. Signals, exit codes and the process are the responsibility of the
+ * CLI.
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type InvariantError, invariant, isStratalogError, type StratalogError, VERSION } from '@stratalog/proto'
@@ -61,49 +62,52 @@ import { NodeFileSystem } from './storage/node-file-system.ts'
 import { openSharedSync, type SyncFileSystem } from './storage/shared-sync.ts'
 import { SyncQueue } from './storage/sync-queue.ts'
 
-/** What a broker is given in addition to its configuration; each has a default that suits production. */
+/** Injectable dependencies of a broker. The defaults suit production. */
 export interface BrokerDependencies {
   /** Holds the partitions' files; the metadata store is always on disk. */
   readonly fileSystem?: FileSystem
-  /** Calls `syncfs` of the C library. Without it every file is synced by itself, which costs more with hundreds of busy partitions. */
+  /**
+   * Calls `syncfs` of the C library. Without it each file is synced separately, which is expensive with hundreds of
+   * busy partitions.
+   */
   readonly syncFileSystem?: SyncFileSystem
   /** Calls `posix_fadvise` of the C library. Without it `follower.cache.drop` has no effect. */
   readonly dropPages?: DropPages
   readonly clock?: Clock
-  /** Draws from [0, 1): election timeouts. */
+  /** Returns numbers in [0, 1), for election timeouts. */
   readonly random?: () => number
   readonly logger?: Logger
-  /** Ends the process after a broken invariant, with exit status 70 by default. */
+  /** Exits the process after a broken invariant. The default uses exit status 70. */
   readonly failStop?: (error: InvariantError) => void
-  /** Ends the process when it cannot go on, such as without its metadata; likewise. */
+  /** Exits the process after a fatal error, such as losing its metadata. The default uses exit status 70. */
   readonly onFatal?: (error: unknown) => void
   /** Aborts a start that waits for the other brokers. */
   readonly signal?: AbortSignal
-  /** Of the built web console; without it the broker serves none. */
+  /** Directory of the built web console. Without it no console is served. */
   readonly consoleDirectory?: string
-  /** For tests: what stands between this broker and the others. */
+  /** For tests: wraps the peer network. */
   readonly aroundNetwork?: (network: PeerNetwork) => PeerNetwork
-  /** For a broker that is alone, within the program that uses it: it has no port for other brokers. */
+  /** Runs a standalone broker inside the calling program, without a peer port. */
   readonly embedding?: Embedding
 }
 
 export interface Embedding {
-  /** Whether other programs reach it, at the addresses of the settings. */
+  /** Whether the broker also accepts external connections on the configured addresses. */
   readonly isListening: boolean
-  /** Holds all data in memory, at most so much; null: the data folder has it. */
+  /** Keeps all data in memory, up to this size; null stores it in the data directory. */
   readonly memoryBytesMax: number | null
 }
 
-/** How a broker is to be stopped. */
+/** Options of {@link Broker.stop}. */
 export interface StopOptions {
-  /** How long what is under way may take; the configured time by default. */
+  /** Time allowed for in-flight requests. Default: `shutdown.grace.ms`. */
   readonly graceMs?: number
 }
 
 /** The release of this process, as it is sent to other brokers. */
 const RELEASE = { version: VERSION, featureLevelMax: FEATURE_LEVEL_MAX }
 
-/** Names a broker that does not listen. */
+/** Placeholder address for a broker that does not listen. */
 const UNREACHABLE_ADDRESS: HostPort = { host: 'in-process', port: 1 }
 
 /** How long a stop waits for other brokers to take over the partitions that this one leads. */
@@ -114,11 +118,11 @@ const REMOVAL_GRACE_MS = 1000
 
 /** A started broker. */
 export class Broker {
-  /** With the settings in force. */
+  /** The configuration, with the effective settings. */
   readonly config: BrokerConfig
-  /** The address that it listens on. */
+  /** The bound client address. */
   readonly address: HostPort
-  /** The addresses that clients of its further listeners are told, by name. */
+  /** The advertised addresses of the additional listeners, by name. */
   readonly listeners: ReadonlyMap<string, HostPort>
   readonly clusterId: string
   readonly logger: Logger
@@ -127,7 +131,7 @@ export class Broker {
   readonly #server: BrokerServer
   readonly #core: BrokerCore
   readonly #certificates: readonly CertificateFiles[]
-  /** What must be undone, the last first. */
+  /** Cleanup steps, run in reverse order. */
   readonly #teardown: Teardown
   #stopping: Promise<void> | null = null
 
@@ -157,7 +161,7 @@ export class Broker {
   /**
    * Starts a broker and resolves when it is ready.
    *
-   * Errors: StartupError; StoreError for a metadata store that cannot be read. What had been started is stopped again.
+   * Errors: StartupError; StoreError for an unreadable metadata store. A failed start stops whatever it had started.
    */
   static async start(started: BrokerConfig, dependencies: BrokerDependencies = {}): Promise<Broker> {
     const dynamicSettings = new DynamicSettings(started)
@@ -183,12 +187,15 @@ export class Broker {
     }
   }
 
-  /** Calls of a client in this process, without a socket: see LocalTransport of the client. @param clientId names it. */
+  /**
+   * Opens a channel for an in-process client, without a socket; see the client's LocalTransport. @param clientId
+   * identifies the client.
+   */
   openLocalChannel(clientId: string): LocalChannel {
     return this.#server.openLocalChannel(clientId)
   }
 
-  /** For whoever runs the broker: see {@link createInitialTopics}. */
+  /** Creates topics for the program that runs the broker; see {@link createInitialTopics}. */
   async createTopics(topics: readonly InitialTopic[]): Promise<void> {
     await createInitialTopics(this.#core.clients.topics, this.#server.localConnection(), topics)
   }
@@ -204,33 +211,33 @@ export class Broker {
     return this.#core.clients.login.reauthorizer.openCount
   }
 
-  /** Client connections now open. */
+  /** Number of open client connections. */
   get connectionCount(): number {
     return this.#server.connectionCount
   }
 
-  /** Looks at the files of its certificates at once. New ones that are bad are left, and its problems say so. */
+  /** Reloads the certificate files immediately. Invalid new files are ignored and reported as health problems. */
   async reloadCertificates(): Promise<void> {
     await Promise.all(this.#certificates.map((files) => files.reload()))
   }
 
-  /** Drops what is in memory only to be read faster; to be called when nobody reads or writes. */
+  /** Drops the read caches. Intended for an idle broker. */
   releaseCaches(): void {
     this.#core.releaseCaches()
   }
 
   /**
-   * Tells the other brokers that this process will stand still for up to so long, as for a long garbage collection, so that they do not
-   * take it for dead; to be called right before.
-   * @param forMs 1..5,000.
+   * Notifies the other brokers that this process is about to pause, such as for a long garbage collection, so that they
+   * do not consider it failed.
+   * @param forMs maximum length of the pause, 1..5,000.
    */
   announcePause(forMs: number): void {
     this.#core.announcePause(forMs)
   }
 
   /**
-   * Stops cleanly: what is acknowledged is on disk, the logs are closed, the data folder is free. Further calls wait
-   * for the first one.
+   * Stops cleanly: acknowledged records are on disk, the logs are closed and the data directory is unlocked. Further
+   * calls wait for the first one.
    */
   stop(options: StopOptions = {}): Promise<void> {
     this.#stopping ??= this.#stop(options.graceMs ?? this.config.settings['shutdown.grace.ms'], true)
@@ -249,7 +256,7 @@ export class Broker {
     this.logger.info({ graceMs }, 'stopping')
     if (isMember) await this.#core.transferLeaderships(Math.min(graceMs / 2, LEADERSHIP_TRANSFER_MS))
     const hasDrained = await this.#server.drain(Math.max(0, graceMs - (performance.now() - startedMs)))
-    if (!hasDrained) this.logger.warn({ graceMs }, 'streams did not end in time and are cut off')
+    if (!hasDrained) this.logger.warn({ graceMs }, 'streams did not end in time and are closed forcibly')
     await this.#server.stop(Math.max(0, graceMs - (performance.now() - startedMs)))
     await this.#teardown.run()
     this.logger.info({ tookMs: Math.round(performance.now() - startedMs) }, 'stopped')
@@ -260,7 +267,7 @@ function removalOf(signal: AbortSignal): Promise<StratalogError> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason), { once: true }))
 }
 
-/** Sets the level when the setting has changed: a logger that was given may have another. */
+/** Sets the log level only when the setting changes, because an injected logger may have its own level. */
 function followLogLevel(logger: Logger, level: Settings['log.level']): (settings: Settings) => void {
   let last = level
   return ({ 'log.level': next }) => {
@@ -272,7 +279,7 @@ function followLogLevel(logger: Logger, level: Settings['log.level']): (settings
 type Dependencies = BrokerDependencies & {
   readonly dynamicSettings: DynamicSettings
   readonly logger: Logger
-  /** Of all that speaks TLS. */
+  /** Certificate files of all TLS endpoints. */
   readonly certificates: CertificateFiles[]
   readonly revoked: RevokedCertificates
   /** Aborted with BROKER_DECOMMISSIONED when the cluster has removed this broker. */
@@ -386,7 +393,7 @@ async function startCore(
   let registeredAt: number | null = null
   const identity = (): PeerIdentity => {
     const { directoryId, foundingId } = directory.properties
-    // The folder of a start that failed may not have it yet.
+    // After a failed start, the data directory may not have a cluster id yet.
     const clusterId = directory.properties.clusterId ?? (settings['cluster.id'] || null)
     const { listeners } = addresses
     return { clusterId, foundingId, brokerId, directoryId, runs, registeredAt, listeners, ...RELEASE }
@@ -445,7 +452,7 @@ function openCompactionEngine(teardown: Teardown): CompactionEngine {
   return thread
 }
 
-/** A broker whose settings name no other broker founds a cluster of its own. */
+/** A broker without `controllers` or `join` bootstraps its own cluster. */
 function initialContacts(settings: Settings, peerAddress: HostPort): Pick<BrokerCoreOptions, 'controllers' | 'join'> {
   const controllers = parseBrokerAddresses(settings.controllers)
   const join = parseHostPorts(settings.join)
@@ -473,7 +480,7 @@ interface StartedNetwork {
   readonly peerCertificate: () => CertificateIdentity | null
 }
 
-/** @param certificates gets the files of TLS between brokers. */
+/** @param certificates the peer TLS files are appended to it. */
 async function startNetwork(
   config: BrokerConfig,
   { certificates, embedding, revoked, aroundNetwork = (network) => network }: Dependencies,
@@ -508,7 +515,7 @@ function metadataAgeLimit(
 }
 
 function certificateProblems(peerCertificate: CertificateIdentity | null, dependencies: Dependencies): string[] {
-  // Clients and brokers may be shown the same certificate.
+  // The client and peer ports may use the same certificate.
   const problems = new Set(dependencies.certificates.flatMap((files) => files.problems()))
   if (peerCertificate !== null && dependencies.revoked.has(peerCertificate)) {
     problems.add('its peer certificate is revoked: the other brokers refuse it until it has a new one')

@@ -1,4 +1,4 @@
-/** Puts together what clients connect to: the port, and a server for each protocol. */
+/** Assembles the client port and the server for each protocol. */
 import type { InvariantError } from '@stratalog/proto'
 import type { BrokerCore } from './broker-core.ts'
 import { type HostPort, parseHostPort, parseListeners } from './config/host-port.ts'
@@ -22,18 +22,18 @@ import type { ClientSettings } from './service/client-services.ts'
 import { MetricsApi } from './service/metrics/metrics-api.ts'
 import { defaultListener } from './service/request-context.ts'
 
-/** What a broker listens on for clients. */
+/** A broker's client addresses. */
 export interface ClientAddresses {
-  /** The one of the setting `listen`. */
+  /** The address bound for the setting `listen`. */
   readonly address: HostPort
-  /** Where clients reach the further listeners, by name. */
+  /** Advertised addresses of the additional listeners, by name. */
   readonly listeners: ReadonlyMap<string, HostPort>
 }
 
 /**
- * Listens on all addresses of the settings. Errors: StartupError PORT_IN_USE, LISTEN_FAILED.
+ * Binds all configured client addresses. Errors: StartupError PORT_IN_USE, LISTEN_FAILED.
  *
- * @param addressOf where clients of a listener reach another broker; null at the address that it has registered.
+ * @param addressOf returns another broker's address for a listener, or null to use its registered address.
  */
 export async function listenForClients(
   port: ClientPort,
@@ -59,7 +59,7 @@ export function parseAdvertised(text: string): HostPort | null {
   return text === '' ? null : parseHostPort(text)
 }
 
-/** Its connections wait for {@link createBrokerServer}. */
+/** Creates the port. Its connections wait until {@link createBrokerServer} serves them. */
 export function createClientPort(
   { settings }: BrokerConfig,
   { produceBudget, fetchMemory }: Pick<ClientSettings, 'produceBudget' | 'fetchMemory'>,
@@ -83,22 +83,22 @@ export function createClientPort(
 
 export interface ClientServerOptions {
   readonly clients: Pick<ClientSettings, 'produceBudget' | 'fetchMemory'>
-  /** Of all that speaks TLS. */
+  /** Certificate files of all TLS endpoints. */
   readonly certificates: readonly CertificateFiles[]
   readonly config: BrokerConfig
   readonly port: ClientPort
-  /** What clients in this process are told of it. */
+  /** The address advertised to in-process clients. */
   readonly address: HostPort
   readonly core: BrokerCore
   readonly clusterId: string
-  /** Of the built console; null for none. */
+  /** Directory of the built console; null for none. */
   readonly consoleDirectory: string | null
   readonly clock: Clock
   readonly logger: Logger
   readonly onInvariantBroken: (error: InvariantError) => void
 }
 
-/** Connections are served from `admit()` of the server on. */
+/** The server handles connections once its `admit()` is called. */
 export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   const { config, port, core, clusterId, clock, logger, onInvariantBroken } = options
   const { settings } = config
@@ -157,13 +157,13 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
   })
 }
 
-/** Whether every connection needs a login, or a certificate in its place. */
+/** Whether every connection must authenticate, by credentials or client certificate. */
 function mustLogIn({ settings }: BrokerConfig): boolean {
   if (settings.auth === 'required') return true
   return settings.tls === 'required' && settings['tls.client.certificates'] === 'required'
 }
 
-/** Requests other than Produce name things: a hundred thousand of them fit. */
+/** Requests other than Produce contain mostly names; 100,000 of them fit. */
 const OTHER_REQUEST_BYTES_MAX = 8 * 1024 * 1024
 
 function kafkaLimits({ settings }: BrokerConfig): KafkaProtocolOptions['limits'] {

@@ -1,4 +1,6 @@
-/** TLS for clients, from the settings: the files of the certificate, and who the certificates of clients name. */
+/**
+ * Sets up client TLS from the settings: the certificate files, and the mapping of client certificates to principals.
+ */
 import { parseAdvertised } from './client-server.ts'
 import { parseListeners } from './config/host-port.ts'
 import type { BrokerConfig } from './config/load-config.ts'

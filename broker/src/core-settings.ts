@@ -1,7 +1,7 @@
 /**
- * The settings as the parts of a broker take them.
+ * Converts settings to the options of the broker's components.
  *
- * What may change while the broker runs is read by a function, or by a property that looks it up; the rest is copied.
+ * Dynamic settings are passed as functions or getters; the others are copied.
  */
 import type { BrokerCoreLimits, BrokerCoreOptions, GroupSettings } from './broker-core-options.ts'
 import type { BalanceLimits } from './cluster/balance/cluster-balancer.ts'

@@ -1,4 +1,4 @@
-/** The broker as a library: the process that the `stratalog` command runs, its configuration, and segment tools. */
+/** The broker as a library: the `Broker` that the CLI runs, its configuration, and segment tools. */
 export { VERSION as BROKER_VERSION } from '@stratalog/proto'
 export { Broker, type BrokerDependencies, type Embedding, type StopOptions } from './broker.ts'
 export {

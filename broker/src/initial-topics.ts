@@ -1,4 +1,4 @@
-/** Topics that a program wants of the broker that it runs. */
+/** Creates the topics that an embedding program declares. */
 import { checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
 import { type ClientConnection, OWN_PROGRAM, type RequestContext } from './service/request-context.ts'
 import type { TopicApi } from './service/topic-api.ts'
@@ -6,7 +6,7 @@ import type { TopicApi } from './service/topic-api.ts'
 export interface InitialTopic {
   /** 1..249 of the characters a-z A-Z 0-9 . _ - */
   readonly name: string
-  /** 1..10,000; default: that of the setting `topic.defaults.partition.count`. */
+  /** 1..10,000. Default: the setting `topic.defaults.partition.count`. */
   readonly partitionCount?: number
   /** Such as `{ 'retention.ms': '60000' }`. */
   readonly configs?: Readonly<Record<string, string>>
@@ -15,7 +15,7 @@ export interface InitialTopic {
 const OPTIONS: OptionNames<InitialTopic> = { name: true, partitionCount: true, configs: true }
 const ADVICE = { partitions: 'did you mean partitionCount?', config: 'did you mean configs?' }
 
-/** @param topics each a name, or with options. Errors: INVALID_CONFIG naming the option. */
+/** @param topics names, or objects with options. Errors: INVALID_CONFIG naming the option. */
 export function checkInitialTopics(topics: readonly (string | InitialTopic)[]): readonly InitialTopic[] {
   return topics.map((topic) => {
     if (typeof topic === 'string') return { name: topic }
@@ -25,7 +25,7 @@ export function checkInitialTopics(topics: readonly (string | InitialTopic)[]): 
 }
 
 /**
- * Creates those that do not exist. Of the others the configs are set, and partitions are added.
+ * Creates missing topics. For existing ones, sets the configs and adds partitions.
  *
  * Errors: INVALID_PARTITIONS for fewer partitions than a topic has; INVALID_TOPIC, INVALID_CONFIG.
  */

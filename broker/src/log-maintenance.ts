@@ -1,4 +1,4 @@
-/** Starts what looks after the logs of a broker in the background: the check for damage, and compaction. */
+/** Starts background log maintenance: the corruption scan and compaction. */
 import type { BrokerCoreOptions } from './broker-core-options.ts'
 import { type CompactedPartition, Compactor } from './replicas/compactor.ts'
 import { type ScrubbedReplica, Scrubber } from './replicas/scrubber.ts'
@@ -7,10 +7,10 @@ import type { Teardown } from './runtime/teardown.ts'
 import { TokenBucket } from './runtime/token-bucket.ts'
 
 export interface MaintainedLogs {
-  /** Open replicas, that of the metadata log among them. */
+  /** Open replicas, including the metadata log. */
   readonly replicas: () => Iterable<ScrubbedReplica>
   readonly partitions: () => Iterable<CompactedPartition>
-  /** Whether the disk has room for another file. */
+  /** Whether the disk has space for another file. */
   readonly hasRoom: () => boolean
   /** See CompactorOptions. */
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>

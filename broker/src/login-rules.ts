@@ -1,4 +1,4 @@
-/** What a broker does about logins as it starts: rules from the settings, and the password of the first super user. */
+/** Sets up authentication at startup: the rules from the settings, and the first super user's password. */
 import { readFile } from 'node:fs/promises'
 import { messageOf } from '@stratalog/proto'
 import { FEATURES } from './config/feature-levels.ts'
@@ -28,7 +28,7 @@ function tokenRules(settings: SecuritySettings): LoginRules['tokens'] {
   const audience = settings['sasl.oauthbearer.expected.audience']
   if (issuer === '' || audience === '') {
     const text = 'tokens need sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience'
-    throw new StartupError('CONFIG_INVALID', `${text}, or those made for other services would be taken`)
+    throw new StartupError('CONFIG_INVALID', `${text}; otherwise tokens for other services would be accepted`)
   }
   return {
     issuer,
@@ -40,7 +40,10 @@ function tokenRules(settings: SecuritySettings): LoginRules['tokens'] {
   }
 }
 
-/** Whether the cluster must be able to store users: without any, nobody could raise its feature level later. */
+/**
+ * Whether the cluster must support stored users from the start, because without one its feature level could never be
+ * raised.
+ */
 export function storesLogins(settings: SecuritySettings): boolean {
   return settings.auth !== 'off' || settings['super.password.file'] !== ''
 }
@@ -52,7 +55,7 @@ export interface SecuredCluster {
 }
 
 /**
- * Gives the first super user its password, unless it has one, and refuses a start after which nobody could manage the cluster.
+ * Sets the first super user's password unless it has one, and refuses to start if no user could manage the cluster.
  *
  * Errors: StartupError CONFIG_INVALID.
  */
@@ -73,13 +76,13 @@ export async function prepareLogins(settings: SecuritySettings, cluster: Secured
     users.add(first)
   }
   if (settings.rights === 'on' && !mayAnybodyManage(settings, cluster.security)) {
-    const text = 'rights=on would leave nobody to manage the cluster: no ACL allows anybody to alter it'
+    const text = 'rights=on would leave no user able to manage the cluster: no ACL allows altering it'
     throw new StartupError('CONFIG_INVALID', `${text}. Set super.users=User:admin`)
   }
   const takesCertificates = settings.tls !== 'off' && settings['tls.client.certificates'] !== 'none'
   if (settings.auth !== 'required' || takesCertificates) return
   if (settings['sasl.oauthbearer.jwks.endpoint.url'] !== '' || superUsers.some((name) => users.has(name))) return
-  const text = 'auth=required would lock everybody out: none of super.users has a password'
+  const text = 'auth=required would lock out all users: none of super.users has a password'
   throw new StartupError('CONFIG_INVALID', `${text}. Set super.users=User:admin and super.password.file`)
 }
 

@@ -1,4 +1,4 @@
-/** TLS between brokers, from the settings: the files of the certificate, and what it must prove. */
+/** Sets up TLS between brokers from the settings: the certificate files, and the identity that they must prove. */
 import type { X509Certificate } from 'node:crypto'
 import type { BrokerConfig } from './config/load-config.ts'
 import { peerName } from './config/peer-name.ts'
@@ -49,7 +49,7 @@ function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {
   return settings[setting] === '' ? { setting: shared, path: settings[shared] } : { setting, path: settings[setting] }
 }
 
-/** What is wrong with this broker's own certificate, which all others would refuse; null if nothing is. */
+/** Returns why other brokers would reject this broker's certificate, or null if it is valid. */
 function defectOf(own: X509Certificate, settings: Settings, clusterId: string | null): string | null {
   const { 'broker.id': brokerId, 'peer.tls.shared': isShared } = settings
   if (clusterId === null || peerCertificate(own, isShared).isOf(brokerId, clusterId)) return null

@@ -1,7 +1,7 @@
 /**
- * What clients may do: the services ask here, and nothing else decides.
+ * Authorization. Services delegate every access decision to this class, which evaluates the cluster's ACLs.
  *
- * The rules are the cluster's ACLs. With `rights=off` everything is allowed; with `log` too, but what `on` would refuse is written down.
+ * With `rights=off` everything is allowed. With `log` everything is allowed too, but what `on` would deny is logged.
  */
 import { isIP } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
@@ -14,31 +14,31 @@ import type { AuditLog } from './audit-log.ts'
 import type { Revocable } from './call-authorization.ts'
 import { type Principal, principalText } from './principal.ts'
 
-/** Who asks; a request's context fits. */
+/** The caller to authorize. A request context satisfies this type. */
 export interface AccessCaller extends Revocable {
   readonly principal: Principal
   readonly clientId: string
-  /** `clientAddress`: with its port. */
+  /** `clientAddress` includes the port. */
   readonly connection: { readonly clientAddress: string }
 }
 
-/** To do something with a resource. */
+/** Permission for an operation on a resource. */
 export interface Right {
   readonly operation: Operation
   readonly type: ResourceType
-  /** Null = any that there can be. */
+  /** Null = any resource of the type. */
   readonly name: string | null
 }
 
 export interface RightsSettings extends AccessSettings {
-  /** `log`: everything is allowed, and what `on` would refuse is written down. */
+  /** `log` allows everything and logs what `on` would deny. */
   readonly mode: 'off' | 'log' | 'on'
 }
 
-/** Why somebody may do something, or may not. */
+/** The reason why an operation is allowed or denied. */
 export interface Explanation {
   readonly isAllowed: boolean
-  /** An ACL, or what decides without one. */
+  /** The deciding ACL, or the rule that applied without one. */
   readonly by: string
   readonly isEnforced: boolean
 }
@@ -49,10 +49,10 @@ export interface AccessControlOptions {
   readonly audit: Pick<AuditLog, 'write'>
 }
 
-/** The only resource of its type. */
+/** The name of the only cluster resource. */
 export const CLUSTER = 'kafka-cluster'
 
-/** To create a topic: on the cluster, or on its name. */
+/** The alternative permissions for creating a topic: on the cluster or on the topic name. */
 export function creationRights(topic: string): readonly Right[] {
   return [
     { operation: 'create', type: 'cluster', name: CLUSTER },
@@ -60,7 +60,7 @@ export function creationRights(topic: string): readonly Right[] {
   ]
 }
 
-/** Decisions that are remembered until an ACL changes. */
+/** Maximum number of cached decisions. The cache is valid until an ACL changes. */
 const DECISIONS_MAX = 10_000
 
 const ERRORS: Readonly<Record<ResourceType, StratalogError['code']>> = {
@@ -83,27 +83,27 @@ export class AccessControl {
     this.#rules = new AccessRules([], options.rights)
   }
 
-  /** Whether ACLs are looked at. */
+  /** Whether ACLs are evaluated. */
   get isEnabled(): boolean {
     return this.#options.rights.mode !== 'off'
   }
 
-  /** Another object whenever an ACL has changed: who asked once for something that lasts compares it, and asks again. */
+  /** A new object after each ACL change. Long-lived callers compare it to know when to authorize again. */
   get version(): object {
     return this.#options.image().security.acls
   }
 
-  /** Whether what the ACLs do not allow is refused. */
+  /** Whether operations that the ACLs do not allow are denied. */
   get isEnforced(): boolean {
     return this.#options.rights.mode === 'on'
   }
 
-  /** Why the caller may not do it, or null. Refusals are written to the audit log. */
+  /** Returns the authorization error, or null if allowed. Denials are written to the audit log. */
   refusal(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): StratalogError | null {
     return this.isEnabled ? this.refusalOfAll(caller, [{ operation, type, name }]) : null
   }
 
-  /** As {@link refusal}, for what any one of these rights is enough for. Error and audit log name the last. */
+  /** Like {@link refusal}, but any one of the alternatives suffices. The error and the audit log name the last one. */
   refusalOfAll(caller: AccessCaller, alternatives: readonly Right[]): StratalogError | null {
     const { rights, audit } = this.#options
     const { mode } = rights
@@ -137,9 +137,10 @@ export class AccessControl {
   }
 
   /**
-   * What the ACLs say of anybody, whether they are enforced here or not, for those who may see them.
+   * Explains how the ACLs apply to any principal, whether or not they are enforced. Requires permission to see the
+   * ACLs.
    *
-   * @param caller with `principal` as ACLs write it. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST.
+   * @param caller with `principal` in ACL notation. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST.
    */
   explain(
     asker: AccessCaller,
@@ -154,7 +155,7 @@ export class AccessControl {
     return { isAllowed, by: by === null ? 'default' : textOf(by), isEnforced: this.isEnforced }
   }
 
-  /** For lists, which leave out what the caller may not see: nothing is written to the audit log. */
+  /** Checks without writing to the audit log. Use it to filter lists. */
   allows(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): boolean {
     return !this.isEnforced || this.#decide(caller, { operation, type, name }).isAllowed
   }
@@ -163,7 +164,7 @@ export class AccessControl {
     const rules = this.#current()
     const { principal, address } = callerOf(caller)
     if (name === null) return rules.decideAny({ principal, address }, operation, type)
-    // With its length, as names may contain anything.
+    // The length prefix keeps keys unambiguous, because names can contain any character.
     const key = `${operation} ${type} ${address} ${principal.length} ${principal}${name}`
     const known = this.#decisions.get(key)
     if (known !== undefined) return known

@@ -20,7 +20,7 @@ function rule(fields: Partial<AccessRule>): AccessRule {
 const isAllowed = (rules: readonly AccessRule[], operation: Operation, name = 't', settings = SETTINGS): boolean =>
   new AccessRules(rules, settings).decide(ALICE, operation, { type: 'topic', name }).isAllowed
 
-test('nobody may do anything without a rule, but for super users', () => {
+test('without a rule, only super users are allowed anything', () => {
   assert.equal(isAllowed([], 'read'), false)
   const deny = new AccessRules([rule({ principal: 'User:*', operation: 'all', permission: 'deny' })], SETTINGS)
   const root = { ...ALICE, principal: 'User:root' }
@@ -75,7 +75,7 @@ test('an operation on any resource needs an allowing rule that nothing covers', 
 
 const NAMES = ['a', 'ab', 'abc', 'b', '*']
 const OPERATIONS = ['read', 'write', 'describe', 'alter-configs', 'describe-configs'] as const
-/** Callers' addresses by what an ACL says of them. */
+/** Caller addresses, by the ACL host pattern that matches them. */
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
   '*': ['10.0.0.1', '::ffff:10.0.0.1', '10.1.0.1', 'fd00::1'],
   '10.0.0.1': ['10.0.0.1', '::ffff:10.0.0.1'],
@@ -105,7 +105,7 @@ interface Question {
   readonly operation: Operation
 }
 
-/** The rules as Kafka's documentation has them, over all ACLs one by one. */
+/** Reference implementation of the rules in Kafka's documentation, by a linear scan of all ACLs. */
 function isAllowedPlainly({ rules, settings, caller, operation }: Question, name: string): boolean {
   if (settings.superUsers.has(caller.principal)) return true
   const naming = rules.filter(

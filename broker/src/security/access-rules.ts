@@ -1,8 +1,9 @@
 /**
- * Who may do what: ACLs, decided as Kafka's StandardAuthorizer decides them.
+ * Evaluates ACLs with the semantics of Kafka's StandardAuthorizer.
  *
- * A matching rule that denies wins, from whatever pattern it comes; then one that allows; else the answer is no. Allowing implies weaker
- * operations, denying implies nothing. Immutable: a change of the rules makes another object.
+ * A matching deny rule wins regardless of its pattern; otherwise a matching allow rule applies; otherwise access is
+ * denied. Allowing an operation implies weaker ones, but denying implies nothing. Immutable: changing the rules creates
+ * a new object.
  */
 import type { Acl, Operation, ResourceType } from '../metadata/security-image.ts'
 import type { AddressPattern } from './address-pattern.ts'
@@ -23,7 +24,7 @@ export interface Resource {
   readonly name: string
 }
 
-/** @param by what decided, for the audit log; null = no rule. */
+/** @param by the deciding rule, for the audit log; null = no rule matched. */
 export interface Decision {
   readonly isAllowed: boolean
   readonly by: AccessRule | 'super user' | 'everyone' | null
@@ -31,13 +32,13 @@ export interface Decision {
 
 export interface AccessSettings {
   readonly superUsers: ReadonlySet<string>
-  /** Whether everybody may use what no rule of anybody names. */
+  /** Whether a resource without any ACL is open to all users. */
   readonly allowsWithoutRules: boolean
 }
 
 const EVERY_NAME = '*'
 const EVERYBODY = 'User:*'
-/** What allowing an operation allows besides it. */
+/** The operation that allowing another one implies. */
 const IMPLIED: Partial<Record<Operation | 'all', Operation>> = {
   read: 'describe',
   write: 'describe',
@@ -50,12 +51,12 @@ const SUPER_USER: Decision = { isAllowed: true, by: 'super user' }
 const EVERYONE: Decision = { isAllowed: true, by: 'everyone' }
 const NO_RULE: Decision = { isAllowed: false, by: null }
 
-/** The rules for one type of resource, by how they name it. */
+/** The rules for one resource type, indexed by pattern. */
 class RulesOfType {
   readonly everyName: AccessRule[] = []
   readonly byName = new Map<string, AccessRule[]>()
   readonly byPrefix = new Map<string, AccessRule[]>()
-  /** Of all prefixes, each once. */
+  /** The distinct lengths of all prefixes. */
   readonly prefixLengths = new Set<number>()
 
   add(rule: AccessRule): void {
@@ -68,7 +69,7 @@ class RulesOfType {
     }
   }
 
-  /** All rules whose pattern matches the name, of whatever user. */
+  /** Yields the rules of all principals whose pattern matches the name. */
   *matching(name: string): Generator<AccessRule> {
     yield* this.everyName
     yield* this.byName.get(name) ?? []
@@ -110,7 +111,10 @@ export class AccessRules {
     return !isNamed && allowsWithoutRules ? EVERYONE : NO_RULE
   }
 
-  /** Whether there can be a resource of the type on which the caller may do it: an allowing rule that no denying one covers. */
+  /**
+   * Whether the caller may perform the operation on some resource of the type: an allow rule exists that no deny rule
+   * covers.
+   */
   decideAny(caller: Caller, operation: Operation, type: ResourceType): Decision {
     const { superUsers, allowsWithoutRules } = this.#settings
     if (superUsers.has(caller.principal)) return SUPER_USER

@@ -1,4 +1,4 @@
-/** What operators should know about ACLs: they do nothing until each broker's settings say so. */
+/** Warns operators about ACLs that exist but are not enforced by a broker's settings. */
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { RightsSettings } from './access-control.ts'
 

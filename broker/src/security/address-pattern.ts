@@ -1,4 +1,4 @@
-/** The addresses that an ACL is for: `*`, one address, or a range such as `10.0.0.0/8`. */
+/** The host pattern of an ACL: `*`, one address, or a range such as `10.0.0.0/8`. */
 import { BlockList, isIP } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
 
@@ -6,7 +6,7 @@ export const EVERY_ADDRESS = '*'
 
 /** Addresses are compared as numbers: `::1` is `0:0:0:0:0:0:0:1`, and `::ffff:10.0.0.1` is `10.0.0.1`. */
 export class AddressPattern {
-  /** As it was given. */
+  /** The original text. */
   readonly text: string
   /** Null: every address. */
   readonly #range: BlockList | null
@@ -26,7 +26,7 @@ export class AddressPattern {
     const prefixBits = isRange && /^\d{1,3}$/.test(bits) ? Number(bits) : Number.NaN
     if (version === 0 || rest.length > 0 || (isRange && !(prefixBits <= bitsMax))) {
       const hint = 'Give "*", an address, or a range such as "10.0.0.0/8".'
-      throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is no address of a client`, { hint })
+      throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is not a valid client address`, { hint })
     }
     const range = new BlockList()
     range.addSubnet(address, isRange ? prefixBits : bitsMax, version === 4 ? 'ipv4' : 'ipv6')

@@ -1,7 +1,8 @@
 /**
- * Lines about who was let in and what was refused. Equal ones within a minute are one line with their count: clients repeat what fails.
+ * The audit log of authentications and denials. Identical events within a minute become one line with a count, because
+ * clients retry failures.
  *
- * Names come from strangers, so they are shortened; the logger escapes them.
+ * Names are untrusted input, so they are truncated; the logger escapes them.
  */
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -12,19 +13,19 @@ export interface AuditEvent {
   /** Without the port. */
   readonly address: string
   readonly clientId: string
-  /** What else there is to say: mechanism, reason, operation, resource, the ACL that decided. */
+  /** Further fields: mechanism, reason, operation, resource, the deciding ACL. */
   readonly details: Readonly<Record<string, string | number>>
 }
 
 const PERIOD_MS = 60_000
 const TEXT_CHARS_MAX = 256
-/** Different events that are counted at a time; any more are written at once. */
+/** Maximum number of distinct events being counted. Further events are written immediately. */
 const EVENTS_MAX = 1_000
 
 export class AuditLog {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>
   readonly #logger: Pick<EventLog, 'info'>
-  /** How often each event has come again, by its text. */
+  /** Repeat count of each event, by its text. */
   readonly #repeated = new Map<string, number>()
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'schedule'>, logger: Pick<EventLog, 'info'>) {

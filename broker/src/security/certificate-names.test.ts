@@ -13,7 +13,7 @@ const BMP = 0x1e
 
 type Part = readonly [type: string, text: string | Buffer, tag?: number]
 
-/** As much of a certificate as has a subject. Each of `parts` is one part of the name, or several attributes. */
+/** Builds a minimal certificate with a subject. Each of `parts` is one name component with one or more attributes. */
 function certificateOf(...parts: ReadonlyArray<readonly Part[]>): Buffer {
   const attribute = ([type, text, tag = TAG.utf8String]: Part): Buffer =>
     sequence(objectId(type), element(tag, Buffer.from(text as string)))
@@ -55,7 +55,7 @@ test('names have the form that they have in Kafka', () => {
   for (const [name, parts] of expected) assert.equal(subjectName(certificateOf(...parts)), name)
 })
 
-test('a part with a comma names nobody else', () => {
+test('a comma within a component cannot impersonate another name', () => {
   const names = new CertificateNames('RULE:^CN=([^,]+),O=test$/$1/')
   const nameOf = (...parts: Part[]) => names.principalOf(certificateOf(...parts.map((part) => [part])))?.name
   assert.equal(nameOf(['2.5.4.10', 'test'], [CN, 'alice']), 'alice')

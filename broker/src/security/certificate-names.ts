@@ -1,8 +1,9 @@
 /**
- * Who a client's certificate names, as Kafka has it: the subject's name in the form of RFC 2253, changed by the rules of
+ * Maps a client certificate to a principal as Kafka does: the subject in RFC 2253 form, transformed by
  * `ssl.principal.mapping.rules`.
  *
- * The name is read from the certificate's bytes. In a text a comma within a part cannot be told from one between parts.
+ * The subject is parsed from the DER bytes, because in text form a comma within a component is indistinguishable from a
+ * separator.
  */
 import { type NameRule, parseNameRules } from '../config/name-rules.ts'
 import { readElements, TAG } from '../runtime/der.ts'
@@ -11,12 +12,12 @@ import type { Principal } from './principal.ts'
 export class CertificateNames {
   readonly #rules: readonly NameRule[]
 
-  /** Errors: RangeError for rules that are none. */
+  /** Errors: RangeError for invalid rules. */
   constructor(rules: string) {
     this.#rules = parseNameRules(rules)
   }
 
-  /** @param certificate DER. @returns null if no rule fits, or nothing is left of the name. */
+  /** @param certificate DER. @returns null if no rule matches or the result is empty. */
   principalOf(certificate: Buffer): Principal | null {
     const subject = subjectName(certificate)
     for (const rule of this.#rules) {
@@ -27,7 +28,7 @@ export class CertificateNames {
   }
 }
 
-/** Attributes that have a name of their own; others have their number and the value's bytes. */
+/** Attributes with a keyword. Others are written as their OID and the bytes of the value. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['2.5.4.3', 'CN'],
   ['2.5.4.6', 'C'],
@@ -43,7 +44,7 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
 const TEXT_TAGS: readonly number[] = [TAG.utf8String, 0x13, 0x14, 0x16, 0x1b]
 const VERSION_TAG = 0xa0
 
-/** The subject of a certificate, such as `CN=alice,OU=apps,O=example`: the last part comes first. Errors: RangeError. */
+/** Formats a certificate's subject, last component first, such as `CN=alice,OU=apps,O=example`. Errors: RangeError. */
 export function subjectName(certificate: Buffer): string {
   const [outer] = readElements(certificate)
   const [content] = readElements(outer?.content ?? Buffer.alloc(0))
@@ -66,7 +67,7 @@ function attributeText({ content }: { readonly content: Buffer }): string {
   return `${keyword ?? id}=${text === null ? `#${value.bytes.toString('hex')}` : escaped(text)}`
 }
 
-/** Null for other bytes: two names must not become the same. */
+/** Returns null for invalid UTF-8, because lossy decoding could make two names equal. */
 function utf8(bytes: Buffer): string | null {
   const text = bytes.toString('utf8')
   return Buffer.from(text).equals(bytes) ? text : null

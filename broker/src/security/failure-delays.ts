@@ -1,28 +1,28 @@
 /**
- * How long the answer to a failed login is held back. Pure.
+ * Computes the delay of the response to a failed authentication. Pure.
  *
- * An address that fails more than ten times a second waits longer and longer. Users are never locked: that would let anybody lock out
- * anybody, and a right password is never delayed.
+ * An address with more than ten failures per second gets increasing delays. Users are never locked out, because an
+ * attacker could then lock out any user, and a correct password is never delayed.
  */
 
-/** Each failure takes up so much of an address's time. */
+/** Time charged to an address for each failure. */
 const FAILURE_MS = 100
-/** What an address may take up before it waits for it. */
+/** Time that an address can accumulate before it adds to the delay. */
 const FREE_MS = 1_000
 const DELAY_MS_MAX = 5_000
 const ADDRESSES_MAX = 10_000
 
 export class FailureDelays {
   readonly #delayMs: number
-  /** Until when the failures of each address take up its time; the latest failure last. */
+  /** End of the time charged to each address, ordered by most recent failure. */
   readonly #takenUntilMs = new Map<string, number>()
 
-  /** @param delayMs of an address that fails rarely. */
+  /** @param delayMs the base delay, for an address that rarely fails. */
   constructor(delayMs: number) {
     this.#delayMs = delayMs
   }
 
-  /** Counts a failure. @returns for how long to hold back its answer, ms. */
+  /** Records a failure. @returns the delay of its response, in ms. */
   failed(address: string, nowMs: number): number {
     const takenMs = Math.max(0, (this.#takenUntilMs.get(address) ?? 0) - nowMs) + FAILURE_MS
     const waitMs = Math.min(DELAY_MS_MAX, Math.max(0, takenMs - FREE_MS))

@@ -27,7 +27,7 @@ async function loginsWith(issuer: TokenIssuer) {
   return { api: logins.api, setPassword: logins.setPassword.bind(logins) }
 }
 
-test('nobody acts for another than the user who logs in, by any mechanism', async (t) => {
+test('no mechanism lets a user act as another', async (t) => {
   const { issuer, first } = await start(t)
   const token = issuer.tokenFor('alice')
   const messages: readonly (readonly [Mechanism, (authorizationId: string) => string])[] = [

@@ -1,4 +1,4 @@
-/** One login, message by message, whatever the mechanism. */
+/** The message exchange of one SASL authentication, for any mechanism. */
 import { randomBytes } from 'node:crypto'
 import type { Credential, ScramMechanism } from '../metadata/security-image.ts'
 import { type AccessTokens, readTokenMessage } from './access-tokens.ts'
@@ -7,24 +7,24 @@ import type { UserPasswords } from './user-passwords.ts'
 
 export type Mechanism = ScramMechanism | 'OAUTHBEARER' | 'PLAIN'
 
-/** Whom a login has let in, and for how long. */
+/** The result of a successful authentication: the principal and its expiry. */
 export interface Login {
   readonly user: string
   readonly mechanism: Mechanism
-  /** In ms since 1970; null for a password, which lasts. */
+  /** In ms since 1970; null for a password, which does not expire. */
   readonly expiresAtMs: number | null
-  /** What the password was checked against; null for a token. */
+  /** The credential that the password was checked against; null for a token. */
   readonly credential: Credential | null
 }
 
-/** @param login null while the client has more to say. */
+/** @param login null until the exchange is complete. */
 export interface LoginStep {
   readonly answer: Buffer
   readonly login: Login | null
 }
 
 export interface LoginExchange {
-  /** Errors: {@link LoginError}, which ends the login; its text is for the client. */
+  /** Errors: {@link LoginError}, which ends the exchange; its message is sent to the client. */
   next(message: Buffer): LoginStep | Promise<LoginStep>
 }
 
@@ -32,18 +32,18 @@ const EMPTY: Buffer = Buffer.alloc(0)
 const NONCE_BYTES = 24
 const SAME_USER_ONLY = 'Authentication failed: Client requested an authorization id that is different from username'
 
-/** @param tokens null where none are taken. */
+/** @param tokens null if token authentication is not configured. */
 export function beginLogin(
   mechanism: Mechanism,
   { passwords, tokens }: { readonly passwords: UserPasswords; readonly tokens: AccessTokens | null },
 ): LoginExchange {
   if (mechanism === 'PLAIN') return { next: (message) => loginByPlain(message, passwords) }
   if (mechanism !== 'OAUTHBEARER') return new ScramExchange(mechanism, passwords)
-  if (tokens === null) throw new LoginError('tokens are not taken here')
+  if (tokens === null) throw new LoginError('token authentication is not enabled')
   return new TokenExchange(tokens)
 }
 
-/** `[other name] NUL user NUL password` (RFC 4616). */
+/** Handles `[authorization id] NUL user NUL password` (RFC 4616). */
 async function loginByPlain(message: Buffer, passwords: UserPasswords): Promise<LoginStep> {
   const parts = message.toString().split('\0')
   const [authorizationId, user = '', password = ''] = parts
@@ -91,13 +91,15 @@ class ScramExchange implements LoginExchange {
       return { answer: this.#scram.begin(message), login: null }
     }
     const { user, answer } = this.#scram.finish(message)
-    // No proof fits the verifier of an unknown user; this holds even if one did.
+    // Defense in depth: no proof should match the verifier of an unknown user.
     if (this.#credential === null) throw new LoginError(WRONG_PASSWORD, user)
     return { answer, login: { user, mechanism: this.#mechanism, expiresAtMs: null, credential: this.#credential } }
   }
 }
 
-/** RFC 7628: a token that is refused is answered without an error; the login fails at the client's next message. */
+/**
+ * RFC 7628: a rejected token gets a response without an error, and authentication fails on the client's next message.
+ */
 class TokenExchange implements LoginExchange {
   readonly #tokens: AccessTokens
   #refusal: LoginError | null = null

@@ -1,4 +1,4 @@
-/** Makes what is stored of a new password. */
+/** Derives the stored credential from a new password. */
 import { newScramVerifier } from '@stratalog/proto'
 import type { Credential, ScramMechanism } from '../metadata/security-image.ts'
 import { ITERATIONS_MIN } from './scram.ts'

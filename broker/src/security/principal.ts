@@ -1,4 +1,4 @@
-/** Who a client is, once it has proved it. */
+/** The identity of an authenticated client. */
 import { IN_PROCESS_USER } from '../runtime/in-process-client.ts'
 
 export interface Principal {
@@ -8,13 +8,13 @@ export interface Principal {
   readonly isStoredUser?: true
 }
 
-/** Every client that did not have to prove who it is. */
+/** The principal of unauthenticated clients. */
 export const ANONYMOUS: Principal = { kind: 'User', name: 'ANONYMOUS' }
 
-/** The program that this broker is part of. It may do everything, and needs no login. */
+/** The program that embeds this broker. It is allowed everything and needs no authentication. */
 export const OWN_PROGRAM: Principal = { kind: 'User', name: IN_PROCESS_USER }
 
-/** As ACLs name it: `User:NAME`. */
+/** Formats a principal in ACL notation: `User:NAME`. */
 export function principalText({ kind, name }: Principal): string {
   return `${kind}:${name}`
 }

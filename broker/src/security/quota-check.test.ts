@@ -23,7 +23,7 @@ test('the refusal of a quota names the field and what it may be', () => {
   assert.match(faultOf(alice, 'toString'), /^key: there is no quota "toString"; there are producer_byte_rate/)
   assert.match(faultOf(alice, 'connection_creation_rate'), /^key: .*for addresses only/)
   assert.match(faultOf({ address: '10.0.0.1' }, 'producer_byte_rate'), /^key: .*for users and client ids/)
-  assert.match(faultOf({ address: 'host.example' }, 'connection_creation_rate'), /^entity: .*no IP address/)
+  assert.match(faultOf({ address: 'host.example' }, 'connection_creation_rate'), /^entity: .*not an IP address/)
   assert.match(faultOf({ user: 'alice', address: '::1' }, 'connection_creation_rate'), /^entity: .*not for both/)
   for (const entity of [{}, { user: '' }, { clientId: '' }]) {
     assert.match(faultOf(entity, 'producer_byte_rate'), /^entity: /)

@@ -1,4 +1,4 @@
-/** Whether a quota can be set: its key, for whom it is, and its value. */
+/** Validates a quota's key, entity and value. */
 import { isIP } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
 import type { Quota, QuotaEntity } from '../metadata/security-image.ts'
@@ -10,7 +10,7 @@ export type QuotaKey =
   | 'connection_creation_rate'
 
 interface KeyRule {
-  /** Whom it can be for. */
+  /** The entity type that the quota applies to. */
   readonly entity: 'client' | 'address'
   readonly isWhole: boolean
 }
@@ -21,11 +21,11 @@ const KEYS: Readonly<Record<QuotaKey, KeyRule>> = {
   controller_mutation_rate: { entity: 'client', isWhole: false },
   connection_creation_rate: { entity: 'address', isWhole: true },
 }
-/** Kafka has it; a broker here does not measure the time that requests of a client take. */
+/** Exists in Kafka, but Stratalog does not measure request processing time per client. */
 const UNSUPPORTED_KEY = 'request_percentage'
 const VALUE_MAX = Number.MAX_SAFE_INTEGER
 
-/** Why the quota cannot be set (INVALID_REQUEST), or null. Any quota can be removed. */
+/** Returns INVALID_REQUEST if the quota cannot be set, otherwise null. Removal is always valid. */
 export function checkQuota({ entity, key, value }: Quota): StratalogError | null {
   const entityFault = entityFaultOf(entity)
   if (entityFault !== null) return invalid('entity', entityFault)
@@ -41,7 +41,7 @@ export function checkQuota({ entity, key, value }: Quota): StratalogError | null
   if (wanted === 'client' && entity.address !== undefined) {
     return invalid('key', `${key} is for users and client ids; an address can only have connection_creation_rate`)
   }
-  // A client that may do nothing at all needs other rights, not a quota: it would wait for ever.
+  // A quota of 0 would make the client wait indefinitely; use ACLs to block a client.
   if (!(value > 0 && value <= VALUE_MAX))
     return invalid('value', `${key} is ${value}; it must be above 0 and at most ${VALUE_MAX}`)
   if (isWhole && !Number.isInteger(value)) return invalid('value', `${key} is ${value}; it must be a whole number`)
@@ -51,11 +51,11 @@ export function checkQuota({ entity, key, value }: Quota): StratalogError | null
 function entityFaultOf({ user, clientId, address }: QuotaEntity): string | null {
   if (address !== undefined) {
     if (user !== undefined || clientId !== undefined) return 'a quota is for an address or for a client, not for both'
-    return address === null || isIP(address) > 0 ? null : `${JSON.stringify(address)} is no IP address`
+    return address === null || isIP(address) > 0 ? null : `${JSON.stringify(address)} is not an IP address`
   }
   if (user === undefined && clientId === undefined) return 'a quota needs a user, a client id or an address'
-  if (user === '') return 'the name of a user is not empty'
-  return clientId === '' ? 'a client id is not empty' : null
+  if (user === '') return 'the user name must not be empty'
+  return clientId === '' ? 'the client id must not be empty' : null
 }
 
 function invalid(field: string, message: string): StratalogError {

@@ -46,7 +46,7 @@ test('all connections of whom a quota is for share it; others do not notice', ()
   assert.equal(meters.waitMs(user('carol')), 0, 'a quota for any user counts for each of them apart')
 })
 
-test('a change holds from the next request on, also for those who wait', () => {
+test('a change applies from the next request, also to throttled clients', () => {
   const cluster = new Cluster()
   const meters = cluster.meters()
   cluster.set({ clientId: 'app' }, 1_000)

@@ -1,11 +1,11 @@
 /**
- * Counts what clients use of one kind of quota.
+ * Meters client usage of one kind of quota.
  *
- * The quota that counts is the first that there is, in Kafka's order: for user and client id, for the user with any client id, for the
- * user, for any user with the client id, for any user with any client id, for any user, for the client id, for any client id. All
- * connections of whom it is for share it; one "for any" counts for each of them apart.
+ * The first existing quota applies, in Kafka's order: user and client id, user and default client id, user, default
+ * user and client id, default user and default client id, default user, client id, default client id. All connections
+ * of an entity share its quota; a default quota is metered separately for each user or client id.
  *
- * Bounded: who has not used a quota for a while is forgotten, which changes nothing, and of too many those that came first.
+ * Memory is bounded: idle meters are evicted, which has no effect, and if too many remain, so are the oldest.
  */
 import { isIPv6, SocketAddress } from 'node:net'
 import type { Quota } from '../metadata/security-image.ts'
@@ -14,25 +14,25 @@ import type { Principal } from './principal.ts'
 import type { QuotaKey } from './quota-check.ts'
 import { RateQuota } from './rate-quota.ts'
 
-/** Who uses something; a request's context fits. */
+/** The client to meter. A request context satisfies this type. */
 export interface QuotaUser {
   readonly principal: Principal
   readonly clientId: string
 }
 
 export interface QuotaMetersOptions {
-  /** Another object after each change. */
+  /** Returns a new object after each change. */
   readonly quotas: () => ReadonlyMap<string, Quota>
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
 type Name = string | null | undefined
-/** By user, and then by client id. Null stands for any, undefined for a quota that does not look at it. */
+/** By user, then by client id. Null is the default entity; undefined means that the quota ignores that dimension. */
 type Limits = ReadonlyMap<Name, ReadonlyMap<Name, number>>
 
-/** Who is remembered at once. */
+/** Maximum number of meters. */
 const METERS_MAX = 10_000
-/** Client ids come from strangers, and may be long: longer ones that begin alike share a quota for any. */
+/** Client ids are untrusted and can be long. Ids that agree up to this length share the meter of a default quota. */
 const CLIENT_ID_LENGTH_MAX = 256
 const NOTHING: ReadonlyMap<Name, number> = new Map()
 
@@ -41,9 +41,9 @@ export class QuotaMeters {
   readonly #options: QuotaMetersOptions
   #quotas: ReadonlyMap<string, Quota> | null = null
   #limits: Limits = new Map()
-  /** By whom they count for. */
+  /** By metered entity. */
   readonly #meters = new Map<string, RateQuota>()
-  /** How often somebody has used so much that they had to wait. */
+  /** Number of times that a client was throttled. */
   excessCount = 0
 
   constructor(key: QuotaKey, options: QuotaMetersOptions) {
@@ -51,31 +51,31 @@ export class QuotaMeters {
     this.#options = options
   }
 
-  /** How many are remembered. */
+  /** Number of meters. */
   get size(): number {
     return this.#meters.size
   }
 
-  /** Whether anybody has such a quota: if not, nothing needs to be counted. */
+  /** Whether any quota of this kind exists. If not, metering can be skipped. */
   get isUsed(): boolean {
     const quotas = this.#options.quotas()
     if (quotas !== this.#quotas) this.#read(quotas)
     return this.#limits.size > 0
   }
 
-  /** Counts what was used already. @returns for how long the client should do nothing more, ms. */
+  /** Records past usage. @returns the throttle time, in ms. */
   spend(user: QuotaUser, amount: number): number {
     const waitMs = this.#meterOf(user)?.spend(amount, this.#options.clock.monotonicMs()) ?? 0
     if (waitMs > 0) this.excessCount++
     return waitMs
   }
 
-  /** How long until the client may go on, ms. */
+  /** Returns the remaining throttle time, in ms. */
   waitMs(user: QuotaUser): number {
     return this.#meterOf(user)?.waitMs(this.#options.clock.monotonicMs()) ?? 0
   }
 
-  /** What the client may use at once after a pause. */
+  /** Returns the burst that the client can use after being idle. */
   freeMax(user: QuotaUser): number {
     return this.#meterOf(user)?.freeMax ?? Number.POSITIVE_INFINITY
   }
@@ -107,7 +107,7 @@ export class QuotaMeters {
     return meter
   }
 
-  /** Makes room: a tenth at least, as it looks at all of them. */
+  /** Evicts at least a tenth of the meters, to amortize the full scan. */
   #forget(): void {
     const nowMs = this.#options.clock.monotonicMs()
     for (const [key, meter] of this.#meters) if (meter.isUnused(nowMs)) this.#meters.delete(key)
@@ -131,7 +131,7 @@ export class QuotaMeters {
   }
 }
 
-/** As the sockets of clients name it: `::1`, not `0:0:0:0:0:0:0:1`. */
+/** Normalizes an address to the form that sockets report: `::1`, not `0:0:0:0:0:0:0:1`. */
 function plainAddress(address: string | null): string | null {
   return address !== null && isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address
 }

@@ -29,13 +29,13 @@ test('another limit holds at once, for what is owed too', () => {
   assert.equal(quota.waitMs(0), 1_000)
 })
 
-test('clients that wait as long as told get what the quota allows, whatever they send', () => {
+test('clients that honor the throttle time get exactly their quota, for any request sizes', () => {
   const limit = 10_000
   const sizes = fc.array(fc.integer({ min: 1_000, max: 200_000 }), { minLength: 1, maxLength: 10 })
   fc.assert(
     fc.property(fc.array(sizes, { minLength: 1, maxLength: 5 }), (connections) => {
       const quota = new RateQuota(limit)
-      // Each connection sends its sizes again and again, and waits after each as long as it is told.
+      // Each connection cycles through its request sizes and waits for the throttle time after each.
       const turns = connections.map((sizesOfOne) => ({ sizesOfOne, next: 0, dueMs: 0 }))
       const endMs = 300_000
       let sent = 0
@@ -47,7 +47,7 @@ test('clients that wait as long as told get what the quota allows, whatever they
         turn.dueMs += quota.spend(size, turn.dueMs) + 1
       }
       const allowed = limit * (endMs / 1000 + 10)
-      // The last request of each connection was let through before its time.
+      // The last request of each connection was admitted before it was paid for.
       const underWay = 200_000 * connections.length
       assert.ok(sent >= allowed - underWay && sent <= allowed + underWay, `${sent} of ${allowed}`)
     }),

@@ -1,17 +1,18 @@
 /**
- * How long a client that is over its quota has to wait.
+ * Computes the throttle time of a client that exceeds its quota.
  *
- * What was not used in the last ten seconds is free, as with Kafka. What is spent beyond that is a debt, which the rate of the quota pays
- * off: whoever waits as long as told stays exactly at the limit, whatever the sizes and on however many connections.
+ * As in Kafka, unused quota from the last ten seconds is available as a burst. Usage beyond that is a debt, repaid at
+ * the quota's rate. A client that honors the throttle time stays exactly at the limit, for any request sizes and number
+ * of connections.
  */
 
-/** Unused time that counts: a reader may have as much in one answer. */
+/** Burst window. A consumer can receive this much unused quota in one response. */
 const UNUSED_MS_MAX = 10_000
 
 export class RateQuota {
   /** May change at any time. */
   limitPerSecond: number
-  /** Negative while there is something free. */
+  /** Negative while burst allowance remains. */
   #debt: number
   #countedMs = Number.NEGATIVE_INFINITY
 
@@ -20,25 +21,25 @@ export class RateQuota {
     this.#debt = -this.freeMax
   }
 
-  /** What may be spent at once after a pause. */
+  /** The burst that is available after being idle. */
   get freeMax(): number {
     return (this.limitPerSecond * UNUSED_MS_MAX) / 1000
   }
 
-  /** Counts an amount, which is let through in any case; a negative one was not used after all. @returns as {@link waitMs}. */
+  /** Records an amount, which is always admitted; a negative amount is a refund. @returns as {@link waitMs}. */
   spend(amount: number, nowMs: number): number {
     this.#payOff(nowMs)
     this.#debt += amount
     return this.waitMs(nowMs)
   }
 
-  /** For how long the client should do nothing more, ms. */
+  /** Returns the throttle time, in ms. */
   waitMs(nowMs: number): number {
     this.#payOff(nowMs)
     return this.#debt <= 0 ? 0 : Math.ceil((this.#debt / this.limitPerSecond) * 1000)
   }
 
-  /** Whether it is as good as new. */
+  /** Whether the state equals that of a new quota. */
   isUnused(nowMs: number): boolean {
     this.#payOff(nowMs)
     return this.#debt <= -this.freeMax

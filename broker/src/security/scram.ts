@@ -1,21 +1,21 @@
 /**
- * The server's side of SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677), as Kafka's clients speak it.
+ * The server side of SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677), as used by Kafka clients.
  *
  * ```
  *  client: n,,n=USER,r=NONCE          server: r=NONCE+OURS,s=SALT,i=ITERATIONS
  *  client: c=biws,r=NONCE+OURS,p=PROOF   server: v=SIGNATURE
  * ```
- * Only what checks a password is stored, never the password. An unknown user gets a false salt and fails at the end, so that nobody
- * learns who exists. Invariant: secrets are compared in constant time.
+ * Only a verifier is stored, never the password. An unknown user gets a fake salt and fails at the last step, which
+ * prevents user enumeration. Invariant: secrets are compared in constant time.
  */
 import { timingSafeEqual } from 'node:crypto'
 import { type ScramVerifier, saltPassword, scramDigest, scramHmac, scramVerifierOf } from '@stratalog/proto'
 import type { ScramMechanism } from '../metadata/security-image.ts'
 
-/** The text is for the client: it must not tell whether the user exists. */
+/** An authentication failure. The message is sent to the client and must not reveal whether the user exists. */
 export class LoginError extends Error {
   override readonly name = 'LoginError'
-  /** Who it was said to be, for the log; empty if that was not said. */
+  /** The claimed user name, for the log; empty if none was given. */
   readonly user: string
 
   constructor(message: string, user = '') {
@@ -28,7 +28,7 @@ export const ITERATIONS_MIN = 4096
 export const ITERATIONS_MAX = 16384
 export const WRONG_PASSWORD = 'Authentication failed: Invalid username or password'
 
-/** Whether a password is the user's: for PLAIN and for headers of HTTP and gRPC. */
+/** Checks a plaintext password against a verifier, for PLAIN and for HTTP and gRPC headers. */
 export async function isPassword(
   mechanism: ScramMechanism,
   password: string,
@@ -40,9 +40,9 @@ export async function isPassword(
 
 export interface ScramOptions {
   readonly mechanism: ScramMechanism
-  /** Printable characters without a comma, new for each login. */
+  /** Printable characters without a comma, unique to each exchange. */
   readonly serverNonce: string
-  /** Of an unknown user: one that no password fits, always the same for the name. */
+  /** For an unknown user, returns a stable fake verifier that no password matches. */
   readonly verifierOfUser: (user: string) => ScramVerifier
 }
 
@@ -57,7 +57,7 @@ interface Begun {
   readonly signed: string
 }
 
-/** One login. Errors of its methods: {@link LoginError}, which ends it. */
+/** One SCRAM exchange. Its methods throw {@link LoginError}, which ends it. */
 export class ScramLogin {
   readonly #options: ScramOptions
   #begun: Begun | null = null
@@ -66,7 +66,7 @@ export class ScramLogin {
     this.#options = options
   }
 
-  /** @returns the answer to the client's first message. */
+  /** @returns the response to the client's first message. */
   begin(message: Buffer): Buffer {
     const { mechanism, serverNonce, verifierOfUser } = this.#options
     const { header, authorizationId, rest } = readHeader(message.toString())
@@ -75,8 +75,8 @@ export class ScramLogin {
       throw new LoginError(`the first message of ${mechanism} is malformed`)
     }
     for (const extension of extensions) {
-      if (extension.startsWith('m=')) throw new LoginError(`an extension of ${mechanism} is not known here`)
-      if (extension === 'tokenauth=true') throw new LoginError('there are no delegation tokens here')
+      if (extension.startsWith('m=')) throw new LoginError(`an extension of ${mechanism} is not supported`)
+      if (extension === 'tokenauth=true') throw new LoginError('delegation tokens are not supported')
     }
     const user = unescapeName(name.slice(2))
     if (authorizationId !== '' && authorizationId !== user) {
@@ -91,7 +91,7 @@ export class ScramLogin {
     return Buffer.from(answer)
   }
 
-  /** @returns the user and the answer to the client's last message. */
+  /** @returns the user and the response to the client's final message. */
   finish(message: Buffer): { readonly user: string; readonly answer: Buffer } {
     const { mechanism } = this.#options
     const begun = this.#begun
@@ -115,10 +115,10 @@ export class ScramLogin {
   }
 }
 
-/** `n,,` or `y,,`, perhaps with `a=NAME`. Channel binding does not exist for Kafka's clients. */
+/** Parses `n,,` or `y,,`, optionally with `a=NAME`. Kafka clients do not use channel binding. */
 function readHeader(text: string): { header: string; authorizationId: string; rest: string } {
   const match = /^([ny]),(?:a=([^,]+))?,/.exec(text)
-  if (match === null) throw new LoginError('channel binding is not known here')
+  if (match === null) throw new LoginError('channel binding is not supported')
   const [header, , authorizationId = ''] = match
   return { header, authorizationId: unescapeName(authorizationId), rest: text.slice(header.length) }
 }

@@ -1,4 +1,4 @@
-/** The address of the keys of access tokens, as a server on this host that has a certificate of its own. */
+/** Reads the JWKS from a local HTTPS server with its own certificate. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

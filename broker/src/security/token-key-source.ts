@@ -1,7 +1,7 @@
 /**
- * Reads the keys of access tokens from a file or an https address of the broker's own settings.
+ * Reads the JWKS for access tokens from the file or https URL in the broker's settings.
  *
- * Invariant: no other address is ever asked: redirects are errors.
+ * Invariant: no other address is ever contacted; redirects are errors.
  */
 import { readFile } from 'node:fs/promises'
 import { get } from 'node:https'
@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 const TIMEOUT_MS = 10_000
 const BYTES_MAX = 1024 * 1024
 
-/** @param ca of the server, in PEM; default: the authorities that Node trusts. */
+/** @param ca the server's CA in PEM. Default: the CAs that Node trusts. */
 export function readTokenKeySource(location: string, ca?: string): Promise<string> {
   if (location.startsWith('https:')) return fetchText(new URL(location), ca)
   return readFile(location.startsWith('file:') ? fileURLToPath(location) : location, 'utf8')

@@ -1,8 +1,9 @@
 /**
- * The users' passwords, as what checks them.
+ * Checks passwords against the users' stored verifiers.
  *
- * Nobody learns who exists: an unknown user has a verifier that looks like the others, is the same on all brokers, and that no password
- * fits. Deriving a key takes milliseconds on the thread pool, which `fdatasync` needs as well, so few are derived at a time.
+ * To prevent user enumeration, an unknown user gets a fake verifier that looks real, is the same on all brokers and
+ * matches no password. Key derivation takes milliseconds on the thread pool that `fdatasync` also needs, so its
+ * concurrency is limited.
  */
 import { createHmac } from 'node:crypto'
 import type { ScramVerifier } from '@stratalog/proto'
@@ -15,7 +16,7 @@ const SCRAM_MECHANISMS: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA
 const DERIVATIONS_MAX = 2
 const DIGEST_BYTES: Readonly<Record<ScramMechanism, number>> = { 'SCRAM-SHA-256': 32, 'SCRAM-SHA-512': 64 }
 
-/** What a client is told of a verifier, besides random bytes. */
+/** The properties of a verifier that a client can observe, apart from random bytes. */
 interface Shape {
   readonly saltBytes: number
   readonly iterations: number
@@ -26,7 +27,7 @@ const USUAL_SHAPE: Shape = { saltBytes: 16, iterations: ITERATIONS_MIN }
 export class UserPasswords {
   readonly #image: () => Pick<MetadataImage, 'security'>
   readonly #derivations = new Semaphore(DERIVATIONS_MAX)
-  /** Each that a user has, once, and the passwords among which they were found. */
+  /** The distinct shapes in use, cached together with the credentials they were computed from. */
   #shapes: readonly Shape[] = []
   #shapesVersion: object | null = null
 
@@ -34,7 +35,7 @@ export class UserPasswords {
     this.#image = image
   }
 
-  /** Changes, as an object, whenever any user has changed. */
+  /** A new object after any user changes. */
   get version(): object {
     return this.#image().security.credentials
   }
@@ -58,7 +59,10 @@ export class UserPasswords {
     return credential === null ? this.#falseVerifier(mechanism, user) : verifierOfCredential(credential)
   }
 
-  /** @returns what the password fits. A user may have one for each mechanism; both are always tried, so that time tells nothing. */
+  /**
+   * @returns the matching credential. A user can have one per mechanism; both are always tried, so that timing reveals
+   * nothing.
+   */
   async check(user: string, password: string): Promise<Credential | null> {
     const tries = SCRAM_MECHANISMS.map(async (mechanism) => {
       const credential = this.credential(mechanism, user)
@@ -85,7 +89,7 @@ export class UserPasswords {
     }
   }
 
-  /** Kafka's tools make longer salts than ours: unknown users must have some of each. */
+  /** Kafka's tools create longer salts than Stratalog does, so fake verifiers must imitate every shape in use. */
   #knownShapes(): readonly Shape[] {
     const { credentials } = this.#image().security
     if (credentials !== this.#shapesVersion) {

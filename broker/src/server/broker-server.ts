@@ -1,4 +1,4 @@
-/** The protocols by which clients reach this broker, and the port that brings their connections. */
+/** The broker's client-facing server: the port and the protocols that it dispatches connections to. */
 import type { HostPort } from '../config/host-port.ts'
 import type { ClientConnection } from '../service/request-context.ts'
 import type { GrpcServer } from './grpc/grpc-server.ts'
@@ -6,17 +6,19 @@ import type { LocalChannel } from './grpc/local-channel.ts'
 import type { ClientPort } from './port/client-port.ts'
 
 export interface ProtocolServer {
-  /** The broker is ready: connections follow. */
+  /** Called when the broker is ready, before the first connection. */
   admit(): void
-  /** Refuses new work and ends all streams, after the answers to what was received. @returns whether all ended within `graceMs`. */
+  /**
+   * Rejects new work, responds to received requests and ends all streams. @returns whether all ended within `graceMs`.
+   */
   drain(graceMs: number): Promise<boolean>
-  /** Its connections are closed. */
+  /** Called after the protocol's connections have been closed. */
   close(): void
 }
 
-/** For callers in this process. */
+/** Access for in-process clients. */
 export interface LocalAccess {
-  /** What they are told of this broker. */
+  /** The address advertised to them. */
   readonly address: HostPort
   readonly grpc: Pick<GrpcServer, 'openLocalChannel'>
 }
@@ -28,7 +30,7 @@ export class BrokerServer {
   readonly #local: LocalAccess
   #isServing = false
 
-  /** @param endWaits answers the requests that wait for a change: the broker stops. */
+  /** @param endWaits completes long-polling requests when the broker stops. */
   constructor(port: ClientPort, protocols: readonly ProtocolServer[], endWaits: () => void, local: LocalAccess) {
     this.#local = local
     this.#port = port
@@ -40,7 +42,7 @@ export class BrokerServer {
     return this.#isServing
   }
 
-  /** Client connections now open. */
+  /** Number of open client connections. */
   get connectionCount(): number {
     return this.#port.size
   }
@@ -53,14 +55,14 @@ export class BrokerServer {
     return this.#local.grpc.openLocalChannel(this.localConnection(), clientId)
   }
 
-  /** Serves clients from now on, those that have connected already among them. */
+  /** Starts serving clients, including those that are already connected. */
   admit(): void {
     this.#isServing = true
     for (const protocol of this.#protocols) protocol.admit()
     this.#port.admit()
   }
 
-  /** Answers what was received and takes no more. @returns whether that was done within `graceMs`. */
+  /** Completes received requests and accepts no more. @returns whether that finished within `graceMs`. */
   async drain(graceMs: number): Promise<boolean> {
     this.#isServing = false
     const drained = Promise.all(this.#protocols.map((protocol) => protocol.drain(graceMs)))
@@ -68,7 +70,7 @@ export class BrokerServer {
     return (await drained).every(Boolean)
   }
 
-  /** Closes all connections; calls still open after `graceMs` are cut off. */
+  /** Closes all connections. Calls still open after `graceMs` are aborted. */
   async stop(graceMs: number): Promise<void> {
     await this.#port.stop(graceMs)
     for (const protocol of this.#protocols) protocol.close()

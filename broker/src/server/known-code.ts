@@ -1,8 +1,8 @@
-/** Numbers of a protocol that stand for names. */
+/** Maps the numeric codes of a protocol to names. */
 import { nameOfCode } from '@stratalog/proto'
 import { invalidField } from '../service/invalid-field.ts'
 
-/** Errors: INVALID_REQUEST for a number that stands for nothing here. */
+/** Errors: INVALID_REQUEST for an unknown code. */
 export function knownCode<Name extends string>(
   field: string,
   codes: { readonly [Each in Name]: number },
@@ -13,7 +13,7 @@ export function knownCode<Name extends string>(
   return name
 }
 
-/** The same, or null for `none`, which stands for whatever it is. */
+/** Like {@link knownCode}, but returns null for the wildcard code `none`. */
 export function knownCodeOr<Name extends string>(
   none: number,
   field: string,

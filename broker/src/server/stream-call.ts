@@ -1,4 +1,4 @@
-/** Streaming calls as handlers see them: those of grpc-js, and in tests those in memory. */
+/** The streaming call interfaces that handlers use, implemented over grpc-js and, for tests, in memory. */
 import type { StratalogError } from '@stratalog/proto'
 import type { PooledMemory } from '../runtime/buffer-pool.ts'
 import type { RequestContext } from '../service/request-context.ts'
@@ -7,20 +7,23 @@ import type { RequestContext } from '../service/request-context.ts'
 export interface OutboundStream<Out> {
   readonly context: RequestContext
   /**
-   * Queues a message; never blocks, so the caller heeds `unflushedBytes`. Does nothing once the call is over.
+   * Queues a message. It never blocks, so the caller must watch `unflushedBytes`. Does nothing once the call has ended.
    *
-   * @param bytes its size, or a near upper bound. @param memories of {@link newMemory} that it was read into.
+   * @param bytes its size, or a close upper bound. @param memories the buffers from {@link newMemory} that hold it.
    */
   write(message: Out, bytes: number, memories?: readonly PooledMemory[]): void
-  /** Memory to read a message into, which is used again once the network has taken it. Null or absent: a message has its own. */
+  /**
+   * Returns a buffer to read a message into, which is reused once it is flushed. If null or absent, each message
+   * allocates its own.
+   */
   newMemory?(): PooledMemory | null
-  /** Size of the reads that cost least here, where that is more than a usual message has; else 0 or absent. */
+  /** The most efficient read size, if it exceeds the usual message size; otherwise 0 or absent. */
   readonly bulkReadBytes?: number
-  /** Bytes written and not yet taken by the network. 0 once the call is over. */
+  /** Bytes written but not yet flushed to the network. 0 once the call has ended. */
   readonly unflushedBytes: number
-  /** Calls `listener` when written bytes have been taken. */
+  /** Calls `listener` when written bytes were flushed. */
   onFlush(listener: (bytes: number) => void): void
-  /** Calls `listener` once, when the call is over for whatever reason; the client may be gone. */
+  /** Calls `listener` once when the call ends for any reason, including a disconnect. */
   onClose(listener: () => void): void
   /** Ends the call, after what was written. */
   end(): void
@@ -30,14 +33,14 @@ export interface OutboundStream<Out> {
 
 export interface StreamCall<In, Out> extends OutboundStream<Out> {
   onMessage(listener: (message: In) => void): void
-  /** The client will send nothing more; it still reads. */
+  /** Calls `listener` when the client has finished sending but still reads. */
   onHalfClose(listener: () => void): void
   /** Stops reading; at most one message more arrives. */
   pause(): void
   resume(): void
 }
 
-/** A call whose messages may also come another way. */
+/** A call whose messages can also arrive on a data connection. */
 export interface EncodedStreamCall<In, Out> extends StreamCall<In, Out> {
   /** Passes an encoded message to the listener, within the same limits and with the same errors as one of the call itself. */
   receive(bytes: Buffer): void

@@ -1,4 +1,4 @@
-/** Names of hosts as certificates have them: what a client compares with the host that it wanted to reach. */
+/** Encodes subject alternative names, which a client compares with the host that it connects to. */
 import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
 import { StratalogError } from '@stratalog/proto'
@@ -10,14 +10,14 @@ const IP_ADDRESS = 7
 const DNS_NAME_PATTERN = /^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$/i
 const DNS_NAME_LENGTH_MAX = 253
 
-/** @param host a DNS name, `*.` in front for all names of a domain, or an IP address. Errors: INVALID_CONFIG. */
+/** @param host a DNS name, a wildcard name beginning with `*.`, or an IP address. Errors: INVALID_CONFIG. */
 export function alternativeName(host: string): Buffer {
   const version = isIP(host)
   if (version === 4) return implicit(IP_ADDRESS, Buffer.from(host.split('.').map(Number)))
   if (version === 6 && !host.includes('%')) return implicit(IP_ADDRESS, ipv6Bytes(host))
   const name = /^[ -~]*$/.test(host) ? host : domainToASCII(host)
   if (!DNS_NAME_PATTERN.test(name) || name.length > DNS_NAME_LENGTH_MAX) {
-    throw new StratalogError('INVALID_CONFIG', `${JSON.stringify(host)} is no name of a host`, {
+    throw new StratalogError('INVALID_CONFIG', `${JSON.stringify(host)} is not a valid host name`, {
       hint: 'Give a DNS name such as broker-1.example.com or an IP address, without a port.',
     })
   }

@@ -47,7 +47,7 @@ test('names that no certificate can have are refused', () => {
   const issue = (hosts: string[], commonName = 'x') =>
     issueCertificate(authority, { subject: { commonName }, hosts, usages: ['server'], notAfter: new Date() })
   for (const host of ['', 'a.example:9400', 'a b', 'a..b', 'fe80::1%eth0', `${'a.'.repeat(127)}a`]) {
-    assert.throws(() => issue([host]), { code: 'INVALID_CONFIG', message: /is no name of a host/ }, host)
+    assert.throws(() => issue([host]), { code: 'INVALID_CONFIG', message: /is not a valid host name/ }, host)
   }
   assert.throws(() => issue([], 'x'.repeat(65)), { code: 'INVALID_CONFIG', message: /cannot be in a certificate/ })
   assert.throws(() => issue([], ''), { code: 'INVALID_CONFIG' })
@@ -109,10 +109,10 @@ test('OpenSSL accepts them in strict mode, also from its own RSA authority', { s
   }
 })
 
-test('an authority with the key of another, or without its rights, signs nothing', () => {
+test('signing fails with a mismatched CA key or a certificate that is not a CA', () => {
   const other = createClusterAuthority('other')
   const issue = (certificate: string, key: string) => () =>
     issueClientCertificate({ certificate, key }, { name: 'alice' })
-  assert.throws(issue(authority.certificate, other.key), { code: 'INVALID_CONFIG', message: /not that of its/ })
-  assert.throws(issue(broker.certificate, broker.key), { code: 'INVALID_CONFIG', message: /not that of an authority/ })
+  assert.throws(issue(authority.certificate, other.key), { code: 'INVALID_CONFIG', message: /does not match its/ })
+  assert.throws(issue(broker.certificate, broker.key), { code: 'INVALID_CONFIG', message: /not a CA certificate/ })
 })

@@ -1,7 +1,7 @@
 /**
- * Makes X.509 certificates (RFC 5280) of a private authority.
+ * Creates X.509 certificates (RFC 5280) for a private certificate authority (CA).
  *
- * New keys are on the curve P-256. The authority's own may also be RSA, so that one that exists already can be used.
+ * New keys use the curve P-256. The CA's key may also be RSA, so that an existing CA can be used.
  */
 import {
   createHash,
@@ -41,16 +41,16 @@ export interface SubjectName {
 }
 
 export interface Validity {
-  /** Default: an hour ago, for hosts whose clocks are slow. */
+  /** Default: one hour ago, to tolerate clock skew. */
   readonly notBefore?: Date
   readonly notAfter: Date
 }
 
 export interface CertificateRequest extends Validity {
   readonly subject: SubjectName
-  /** DNS names and IP addresses by which the owner is reached. */
+  /** DNS names and IP addresses of the subject. */
   readonly hosts?: readonly string[]
-  /** Whether the owner may accept TLS connections, open them with its certificate, or both. */
+  /** Whether the certificate authenticates a TLS server, a client or both. */
   readonly usages: readonly ('server' | 'client')[]
 }
 
@@ -68,7 +68,7 @@ const OID = {
   server: '1.3.6.1.5.5.7.3.1',
   client: '1.3.6.1.5.5.7.3.2',
 } as const
-/** By type of the authority's key: ecdsa-with-SHA256, sha256WithRSAEncryption. */
+/** By CA key type: ecdsa-with-SHA256, sha256WithRSAEncryption. */
 const SIGNATURE_ALGORITHMS: Readonly<Record<string, Buffer>> = {
   ec: sequence(objectId('1.2.840.10045.4.3.2')),
   rsa: sequence(objectId('1.2.840.113549.1.1.11'), element(TAG.null)),
@@ -79,13 +79,13 @@ const SIGNS_HANDSHAKES = bitString(Buffer.of(0b1000_0000), 7)
 const SIGNS_CERTIFICATES = bitString(Buffer.of(0b0000_0110), 1)
 
 interface Issuer {
-  /** DER of its name. */
+  /** The issuer's name in DER. */
   readonly name: Buffer
   readonly keyId: Buffer
   readonly key: KeyObject
 }
 
-/** An authority that signs certificates of brokers and clients, but no further authorities. Errors: INVALID_CONFIG. */
+/** Creates a CA that can sign broker and client certificates, but no intermediate CAs. Errors: INVALID_CONFIG. */
 export function createAuthority(subject: SubjectName, validity: Validity): KeyedCertificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const name = encodeName(subject)
@@ -96,7 +96,7 @@ export function createAuthority(subject: SubjectName, validity: Validity): Keyed
   ])
 }
 
-/** A certificate with a new key. Errors: INVALID_CONFIG for a name, a host or the authority's key. */
+/** Issues a certificate with a new key. Errors: INVALID_CONFIG for an invalid name, host or CA key. */
 export function issueCertificate(authority: KeyedCertificate, request: CertificateRequest): KeyedCertificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const { subject, hosts = [], usages } = request
@@ -118,7 +118,7 @@ function build(
   extensions: readonly Buffer[],
 ): KeyedCertificate {
   const algorithm = SIGNATURE_ALGORITHMS[issuer.key.asymmetricKeyType ?? '']
-  if (algorithm === undefined) throw invalid(`the authority's key is ${issuer.key.asymmetricKeyType}`, 'Use EC or RSA.')
+  if (algorithm === undefined) throw invalid(`the CA key is ${issuer.key.asymmetricKeyType}`, 'Use EC or RSA.')
   const keyId = extension(OID.subjectKeyId, element(TAG.octetString, keyIdOf(publicKey)))
   const content = sequence(
     explicit(0, unsignedInteger(Buffer.of(2))),
@@ -160,9 +160,9 @@ function encodeName({ organization, commonName }: SubjectName): Buffer {
 function readIssuer({ certificate, key }: KeyedCertificate): Issuer {
   const parsed = new X509Certificate(certificate)
   const privateKey = createPrivateKey(key)
-  if (!parsed.ca) throw invalid('the certificate is not that of an authority', 'Give the certificate of one.')
+  if (!parsed.ca) throw invalid('the certificate is not a CA certificate', 'Provide the certificate of the CA.')
   if (!parsed.checkPrivateKey(privateKey)) {
-    throw invalid("the authority's key is not that of its certificate", 'Give the two files that belong together.')
+    throw invalid('the CA key does not match its certificate', 'Provide a matching key and certificate.')
   }
   const [content] = readElements(readElements(parsed.raw)[0]!.content)
   // Version, serial number, algorithm, issuer, validity, subject, key; extensions are last.
@@ -174,7 +174,7 @@ function readIssuer({ certificate, key }: KeyedCertificate): Issuer {
   }
 }
 
-/** The key's id as the authority's certificate has it: those of other tools are not always SHA-1. */
+/** Reads the key id from the CA certificate, because other tools do not always derive it with SHA-1. */
 function keyIdIn(extensions: Buffer): Buffer | null {
   const id = objectId(OID.subjectKeyId)
   const fields = readElements(readElements(extensions)[0]!.content).map(({ content }) => readElements(content))
@@ -182,7 +182,7 @@ function keyIdIn(extensions: Buffer): Buffer | null {
   return value === undefined ? null : readElements(value.content)[0]!.content
 }
 
-/** SHA-1 of the key's bits (RFC 5280, 4.2.1.2); a name, not a protection. */
+/** SHA-1 of the key's bits (RFC 5280, 4.2.1.2). It is only an identifier and has no security role. */
 function keyIdOf(key: KeyObject): Buffer {
   const publicKey = key.type === 'public' ? key : createPublicKey(key)
   const [, bits] = readElements(readElements(publicKey.export({ type: 'spki', format: 'der' }))[0]!.content)

@@ -1,10 +1,10 @@
-/** The certificates of a cluster: its authority, its brokers, and clients that log in by certificate. */
+/** Issues a cluster's certificates: for its CA, its brokers and mTLS clients. */
 import { peerName } from '../../config/peer-name.ts'
 import { createAuthority, issueCertificate, type KeyedCertificate } from './certificate.ts'
 
 const DAY_MS = 86_400_000
 const AUTHORITY_DAYS = 3_650
-/** Default of `days`: new certificates are loaded while brokers run, so that a year is no burden. */
+/** Default for `days`. Brokers reload certificates at runtime, so yearly rotation is cheap. */
 export const CERTIFICATE_DAYS = 365
 
 export interface BrokerIdentity {
@@ -12,24 +12,24 @@ export interface BrokerIdentity {
   readonly clusterId: string
   /** DNS names and IP addresses by which clients reach the broker. */
   readonly hosts: readonly string[]
-  /** From now. */
+  /** Validity in days from now. */
   readonly days?: number
 }
 
 export interface ClientIdentity {
   /** The principal is `User:CN=` and this name. */
   readonly name: string
-  /** From now. */
+  /** Validity in days from now. */
   readonly days?: number
 }
 
-/** Errors of all functions here: INVALID_CONFIG for a name, a host or the authority's key. */
+/** Errors, for all functions in this file: INVALID_CONFIG for an invalid name, host or CA key. */
 export function createClusterAuthority(clusterId: string): KeyedCertificate {
   const subject = { organization: clusterId, commonName: 'Stratalog authority' }
   return createAuthority(subject, { notAfter: inDays(AUTHORITY_DAYS) })
 }
 
-/** A broker accepts connections of clients and peers, and opens some to its peers. */
+/** Issues a certificate for both server and client use, because brokers also connect to their peers. */
 export function issueBrokerCertificate(authority: KeyedCertificate, broker: BrokerIdentity): KeyedCertificate {
   const { brokerId, clusterId, hosts, days = CERTIFICATE_DAYS } = broker
   return issueCertificate(authority, {

@@ -1,9 +1,9 @@
 /**
- * Data connections: each carries the answers of one fetch stream, or the requests of one produce stream, outside HTTP/2, for less
- * processor time.
+ * Data connections carry the responses of one fetch stream or the requests of one produce stream outside HTTP/2, which
+ * saves CPU time.
  *
- * A client gets a ticket on its stream, connects to the same port and shows it. So nobody logs in here, and whoever has no ticket
- * neither reads nor writes.
+ * A client receives a ticket on its gRPC stream, connects to the same port and presents it. The ticket replaces
+ * authentication: without one, a connection can neither read nor write.
  */
 import { randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
@@ -21,14 +21,14 @@ interface Expected {
   readonly forget: () => void
 }
 
-/** For the client to connect and show its ticket. */
+/** Time for the client to connect and present its ticket. */
 const TICKET_MS = 10_000
 const START_BYTES = DATA_CONNECTION_START.length + DATA_TICKET_BYTES
 
 export class DataConnections implements ProtocolServer, ConnectionServer {
-  /** Its clients may be silent for long. Their streams end them. */
+  /** Data connections can be idle for long; they end with their streams. */
   readonly hasPings: boolean = false
-  /** For what is read to be written there. */
+  /** Buffers for records that are sent on data connections. */
   readonly pool: BufferPool
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
   /** By ticket, in hex. */
@@ -41,9 +41,9 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   }
 
   /**
-   * Makes a ticket, which is good once and for a few seconds.
+   * Issues a single-use ticket that is valid for a few seconds.
    *
-   * @param connection of the stream: one with TLS has its data connection with TLS.
+   * @param connection the stream's connection. If it uses TLS, the data connection must too.
    */
   expect({ isEncrypted }: ClientConnection, onSocket: (socket: Socket) => void): Buffer {
     const ticket = randomBytes(DATA_TICKET_BYTES)

@@ -1,12 +1,14 @@
 /**
- * A fetch stream whose answers may move to a data connection.
+ * A fetch stream whose responses can move to a data connection.
  *
  * ```
- *  client: wants one ─► bulk data ─► ticket ─► (connects, shows it) ─► `data_moves` on the stream, then all answers on the connection
+ *  client opts in ─► bulk data ─► ticket ─► (client connects) ─► `data_moves` on the stream, then all responses on the connection
  * ```
- * A large answer waits a moment for the connection, and all others behind it: else a reader of a backlog has all of its first credit on
- * the way through HTTP/2 before it has connected.
- * The client's requests come on either, in no order between the two. The stream and its data connection end together.
+ * A large response, and all that follow it, waits briefly for the connection. Otherwise a consumer with a backlog would
+ * receive its whole initial credit over HTTP/2 before it has connected.
+ *
+ * Requests can arrive on either path, with no ordering between the two. The stream and its data connection end
+ * together.
  */
 import type { Socket } from 'node:net'
 import { dataFrame, StratalogError, type stratalog, writeFrame } from '@stratalog/proto'
@@ -29,18 +31,21 @@ interface Answer {
   readonly bytes: number
 }
 
-/** What the stream must have carried before another connection is worth its while. */
+/** Bytes that the stream must have carried before a data connection is worthwhile. */
 const BULK_BYTES = 4 * 1024 * 1024
-/** An answer of this size shows a backlog. */
+/** A response of this size indicates a backlog. */
 const BACKLOG_BYTES = 512 * 1024
-/** How long answers wait for the connection, which a proxy may not let through. */
+/** How long responses wait for the data connection, which a proxy may block. */
 const HOLD_MS = 100
-/** A consumer's usual grant, 4 MiB and up to a batch more, is used by one read. Larger ones save no more processor time. */
+/** Lets one read use a consumer's usual credit: 4 MiB plus up to one batch. Larger reads save no more CPU time. */
 const BULK_READ_BYTES = 6 * 1024 * 1024
-/** A line that takes a large answer sooner is fast. On others larger ones would keep the client waiting, and look like a stall. */
+/**
+ * A link is fast if it accepts a large response within this time. On slower links, larger responses would look like a
+ * stall.
+ */
 const FAST_LINE_MS = 250
 
-/** Notices are not counted: whoever writes and counts data does not know of them. */
+/** Notices count as 0 bytes, because the handler that accounts for data does not know about them. */
 const NOTICE_BYTES = 0
 
 export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
@@ -51,7 +56,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   readonly #flushListeners: Array<(bytes: number) => void> = []
   #socket: Socket | null = null
   #unflushedBytes = 0
-  /** Null unless answers wait for the connection. Their bytes count as unflushed. */
+  /** Responses that wait for the connection, or null. Their bytes count as unflushed. */
   #held: Answer[] | null = null
   #carriedBytes = 0
   #recordBytesMax = 0
@@ -73,7 +78,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
       this.#socket?.destroy()
     })
     call.context.authorization?.onRevoked(() => {
-      // Answers that wait for the connection are never sent, and a ticket is no longer honoured.
+      // Held responses are never sent, and an issued ticket becomes invalid.
       this.#isEnding = true
       this.#held = null
     })
@@ -140,7 +145,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     this.#call.resume()
   }
 
-  /** The client takes the end of the stream for the end of all that it has on the data connection, which is closed first. */
+  /** Closes the data connection first, because the client treats the end of the stream as the end of its data. */
   end(): void {
     const socket = this.#socket
     this.#isEnding = true

@@ -1,14 +1,14 @@
-/** Splits what a client sends on a data connection into messages, each in memory of its own, which its handler may keep. */
+/** Splits the input of a data connection into messages. Each has its own buffer, which the handler may keep. */
 import { DATA_LENGTH_BYTES, PartReader, StratalogError } from '@stratalog/proto'
 import type { SocketReader } from '../../runtime/socket-reads.ts'
 
 export interface MessageSink {
   readonly onMessage: (message: Buffer) => void
-  /** Called once; all that follows is dropped. */
+  /** Called once; further input is discarded. */
   readonly onRefused: (error: StratalogError) => void
 }
 
-/** @param bytesMax of a message. */
+/** @param bytesMax maximum message size. */
 export function messageReader(bytesMax: number, sink: MessageSink): SocketReader {
   let isLength = true
   const parts = new PartReader(DATA_LENGTH_BYTES, (part) => {

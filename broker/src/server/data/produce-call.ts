@@ -1,12 +1,12 @@
 /**
- * A produce stream whose requests may move to a data connection.
+ * A produce stream whose requests can move to a data connection.
  *
  * ```
- *  client: wants one ─► ticket ─► (connects, shows it) ─► `data_ready` ─► client: `data_moves`, then all requests on the connection
+ *  client opts in ─► ticket ─► (client connects) ─► `data_ready` ─► client: `data_moves`, then all requests on the connection
  * ```
- * Answers go on the stream as before. When the data connection ends, for whatever reason, the client will send nothing more.
- * Invariant: requests are passed on in the order in which they were sent: those of the connection wait for `data_moves`.
- * Bound: while they wait the socket is not read beyond the read that has brought the first of them.
+ * Responses stay on the gRPC stream. Once the data connection ends, for any reason, the client sends nothing more.
+ * Invariant: requests are delivered in the order sent, so those on the data connection wait for `data_moves`.
+ * Bound: while they wait, the socket is not read beyond the read that contained the first of them.
  */
 import type { Socket } from 'node:net'
 import { StratalogError, type stratalog } from '@stratalog/proto'
@@ -20,7 +20,7 @@ import { messageReader } from './message-reader.ts'
 type ProduceRequest = stratalog.v1.ProduceRequest
 type ProduceResponse = stratalog.v1.ProduceResponse.$Properties
 
-/** Notices are not counted: whoever writes and counts answers does not know of them. */
+/** Notices count as 0 bytes, because the handler that accounts for responses does not know about them. */
 const NOTICE_BYTES = 0
 
 export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> {
@@ -29,14 +29,14 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   readonly #connections: Pick<DataConnections, 'expect'>
   readonly #messageBytesMax: number
   readonly #waiting: Buffer[] = []
-  /** The message of the data connection that is being passed on. */
+  /** The data connection message that is being delivered. */
   #passing: Buffer | null = null
   #socket: Socket | null = null
   #onHalfClose: () => void = () => {}
   #hasAsked = false
   #hasMoved = false
   #isPaused = false
-  /** Nothing more is taken from a data connection. */
+  /** Set when no more input is accepted from the data connection. */
   #isOver = false
 
   constructor(
@@ -77,7 +77,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   resume(): void {
     this.#isPaused = false
     this.#call.resume()
-    // Not at once: the caller may be in the middle of answering a batch.
+    // Deferred, because the caller may be in the middle of acknowledging a batch.
     if (this.#hasMoved) process.nextTick(() => this.#passOn())
   }
 
@@ -157,7 +157,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   }
 }
 
-/** @param message in memory of its own if it is large. */
+/** @param message has its own buffer if it is large. */
 function adoptBatches(message: Buffer, { batches }: ProduceRequest): void {
   if (message.length < ADOPTED_BYTES_MIN || batches[0]?.recordBatch?.buffer !== message.buffer) return
   let batchBytes = 0

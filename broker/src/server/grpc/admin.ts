@@ -42,7 +42,7 @@ export function bindAdmin(server: GrpcServer, topics: TopicApi, cluster: Cluster
 function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
   server.unary(AdminService.createTopic, async (request, context) => {
     const { name, configs, validateOnly, commandId } = request
-    // 0 stands for the broker's default.
+    // 0 selects the broker's default.
     const partitionCount = request.partitionCount || null
     const replicationFactor = request.replicationFactor || null
     const wanted = { name, partitionCount, replicationFactor, configs, validateOnly, commandId }

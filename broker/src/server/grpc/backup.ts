@@ -12,7 +12,7 @@ import { whileAuthorized } from '../../service/request-context.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
-/** Room for the 200,000 open jobs of a partition. */
+/** Large enough for the 200,000 open jobs of a partition. */
 const GROUP_STATE: RequestLimits = { bytesMax: 8 * 1024 * 1024, fieldCountMax: 1000, depth: 2 }
 
 /** @param messageBytesMax also limits the size of a delayed job. */

@@ -1,4 +1,4 @@
-/** The context of a gRPC call. What few calls need is made on first use. */
+/** The context of a gRPC call. Rarely needed parts are created lazily. */
 import type { Deadline, Metadata } from '@grpc/grpc-js'
 import {
   ANONYMOUS,
@@ -25,14 +25,14 @@ export class CallContext implements RequestContext {
   #end: AbortController | null = null
   #clientId: string | null = null
 
-  /** @param onEnd calls its listener when nobody waits for an answer any more, at once if that is so already. */
+  /** @param onEnd calls its listener when the call has ended, immediately if it already has. */
   constructor(connection: ClientConnection, call: ClientCall, onEnd: (listener: () => void) => void) {
     this.connection = connection
     this.#call = call
     this.#onEnd = onEnd
   }
 
-  /** What programs name themselves stands before the name of their gRPC library. */
+  /** Taken from the user agent, in which the application's name precedes that of its gRPC library. */
   get clientId(): string {
     if (this.#clientId === null) {
       const [userAgent = ''] = this.#call.metadata.get('user-agent')

@@ -100,13 +100,13 @@ test('nothing but the login says for whom a call acts', async (t) => {
   await assert.rejects(call(client, MetadataService.describeCluster, claims))
   claims.merge(headerOf('alice', 'secret'))
   await call(client, MetadataService.describeCluster, claims)
-  // Of two logins the first counts, and it must be right.
+  // With two authorization headers, the first applies and must be valid.
   claims.add('authorization', String(headerOf('admin', 'x').get('authorization')[0]))
   await call(client, MetadataService.describeCluster, claims).catch(() => undefined)
   assert.ok(callers.length > 0 && callers.every((name) => name === 'alice'), String(callers))
 })
 
-test('a stream keeps its user, is told how long it may last, and ends with its session', async (t) => {
+test('a stream keeps its user, receives its session lifetime, and ends with its session', async (t) => {
   const { client, callers, logins } = await start(t, { sessionMsMax: 60_000 })
   const { path, requestSerialize, responseDeserialize } = ProduceService.produceStream
   const open = (metadata: Metadata) =>

@@ -1,4 +1,7 @@
-/** Whom calls act for: their header `authorization`, else the certificate of their connection, else ANONYMOUS where that is allowed. */
+/**
+ * Authenticates gRPC calls by the first of: the `authorization` header, the connection's client certificate, or
+ * ANONYMOUS if that is allowed.
+ */
 import { Metadata } from '@grpc/grpc-js'
 import { asStratalogError, REAUTHENTICATE_HEADER, SESSION_HEADER } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
@@ -16,10 +19,12 @@ export interface IncomingCall {
 
 type IdentifiedStream = Pick<OutboundStream<never>, 'fail' | 'onClose'> & { readonly context: CallContext }
 
-/** The only service that answers everybody: load balancers ask it. */
+/** The only service without authentication, because load balancers call it. */
 const OPEN_SERVICE = '/grpc.health.v1.Health/'
 const HEADER = 'authorization'
-/** In the first metadata of a stream: how long it may last, so that its client re-authenticates or opens another in time. */
+/**
+ * Initial metadata of a stream with the session lifetime, so that the client can re-authenticate or reopen it in time.
+ */
 const LIFETIME_HEADER = 'stratalog-session-lifetime-ms'
 
 export function isOpenToAll(path: string): boolean {
@@ -36,8 +41,8 @@ export class CallLogins {
   }
 
   /**
-   * Finds out whom a call acts for, and watches it until the caller releases `context.authorization`.
-   * @returns null when that is done already. Errors: SASL_AUTHENTICATION_FAILED, that of a veto.
+   * Authenticates a call, and watches it until the caller releases `context.authorization`.
+   * @returns null if it completed synchronously. Errors: SASL_AUTHENTICATION_FAILED, or the error of a veto.
    */
   identify(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
     if (isOpenToAll(path)) return this.#reauthenticate(path, context, metadata) ?? this.#greet(context, metadata)
@@ -54,7 +59,7 @@ export class CallLogins {
     return session instanceof Promise ? session : null
   }
 
-  /** Begins a stream once it is known whom it acts for, and fails it when it is revoked. @param work never throws. */
+  /** Starts a stream once it is authenticated, and fails it on revocation. @param work never throws. */
   begin(path: string, stream: IdentifiedStream, call: IncomingCall, work: () => void): void {
     if (isOpenToAll(path)) {
       void this.#greet(stream.context, call.metadata)
@@ -98,7 +103,7 @@ export class CallLogins {
     })
   }
 
-  /** Who asks for what is open to all is never refused; a client that says who it is logs in by it. */
+  /** Optional authentication for open calls: they are never rejected, but credentials are used if present. */
   #greet(context: CallContext, metadata: Metadata): Promise<void> | null {
     const { newcomer } = context.connection
     newcomer?.mayStay()

@@ -1,8 +1,9 @@
 /**
- * How a failed call ends on the wire: gRPC status, text, and the packed error in `grpc-status-details-bin`.
+ * Encodes the failure of a call: gRPC status, message, and the packed error in `grpc-status-details-bin`.
  *
- * Both are trailers. Clients in Python, Java and C++ take 8 KiB of them by default and report something else beyond; over 64 KiB
- * nghttp2 ends the connection, with all its calls. So the texts are shortened until everything fits, as it is encoded.
+ * Message and details are trailers. Python, Java and C++ clients accept 8 KiB of trailers by default and report a
+ * different error beyond that; above 64 KiB, nghttp2 closes the connection with all its calls. Texts are therefore
+ * truncated until the encoded trailers fit.
  */
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js'
 import {
@@ -14,9 +15,9 @@ import {
   toErrorDetail,
 } from '@stratalog/proto'
 
-/** Of text and details together; what remains of 8 KiB is for the names of these and for the other headers. */
+/** Limit for message and details together. The rest of the 8 KiB is for their header names and other headers. */
 const TRAILER_BYTES_MAX = 7 * 1024
-/** Lengths that texts are shortened to, in turn. With the last, metadata of twenty values of any language fits. */
+/** Text lengths to try, in order. At the last one, twenty metadata values fit in any language. */
 const TEXT_LENGTHS = [2_000, 1_000, 400, 150, 60] as const
 
 /** The status of a call that fails with this error. The hint travels in the details only. */
@@ -34,7 +35,7 @@ export function statusOf(error: StratalogError): StatusObject {
   return { code, details, metadata }
 }
 
-/** As grpc-js sends them: the text percent-encoded, the details in base64. */
+/** Returns the size as grpc-js encodes it: the message percent-encoded, the details in base64. */
 function trailerBytes(details: string, packed: Buffer): number {
   return encodeURI(details).length + Math.ceil(packed.length / 3) * 4
 }

@@ -1,4 +1,4 @@
-/** Errors name a partition's leader by its registered address. A client of another listener is told the address there. */
+/** Rewrites the leader address in an error from the registered address to that of the client's listener. */
 import { StratalogError } from '@stratalog/proto'
 import type { ClientConnection } from '../../service/request-context.ts'
 

@@ -1,4 +1,4 @@
-/** The calls of the Fetch service that have one answer. */
+/** The unary calls of the Fetch service. */
 import { FetchService, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import type { FetchApi } from '../../service/fetch-api.ts'
 import type { OffsetQuery, SplitAnswer, SplitQuery } from '../../service/offset-queries.ts'
@@ -21,7 +21,7 @@ const HEAD_BYTES = 100
 
 /** @param assertServing throws SHUTTING_DOWN while the broker stops. */
 export function bindFetchCalls(server: GrpcServer, fetch: FetchApi, assertServing: () => void): void {
-  // One answer, sent as a stream is: the same bytes for the client, and the broker learns when they are taken.
+  // Sends the single response as a stream. The wire format is the same, and the broker learns when it was flushed.
   server.serverStream(FetchService.fetchRecords, (request, stream) => {
     assertServing()
     fetchRecords(fetch, request, stream).catch((error: unknown) => stream.fail(server.nameError(error, 'a read')))

@@ -1,10 +1,11 @@
 /**
- * The bytes that a fetch stream has on their way out: reserved for reads, gathered for the next message, and written but not yet
- * taken by the network.
+ * Accounts for the outgoing bytes of a fetch stream: reserved for reads, buffered for the next message, and written but
+ * not yet flushed.
  *
- * All of them count against the budget of the connection. A stream over budget still may have one message under way, so that
- * other streams of the connection cannot starve it. The outbox also holds the fetch memory of each read until its bytes are flushed.
- * Invariant: budget and fetch memory are released, at the latest when the outbox is closed.
+ * All of them count against the connection's budget. A stream over budget may still have one message in flight, so that
+ * other streams of the connection cannot starve it. The outbox also holds the fetch memory of each read until its bytes
+ * are flushed.
+ * Invariant: budget and fetch memory are released no later than when the outbox closes.
  */
 import type { stratalog } from '@stratalog/proto'
 import type { PooledMemory } from '../../runtime/buffer-pool.ts'
@@ -14,7 +15,7 @@ import type { OutboundStream } from '../stream-call.ts'
 
 type FetchData = stratalog.v1.FetchData.$Properties
 
-/** Size that messages are filled to. */
+/** Target size of a message. */
 export const MESSAGE_TARGET_BYTES: number = 1024 * 1024
 
 /** The memory behind the batches of one read. */
@@ -34,7 +35,7 @@ export class FetchOutbox {
   readonly #nowMs: () => number
   #data: FetchData[] = []
   #dataBytes = 0
-  /** That the data were read into. */
+  /** The pooled buffers that hold the data. */
   #memories: PooledMemory[] = []
   #outstandingBytes = 0
   #isWaiting = false
@@ -49,12 +50,12 @@ export class FetchOutbox {
     this.#lastProgressMs = nowMs()
   }
 
-  /** Whether nothing is gathered. */
+  /** Whether nothing is buffered. */
   get isEmpty(): boolean {
     return this.#data.length === 0
   }
 
-  /** Bytes that a read may have now: more than usual only where the line and the budgets have room for them. */
+  /** Maximum size of the next read. It exceeds the usual size only if the link and the budgets allow it. */
   get readBytesMax(): number {
     const bulkBytes = Math.min(this.#call.bulkReadBytes ?? 0, Math.floor(1.5 * this.#budget.limitBytes))
     return Math.min(Math.max(MESSAGE_TARGET_BYTES, bulkBytes), this.#fetchMemory.responseBytesMax)
@@ -70,7 +71,7 @@ export class FetchOutbox {
     return this.isFull || (this.#outstandingBytes > 0 && this.#fetchMemory.isUnderPressure)
   }
 
-  /** Calls `wake` when other streams have given back enough; the call itself reports this stream's bytes. */
+  /** Calls `wake` when other streams have released enough budget. The call itself reports this stream's flushes. */
   whenRoom(wake: () => void): void {
     if (this.#isWaiting || !this.#budget.isOver) return
     this.#isWaiting = true
@@ -80,12 +81,15 @@ export class FetchOutbox {
     })
   }
 
-  /** How long written bytes have lain without any being taken, ms; 0 when there are none. */
+  /** ms for which written bytes have been pending without progress; 0 if there are none. */
   get stalledMs(): number {
     return this.#call.unflushedBytes === 0 ? 0 : this.#nowMs() - this.#lastProgressMs
   }
 
-  /** Gathers a response, and takes over the memory of its batches. @returns whether there was enough for a message, which is then sent. */
+  /**
+   * Buffers a response and takes ownership of its batches' memory. @returns whether it filled a message, which was then
+   * sent.
+   */
   put(data: FetchData, bytes: number, held: HeldMemory | null = null): boolean {
     if (this.#isClosed) {
       held?.reservation.release()
@@ -106,7 +110,7 @@ export class FetchOutbox {
     return true
   }
 
-  /** Sends what is gathered. */
+  /** Sends the buffered responses. */
   send(): void {
     if (this.#data.length === 0) return
     const data = this.#data
@@ -119,7 +123,7 @@ export class FetchOutbox {
     this.#call.write({ data }, bytes, memories)
   }
 
-  /** The network has taken bytes. */
+  /** Called when bytes were flushed to the network. */
   onFlush(bytes: number): void {
     this.#lastProgressMs = this.#nowMs()
     this.#flushedBytes += bytes
@@ -136,14 +140,14 @@ export class FetchOutbox {
     this.#budget.take(bytes)
   }
 
-  /** Ends a reservation. */
+  /** Releases reserved bytes. */
   give(bytes: number): void {
     if (this.#isClosed) return
     this.#outstandingBytes -= bytes
     this.#budget.give(bytes)
   }
 
-  /** Gives everything back; nothing is sent any more. */
+  /** Releases everything and stops sending. */
   close(): void {
     this.give(this.#outstandingBytes)
     this.#isClosed = true

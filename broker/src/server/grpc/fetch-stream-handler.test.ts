@@ -286,7 +286,7 @@ test('a reader that takes any replica gets the one here; what it lacks is not av
   assert.equal((await settle()).at(-1)?.endReached, true)
 })
 
-test('a class that nobody knows is refused', async () => {
+test('an unknown read class is rejected', async () => {
   const { partition, request, settle } = open()
   partition('a', 1)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1, readClass: 7 as never }] })
@@ -349,7 +349,7 @@ test('a client over its quota gets its batches at that rate, and its heartbeats 
   }
   assert.ok(bytes >= 29_000 && bytes <= 31_000, `${bytes} in 30 s`)
   assert.ok(messageCount >= 10)
-  // A batch of a minute leaves the client without data for as long, not without a sign.
+  // A batch that takes a minute delays the client's data for that long, but not its heartbeats.
   partition('b', 1).batchBytes = 60_000
   request({ starts: [{ handle: 2, topic: 'b', offset: 0, creditBytes: 1e6 }] })
   let silentCount = 0

@@ -1,11 +1,11 @@
 /**
- * One fetch stream: the client starts partitions and grants credit, the broker pushes what is committed.
+ * Handles one fetch stream: the client starts partitions and grants credit, and the broker pushes committed records.
  *
  * ```
  *  commit, credit, start -> changed -> ready, ready replays -> reads (few at a time, in turn) -> outbox -> one message
  * ```
- * Bounded by bytes: a read reserves its size in the outbox, the reservation becomes what was read, and it is given back when the
- * network has taken it. A read that is refused fetch memory waits its turn; heartbeats continue meanwhile.
+ * Memory is bounded: a read reserves its size in the outbox, the reservation is adjusted to the bytes read, and it is
+ * released when they are flushed. A read that cannot get fetch memory queues for it; heartbeats continue meanwhile.
  * Invariant: credit falls below zero only by the last batch sent, and nothing is read while it is not positive.
  */
 import { isStratalogError, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
@@ -25,13 +25,13 @@ type FetchStart = stratalog.v1.FetchStart
 type FetchData = stratalog.v1.FetchData.$Properties
 
 export interface FetchStreamOptions {
-  /** Open credit of one partition. */
+  /** Maximum outstanding credit per partition. */
   readonly creditBytesMax: number
   readonly handlesMax: number
   readonly heartbeatMs: number
-  /** After which a client that takes nothing is disconnected. */
+  /** Time after which a client that reads nothing is disconnected. */
   readonly stallMs: number
-  /** Of any origin; not affected by changes of the system time. */
+  /** Monotonic clock. */
   readonly nowMs: () => number
 }
 
@@ -53,7 +53,7 @@ interface Handle {
 /** Approximate upper bound of the size of a response without its batches. */
 const DATA_OVERHEAD_BYTES = 80
 const READS_AT_ONCE = 4
-/** Handles over a stream's life: they are remembered, as none may be used twice. */
+/** Maximum number of handles over a stream's lifetime. Their ids are retained, because none may be reused. */
 const HANDLES_EVER_MAX = 1_000_000
 
 export class FetchStreamHandler {
@@ -69,7 +69,7 @@ export class FetchStreamHandler {
   readonly #readyReplays = new Set<Handle>()
   readonly #outbox: FetchOutbox
   #readCount = 0
-  /** Errors that are delayed. */
+  /** Number of delayed errors. */
   #delayedCount = 0
   readonly #wake = (): void => this.#schedule()
   #isTurnScheduled = false
@@ -104,7 +104,7 @@ export class FetchStreamHandler {
     this.#close()
   }
 
-  /** Sends a heartbeat for handles that had no data for long; closes a connection that takes nothing. */
+  /** Sends heartbeats for idle handles, and closes a stalled connection. */
   tick(): void {
     const { nowMs, heartbeatMs, stallMs } = this.#options
     const now = nowMs()
@@ -178,7 +178,7 @@ export class FetchStreamHandler {
     }
   }
 
-  /** Throws INVALID_REQUEST when a partition's open credit would be over the limit. */
+  /** Throws INVALID_REQUEST if a partition's outstanding credit would exceed the limit. */
   #checkCredit(creditBytes: number): void {
     const { creditBytesMax } = this.#options
     if (creditBytes <= creditBytesMax) return
@@ -210,7 +210,7 @@ export class FetchStreamHandler {
     this.#schedule()
   }
 
-  /** Credit and stops may cross the end of a handle on their way: only a handle that never was is an error. */
+  /** Credit and stop messages can race with the end of a handle, so only a handle that never existed is an error. */
   #refuseUnknown(id: number): void {
     if (this.#usedIds.has(id)) return
     const text = `handle ${id} was never started on this stream`
@@ -276,7 +276,7 @@ export class FetchStreamHandler {
   /** @returns whether batches were read, whose reservation the outbox now holds. */
   async #readOnce(handle: Handle, reservation: Reservation): Promise<boolean> {
     const { reader } = handle
-    // A replay gives credit back message by message, and would wait for each if one took all of it.
+    // A replay returns credit per message, and would stall on each one if a single message used all of it.
     const messageBytes = reader.isReplay ? MESSAGE_TARGET_BYTES : Number.POSITIVE_INFINITY
     const bytesMax = Math.min(messageBytes, this.#outbox.readBytesMax, reader.readBytesMax)
     // A read that stopped short of the credit would be followed by one for a single batch, which costs almost as much.
@@ -299,7 +299,7 @@ export class FetchStreamHandler {
     }
   }
 
-  /** @returns whether the read is to be repeated, which it then must be. */
+  /** @returns whether the caller must retry the read. */
   async #waitForMemory(handle: Handle, reservation: Reservation): Promise<boolean> {
     if (handle.isEnded) return false
     handle.waiting = reservation
@@ -360,7 +360,7 @@ export class FetchStreamHandler {
     this.#changed.delete(handle)
   }
 
-  /** Sends batches, if there are any, and where the reader stands. */
+  /** Sends the reader's position and any batches. */
   #send(handle: Handle, recordBatches: Buffer | null, held: HeldMemory | null = null): void {
     const data = positionOf(handle)
     if (recordBatches !== null) data.recordBatches = recordBatches
@@ -399,7 +399,7 @@ function positionOf({ id, reader }: Handle): FetchData {
   }
 }
 
-/** Whether a read now may bring something that may be sent. */
+/** Whether a read could return data that may be sent now. */
 function canRead({ isEnded, creditBytes, waiting, reader }: Handle): boolean {
   return !isEnded && creditBytes > 0 && waiting === null && reader.hasMore
 }

@@ -12,10 +12,13 @@ import { errorForClient } from './error-for-client.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
-/** Room for the offsets and names of large groups. */
+/** Large enough for the offsets and names of large groups. */
 const GROUP_REQUEST: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 200_000, depth: 2 }
 
-/** Decoded messages have all their fields, which the generated types do not say of nested ones: hence the casts. */
+/**
+ * The casts are needed because the generated types mark nested fields as optional, although decoded messages have all
+ * of them.
+ */
 export function bindGroups(server: GrpcServer, groups: GroupApi, configs: ConfigApi): void {
   server.unary(GroupsService.findCoordinator, ({ groupId }, context) => groups.findCoordinator(context, groupId))
   server.unary(

@@ -1,7 +1,8 @@
 /**
  * The broker's gRPC services, their limits and their open streams.
  *
- * A stop goes in this order: health says NOT_SERVING, produce streams answer pending batches, all streams end with SHUTTING_DOWN.
+ * Shutdown order: health reports NOT_SERVING, produce streams acknowledge pending batches, then all streams end with
+ * SHUTTING_DOWN.
  */
 import { FetchService, ProduceService, StratalogError } from '@stratalog/proto'
 import type { BrokerConfig } from '../../config/load-config.ts'
@@ -38,11 +39,11 @@ export interface GrpcProtocolOptions {
   readonly services: ClientServices
   readonly dataConnections: Pick<DataConnections, 'expect' | 'pool' | 'clock'>
   readonly logger: Logger
-  /** Of any origin; not affected by changes of the system time. */
+  /** Monotonic clock. */
   readonly nowMs: () => number
 }
 
-/** Services whose health can be asked for by name. */
+/** Service names that the health check accepts. */
 const SERVICE_NAMES: readonly string[] = [
   'stratalog.v1.Produce',
   'stratalog.v1.Fetch',
@@ -53,9 +54,9 @@ const SERVICE_NAMES: readonly string[] = [
   'stratalog.v1.Backup',
 ]
 
-/** Most batches in one message of a produce stream. */
+/** Maximum number of batches in one message of a produce stream. */
 const BATCHES_PER_MESSAGE_MAX = 100_000
-/** How often fetch streams are checked, in parts of their heartbeat. */
+/** Number of fetch stream checks per heartbeat interval. */
 const TICKS_PER_HEARTBEAT = 3
 
 export class GrpcProtocol implements ProtocolServer {
@@ -169,7 +170,7 @@ class StreamSet<Handler> {
     })
   }
 
-  /** Streams may end while they are visited. */
+  /** Returns a copy, because streams can end during iteration. */
   all(): Handler[] {
     return [...this.#handlers]
   }

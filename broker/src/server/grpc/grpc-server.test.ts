@@ -105,7 +105,7 @@ test('a client may send the whole window of a stream, and of a connection, befor
   const messageBytes = STREAM_WINDOW_BYTES - 5
   const frame = Buffer.alloc(STREAM_WINDOW_BYTES)
   frame.writeUInt32BE(messageBytes, 1)
-  // The message is never complete on the server's side before all of it was sent: nothing but the window lets it go.
+  // The server cannot have the complete message before it is all sent, so only the window size lets this write finish.
   await new Promise((resolve) => stream.write(frame, resolve))
   assert.ok((session.state.remoteWindowSize ?? 0) <= CONNECTION_WINDOW_BYTES - STREAM_WINDOW_BYTES + 65_535)
 })
@@ -228,7 +228,7 @@ test('bytes that are no HTTP/2 close their connection and nothing else', async (
   assert.equal((await call(client(), HealthService.check, {})).status, 1)
 })
 
-test('who connects before the broker is ready is served once it is', async (t) => {
+test('a client that connects before the broker is ready is served once it is', async (t) => {
   const { server, clientPort } = create()
   let isReady = false
   server.unary(HealthService.check, () => {
@@ -251,7 +251,7 @@ test('a client that is silent for too long is gone; one that says anything is no
   const [mute, talker] = [connectTcp({ host, port }), connectTcp({ host, port })]
   for (const socket of [mute, talker]) socket.on('error', () => {}).resume()
   await Promise.all([once(mute, 'connect'), once(talker, 'connect')])
-  // The beginning of HTTP/2, a byte at a time once it is clear what it is.
+  // The HTTP/2 preface, sent byte by byte once the protocol is recognizable.
   const words = ['PRI ', ...'* HTTP/2.0']
   talker.write(words.shift()!)
   const talking = setInterval(() => talker.write(words.shift() ?? ''), 50)

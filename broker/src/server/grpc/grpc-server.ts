@@ -1,7 +1,7 @@
 /**
- * The gRPC server: grpc-js with the windows, limits and bindings that the broker needs.
+ * The gRPC server: grpc-js with the flow-control windows, limits and bindings that the broker needs.
  *
- * Errors become the status of a call here: a StratalogError as it is, anything else after it was reported.
+ * Errors are converted to call statuses here. A StratalogError is passed through; any other error is reported first.
  */
 import { TLSSocket } from 'node:tls'
 import {
@@ -41,23 +41,23 @@ import { newcomerCalls } from './newcomer-calls.ts'
 import { CONTROL_REQUEST, checkRequestLimits, type RequestLimits } from './request-limits.ts'
 
 export interface GrpcServerOptions {
-  /** Brings the connections. */
+  /** The source of connections. */
   readonly port: ClientPort
   readonly logins: LoginApi
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly limits: { readonly streamsPerConnectionMax: number; readonly messageBytesMax: number }
-  /** Of all protocols; default: some of its own. */
+  /** Meters shared by all protocols. Default: a private set. */
   readonly calls?: CallMeters
   readonly logger: Logger
-  /** Must end the process or, in tests, take note. */
+  /** Must exit the process or, in tests, record the error. */
   readonly onInvariantBroken: (error: InvariantError) => void
 }
 
 const PING_INTERVAL_MS = 30_000
-/** The longest that a timer can be set to: whether a client answers pings is judged by ClientPort. */
+/** The maximum timer delay. ClientPort decides whether a client has stopped responding to pings. */
 const NEVER_MS = 2 ** 31 - 1
 
-/** Stands for a request that could not be decoded; no handler sees it. */
+/** Placeholder for a request that could not be decoded. It never reaches a handler. */
 class MalformedRequest {
   readonly error: StratalogError
 
@@ -67,7 +67,7 @@ class MalformedRequest {
 }
 
 export class GrpcServer {
-  /** For services that bring their own registration (reflection). */
+  /** For services that register themselves (reflection). */
   readonly server: Server
   readonly nameError: NameError
   readonly #port: ClientPort
@@ -75,7 +75,7 @@ export class GrpcServer {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #calls: CallMeters
   readonly #messageBytesMax: number
-  /** For callers in this process. */
+  /** For in-process clients. */
   readonly #methods = new Map<string, LocalMethod>()
   readonly #localChannels = new Set<LocalChannel>()
 
@@ -108,13 +108,14 @@ export class GrpcServer {
     port.serve('grpc', {
       hasPings: true,
       accept: (socket) => {
-        // Node serves HTTP/2 over TLS only to clients that named it in the handshake. The first bytes of others have proved it as well.
+        // Node serves HTTP/2 over TLS only after ALPN negotiation. Other clients were identified as HTTP/2 by their
+        // first bytes.
         if (socket instanceof TLSSocket) socket.alpnProtocol = 'h2'
         injector.injectConnection(socket)
       },
-      // GOAWAY and a half-close tell clients to go; each connection ends when its client has. Destroying it at once would send a
-      // reset that overtakes the last answers. `tryShutdown` calls back before they are gone: Node closes the sessions of a closed
-      // server itself, so that grpc-js finds none.
+      // GOAWAY and a half-close ask clients to disconnect, and each connection ends when its client does. Destroying it
+      // immediately would send a reset that overtakes the last responses. `tryShutdown` calls back before the
+      // connections are gone, because Node closes the sessions of a closed server itself and grpc-js finds none.
       endConnections: () => {
         this.server.tryShutdown(() => {})
         for (const channel of this.#localChannels) channel.close()
@@ -133,7 +134,7 @@ export class GrpcServer {
     return channel
   }
 
-  /** Binds a method with one request and one answer. */
+  /** Binds a unary method. */
   unary<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     handler: (request: RequestOut, context: RequestContext) => ResponseIn | Promise<ResponseIn>,
@@ -158,7 +159,7 @@ export class GrpcServer {
     this.#register(method, handle, limits, 'unary')
   }
 
-  /** Binds a method with one request and a stream of answers. */
+  /** Binds a server-streaming method. */
   serverStream<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     handler: (request: RequestOut, stream: OutboundStream<ResponseIn>) => void,
@@ -177,7 +178,10 @@ export class GrpcServer {
     this.#register(method, handle, CONTROL_REQUEST, 'serverStream')
   }
 
-  /** Binds a method with streams both ways. The handler sets its listeners before it returns. @param limits of one message. */
+  /**
+   * Binds a bidirectional streaming method. The handler must set its listeners before it returns. @param limits apply
+   * per message.
+   */
   bidirectional<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     handler: (call: EncodedStreamCall<RequestOut, ResponseIn>) => void,
@@ -196,7 +200,10 @@ export class GrpcServer {
     this.#register(method, handle, limits, 'bidi')
   }
 
-  /** For streams with a registration of their own, which fail when they are revoked. Errors: those of {@link CallLogins.identify}. */
+  /**
+   * Authenticates a stream of a self-registered service, and fails it on revocation. Errors: those of {@link
+   * CallLogins.identify}.
+   */
   async identify(path: string, call: ServerDuplexStream<unknown, unknown>): Promise<void> {
     const context = this.#contextOf(call)
     try {
@@ -237,7 +244,7 @@ export class GrpcServer {
 
   #connectionOf(call: object): ClientConnection {
     if (call instanceof LocalServerCall || call instanceof LocalUnaryCall) return call.connection
-    // Public calls tell the client's address, but not by which of the broker's it came.
+    // The public API exposes the client's address, but not the local address that it connected to.
     const { call: inner } = call as { readonly call?: { getConnectionInfo?(): ConnectionEnds } }
     invariant(typeof inner?.getConnectionInfo === 'function', 'this version of grpc-js keeps the addresses elsewhere')
     return this.#port.find(inner.getConnectionInfo())
@@ -259,7 +266,7 @@ export class GrpcServer {
   }
 }
 
-/** A deserialiser that does not throw: grpc-js would answer INTERNAL without saying why. */
+/** Wraps a deserializer so that it does not throw, because grpc-js would respond with INTERNAL and no reason. */
 function tolerant<Out>(
   { path, requestDeserialize }: { readonly path: string; readonly requestDeserialize: (bytes: Buffer) => Out },
   limits: RequestLimits,

@@ -1,8 +1,8 @@
 /**
- * A streaming call of grpc-js in the shape that handlers see.
+ * Adapts a grpc-js streaming call to the interface that handlers use.
  *
- * It counts what was written and not yet taken by the network (grpc-js calls back at the HTTP/2 flush), reads one message ahead at
- * most, and has one event for its end, whether the call ended, failed, was cancelled or lost its client.
+ * It counts unflushed bytes (grpc-js calls back at the HTTP/2 flush) and reads at most one message ahead. A single
+ * close event covers completion, failure, cancellation and disconnection.
  */
 import type { ServerDuplexStream, ServerWritableStream } from '@grpc/grpc-js'
 import { invariant, type StratalogError } from '@stratalog/proto'
@@ -13,7 +13,7 @@ import { CallContext } from './call-context.ts'
 import { statusOf } from './call-status.ts'
 import { errorForClient } from './error-for-client.ts'
 
-/** Runs a listener and ends the call with what it throws. */
+/** Runs a listener, and fails the call if it throws. */
 export type Guard = (work: () => void) => void
 
 export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
@@ -98,9 +98,9 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
 }
 
 export interface IncomingMessages<In> {
-  /** As the call's own messages were decoded. */
+  /** The decoder of the call's own messages. */
   readonly decode: (bytes: Buffer) => unknown
-  /** Gives a decoded message back, or throws the error that the call ends with. */
+  /** Returns a valid decoded message, or throws the error that fails the call. */
   readonly check: (message: unknown) => In
 }
 
@@ -149,8 +149,8 @@ export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements 
 }
 
 /**
- * grpc-js makes its streams with Node's default of 16 objects read ahead, here messages of up to 64 MiB each. With a high-water
- * mark of 0 a paused stream asks for nothing more and the rest waits in the HTTP/2 window.
+ * grpc-js uses Node's default read-ahead of 16 objects, and each message can have 64 MiB. With a high-water mark of 0,
+ * a paused stream requests nothing more and the rest waits in the HTTP/2 window.
  */
 function readNothingAhead(call: ServerDuplexStream<unknown, unknown>): void {
   const state = (call as unknown as { _readableState?: { highWaterMark: number } })._readableState

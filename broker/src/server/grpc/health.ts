@@ -1,8 +1,9 @@
 /**
- * The standard health service (grpc.health.v1): the whole broker under the empty name, and each service under its own.
+ * The standard health service (grpc.health.v1). The empty name is the whole broker, and each service has its own name.
  *
- * All share one state: SERVING from readiness until the stop begins, except while the metadata is stale. A broker with one bad partition still serves the others, so
- * partitions that are not served are among the problems of DescribeCluster.
+ * All share one state: SERVING from readiness until shutdown begins, except while the metadata is stale. A broker with
+ * a failed partition still serves the others, so unavailable partitions are reported as problems in DescribeCluster
+ * instead.
  */
 import { type grpc, HealthService, StratalogError } from '@stratalog/proto'
 import type { OutboundStream } from '../stream-call.ts'

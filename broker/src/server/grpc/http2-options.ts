@@ -1,18 +1,18 @@
 /**
- * What grpc-js has no options for: the HTTP/2 flow-control windows of its server, and the header `date`.
+ * Configures what grpc-js has no options for: the server's HTTP/2 flow-control windows and the `date` header.
  *
- * grpc-js 1.14.7 leaves both windows at 65,535 bytes, so that a produce stream would move 64 KiB per round trip (grpc-node PR 3058).
- * This reaches into two of its fields, which is why the version is pinned, why a missing field is an error at start, and why a
- * test sends without waiting for window updates.
+ * grpc-js 1.14.7 leaves both windows at 65,535 bytes, which limits a produce stream to 64 KiB per round trip (grpc-node
+ * PR 3058). This module uses two of its private fields. The version is therefore pinned, a missing field fails at
+ * startup, and a test sends without waiting for window updates.
  */
 import type { Http2Server, ServerHttp2Session, ServerHttp2Stream, ServerStreamResponseOptions } from 'node:http2'
 import type { Server } from '@grpc/grpc-js'
 import { invariant } from '@stratalog/proto'
 import type { ConnectionEnds } from '../port/port-connection.ts'
 
-/** What a client may send on one stream before the broker reads it: 100 Mbit/s at a round trip of 600 ms. */
+/** Bytes that a client can send on one stream before the broker reads them: 100 Mbit/s at a 600 ms round trip. */
 export const STREAM_WINDOW_BYTES: number = 8 * 1024 * 1024
-/** The same for all streams of a connection. */
+/** The window for all streams of a connection together. */
 export const CONNECTION_WINDOW_BYTES: number = 16 * 1024 * 1024
 
 interface ServerInternals {
@@ -20,17 +20,17 @@ interface ServerInternals {
   readonly http2Servers: Map<Http2Server, unknown>
 }
 
-/** Of every stream from its start; to be called before anything is bound. */
+/** Sets the initial window of every stream. Call it before the server is bound. */
 export function openStreamWindows(server: Server): void {
   const { commonServerOptions } = internalsOf(server)
   commonServerOptions.settings = { ...commonServerOptions.settings, initialWindowSize: STREAM_WINDOW_BYTES }
 }
 
 /**
- * For connections to come; to be called once the server has its listeners, which are to run second.
+ * Configures future connections. Call it after the server has its own listeners, which must run second.
  *
- * @param whenLoggedIn calls back once somebody has logged in over the connection, whose streams have had 64 KiB each until then; null:
- * nobody must.
+ * @param whenLoggedIn calls back once the connection is authenticated; until then its streams have 64 KiB windows. Null
+ * if authentication is not required.
  */
 export function configureConnections(
   server: Server,
@@ -46,7 +46,7 @@ export function configureConnections(
         if (!session.destroyed) session.settings({ initialWindowSize: STREAM_WINDOW_BYTES })
       })
     })
-    // To write the first date Node maps 8 MB of its time zones into memory, and gRPC has no use for it.
+    // Formatting the first date makes Node map 8 MB of time zone data, and gRPC does not need the header.
     http2Server.prependListener('stream', (stream: ServerHttp2Stream) => {
       const respond = stream.respond.bind(stream)
       stream.respond = (headers, options) =>

@@ -1,22 +1,23 @@
 /**
- * The two ends of a streaming call within this process, in the shape of grpc-js's calls.
+ * The two ends of an in-process streaming call, with the interfaces of grpc-js calls.
  *
  * ```
- *  client end ── write, serialise ──► next turn of the event loop ──► deserialise, 'data' ── server end
+ *  client end ── write, serialize ──► next turn of the event loop ──► deserialize, 'data' ── server end
  * ```
- * Messages are serialised and copied, so neither side can change what the other one holds. A message waits with its sender while the
- * receiver has one that it has not taken. Turns of the event loop keep two busy sides from starving timers and files.
+ * Messages are serialized and copied, so neither side can modify the other's data. A message stays with its sender
+ * while the receiver has an unread one. Yielding to the event loop keeps two busy sides from starving timers and file
+ * I/O.
  */
 import { Duplex } from 'node:stream'
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js'
 import type { ClientConnection } from '../../service/request-context.ts'
 
-/** Serialises a message, and gives back what the other side makes of a copy. */
+/** Serializes a message and returns the other side's deserialized copy. */
 export type Convert = (message: never) => unknown
 
 type Taken = (error?: Error) => void
 
-/** One end: what is written here can be read at the other. */
+/** One end of the call. Messages written here are read at the other end. */
 abstract class CallEnd extends Duplex {
   #taken: Taken | null = null
 
@@ -24,7 +25,7 @@ abstract class CallEnd extends Duplex {
     super({ objectMode: true, readableHighWaterMark: 0 })
   }
 
-  /** @param taken called when there is room for the next one. */
+  /** @param taken called when the next message can be sent. */
   protected receive(message: unknown, taken: Taken): void {
     if (this.destroyed || this.readableEnded || this.push(message)) taken()
     else this.#taken = taken
@@ -42,11 +43,11 @@ abstract class CallEnd extends Duplex {
   }
 }
 
-/** What handlers get; see ServerDuplexStream of grpc-js. */
+/** The handler's end; see ServerDuplexStream of grpc-js. */
 export class LocalServerCall extends CallEnd {
   readonly metadata: Metadata
   readonly connection: ClientConnection
-  /** Of a call with one request. */
+  /** The request of a server-streaming call. */
   request: unknown = undefined
   cancelled = false
   readonly #client: LocalClientCall
@@ -59,7 +60,7 @@ export class LocalServerCall extends CallEnd {
     this.#convert = convert
     this.metadata = metadata
     this.connection = connection
-    // As with grpc-js a handler ends a call by an `error` that is a status.
+    // As in grpc-js, a handler fails a call by emitting a status as `error`.
     this.on('error', (failure: StatusObject) => {
       this.#status = failure
       this.end()
@@ -71,14 +72,14 @@ export class LocalServerCall extends CallEnd {
     return Infinity
   }
 
-  /** Nobody looks for it here: sessions of local clients end by an error. */
+  /** Local clients do not read initial metadata; their sessions end with an error. */
   sendMetadata(): void {}
 
   arrive(message: unknown, taken: Taken): void {
     this.receive(message, taken)
   }
 
-  /** The client has gone. */
+  /** Called when the client has disconnected. */
   abandon(): void {
     if (this.destroyed || this.writableFinished) return
     this.cancelled = true
@@ -99,14 +100,14 @@ export class LocalServerCall extends CallEnd {
   }
 }
 
-/** What the client gets; see ClientDuplexStream of grpc-js. */
+/** The client's end; see ClientDuplexStream of grpc-js. */
 export class LocalClientCall extends CallEnd {
   readonly #convert: Convert
   #server: LocalServerCall | null = null
   readonly #begin: (first: unknown) => LocalServerCall | null
   #isOver = false
 
-  /** @param begin calls the handler, once there is a first message if it needs one. */
+  /** @param begin invokes the handler, after the first message if the method needs one. */
   constructor(convert: Convert, begin: (first: unknown) => LocalServerCall | null) {
     super()
     this.#convert = convert
@@ -134,7 +135,7 @@ export class LocalClientCall extends CallEnd {
     this.receive(message, taken)
   }
 
-  /** The server's last word: after all messages. */
+  /** Delivers the server's status, after all messages. */
   finish(outcome: StatusObject): void {
     if (this.#isOver) return
     this.#isOver = true
@@ -163,7 +164,7 @@ export class LocalClientCall extends CallEnd {
   }
 }
 
-/** As grpc-js gives errors to clients. */
+/** Converts a status to the error that a grpc-js client would receive. */
 export function errorOf({ code, details, metadata }: StatusObject): Error & StatusObject {
   return Object.assign(new Error(`${code} ${status[code]}: ${details}`), { code, details, metadata })
 }

@@ -1,8 +1,8 @@
 /**
- * Calls the gRPC server's handlers from this process, without a socket.
+ * Calls the gRPC server's handlers in-process, without a socket.
  *
- * It has the methods of a grpc-js client that Stratalog's clients use. A request is checked, metered and answered as one from the
- * network: only the way there is shorter.
+ * It implements the grpc-js client methods that Stratalog's clients use. Requests are validated, metered and handled
+ * exactly like network requests.
  */
 import { EventEmitter } from 'node:events'
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js'
@@ -33,7 +33,7 @@ export interface LocalChannelOptions {
   readonly onClose: (channel: LocalChannel) => void
 }
 
-/** What handlers see of a call with one request and one answer. */
+/** The handler's view of a unary call. */
 export class LocalUnaryCall extends EventEmitter {
   readonly connection: ClientConnection
   readonly metadata: Metadata
@@ -107,7 +107,7 @@ export class LocalChannel {
     return { cancel: () => abort(status.CANCELLED, 'cancelled by the client') }
   }
 
-  /** Also for methods where only the broker streams: they begin with the first message. */
+  /** Also serves server-streaming methods, which start with the first message. */
   makeBidiStreamRequest(
     path: string,
     serialize: Serialize,
@@ -162,7 +162,10 @@ export class LocalChannel {
 
 type Abort = (code: status, details: string) => void
 
-/** Those under way, each by what ends it. They keep the process from ending, as a socket would: who waits for a job has nothing else. */
+/**
+ * The calls in flight, as their abort functions. Like a socket, they keep the process alive, which a worker waiting for
+ * a job relies on.
+ */
 class OpenCalls {
   readonly #aborts = new Set<Abort>()
   #hold: NodeJS.Timeout | null = null
@@ -176,7 +179,7 @@ class OpenCalls {
     return this.#aborts.has(abort)
   }
 
-  /** @returns whether it was there. */
+  /** @returns whether the call was open. */
   delete(abort: Abort): boolean {
     const wasOpen = this.#aborts.delete(abort)
     if (this.#aborts.size === 0 && this.#hold !== null) {
@@ -200,9 +203,10 @@ function tooLarge(bytes: number, bytesMax: number): string {
 }
 
 /**
- * Serialised messages may be in several pieces, and share memory with what the sender still has: see GatheredMessage.
+ * Copies a serialized message, which can consist of several pieces that share memory with the sender; see
+ * GatheredMessage.
  *
- * One byte more is allocated than is needed, as producers free the memory of frames that fill theirs.
+ * Allocates one extra byte, because producers free the buffer of a frame that fills it completely.
  */
 function copyOf(serialised: Pick<Buffer, 'length' | 'copy'>): Buffer {
   const bytes = Buffer.allocUnsafe(serialised.length + 1).subarray(0, serialised.length)

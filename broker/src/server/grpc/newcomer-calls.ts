@@ -1,8 +1,10 @@
 /**
- * Calls over connections on which nobody has logged in yet: their requests are read after the login, so that strangers take no memory.
+ * Intercepts calls on unauthenticated connections, so that a request is read only after authentication and cannot
+ * occupy memory before.
  *
- * Without this grpc-js would read the whole request before it asks anybody. Streams need none of it: their handlers begin after the
- * login, and nothing is read before. What everybody may ask is read at once, and is short.
+ * Otherwise grpc-js would read the whole request before calling the handler. Streams do not need this, because nothing
+ * is read until their handlers start, after authentication. Requests to open methods are read immediately, with a small
+ * size limit.
  */
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor } from '@grpc/grpc-js'
 import { invariant, type StratalogError } from '@stratalog/proto'
@@ -46,12 +48,12 @@ export function newcomerCalls({ logins, connectionOf, nameError }: NewcomerCalls
       }
       return guarded
     }
-    // What an interceptor gives back may be the call itself, which costs nothing.
+    // An interceptor may return the call itself, which has no overhead.
     return call as ServerInterceptingCall
   }
 }
 
-/** grpc-js has one limit for the requests of all calls, which record batches need. */
+/** Lowers the size limit of one call. grpc-js has only a server-wide limit, which must fit record batches. */
 function limitRequests(call: Call, bytesMax: number): void {
   const internals = call as unknown as { maxReceiveMessageSize?: number; decoder?: { maxReadMessageLength?: number } }
   const { decoder } = internals

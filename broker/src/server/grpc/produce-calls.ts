@@ -1,10 +1,10 @@
-/** The calls of the Produce service that have one answer. */
+/** The unary calls of the Produce service. */
 import { ProduceService } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
 import { plainRecordsOf, resultsMessage } from '../../service/peer-requests.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
-/** Fields of all records in a request. */
+/** Maximum number of fields across all records of a request. */
 const RECORD_FIELDS_MAX = 1_000_000
 
 /** @param assertServing throws SHUTTING_DOWN while the broker stops. */
@@ -25,7 +25,7 @@ export function bindProduceCalls(
   )
   server.unary(ProduceService.initProducerId, (identity, context) => {
     assertServing()
-    // In proto3 an unset number reads as 0, and a client that had an id names its epoch with it.
+    // In proto3 an unset number reads as 0. A client with an existing id sends its epoch too.
     const isNew = identity.producerId < 0 || identity.producerEpoch < 0
     return produce.initProducerId(context, isNew ? null : identity)
   })

@@ -102,7 +102,7 @@ test('batches go to the partition with their options; answers of one turn share 
   )
 })
 
-test('a bad batch is answered by its number and the stream goes on', async () => {
+test('a bad batch is rejected by its number and the stream continues', async () => {
   const { call, send, answers, produced } = open()
   send(1, {}, 'unknown')
   send(2, {}, '')
@@ -171,7 +171,7 @@ test('acks that do not exist fail the call', () => {
   )
 })
 
-test('reading stops over a budget and goes on at half of it', async () => {
+test('reading pauses above a budget and resumes at half of it', async () => {
   for (const limits of [{ connectionBytes: 10_000 }, { brokerBytes: 10_000 }]) {
     const { call, send, produced, budget } = open(limits)
     let sent = 0
@@ -223,7 +223,7 @@ test('a half-closed stream ends once everything is answered', async () => {
   assert.equal(call.ending, 'ok')
 })
 
-test('draining answers what is under way, then ends with SHUTTING_DOWN', async () => {
+test('draining acknowledges in-flight batches, then ends with SHUTTING_DOWN', async () => {
   const { call, session, send, produced } = open()
   send(1)
   session.drain()
@@ -235,7 +235,7 @@ test('draining answers what is under way, then ends with SHUTTING_DOWN', async (
   assert.ok(isStratalogError(call.ending, 'SHUTTING_DOWN'))
 })
 
-test('a client over its quota is told to wait, and its stream is not read for as long; answers come as ever', async () => {
+test('a client over its quota gets a throttle time and its stream is paused; acknowledgements continue', async () => {
   const { call, produced, send, answers, clock, quotas } = open()
   quotas.set('producer_byte_rate', { user: 'ANONYMOUS' }, 1_000)
   send(1, {}, 'known', 10_000)

@@ -1,8 +1,10 @@
 /**
- * One produce stream: batches in, acknowledgements out. Those of one turn of the event loop share a message.
+ * Handles one produce stream: batches in, acknowledgements out. Acknowledgements from one event loop turn share a
+ * message.
  *
- * While the budget of its connection is used up, the client is over its quota or does not take its answers, the stream is not read.
- * Invariant: every batch is answered once, unless the call is over or its acks are `none` and it succeeded.
+ * The stream is paused while the connection's budget is exhausted, the client is over its quota, or the client does not
+ * read its responses.
+ * Invariant: every batch gets exactly one response, unless the call has ended or the batch succeeded with acks `none`.
  */
 import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import type { BatchAppender, ProduceOptions, ProduceSuccess } from '../../service/batch-appender.ts'
@@ -15,11 +17,11 @@ type ProduceRequest = stratalog.v1.ProduceRequest
 type ProduceBatch = stratalog.v1.ProduceBatch
 type ProduceAck = stratalog.v1.ProduceAck.$Properties
 
-/** Near upper bound of an acknowledgement on the wire. */
+/** Approximate upper bound of an encoded acknowledgement. */
 const ACK_BYTES = 64
-/** Answers of one message: clients take 4 MiB by default, and a hundred thousand refusals may come in one turn. */
+/** Maximum size of a response message. Clients accept 4 MiB by default, and one turn can produce 100,000 rejections. */
 const MESSAGE_BYTES_MAX = 1024 * 1024
-/** Answers that a client may leave unread before its stream is paused. */
+/** Unread response bytes at which the stream is paused. */
 const UNTAKEN_ANSWER_BYTES_MAX = 1024 * 1024
 
 export class ProduceStreamHandler {
@@ -30,7 +32,7 @@ export class ProduceStreamHandler {
   #isFlushScheduled = false
   #isPaused = false
   #isWaitingForBudget = false
-  /** Waits for the client's quota: a message may have come after the pause. */
+  /** Number of active quota delays. There can be several, because a message can arrive after the pause. */
   #throttleCount = 0
   #isDraining = false
   #isClosed = false
@@ -54,7 +56,7 @@ export class ProduceStreamHandler {
     })
   }
 
-  /** Reads no more, answers pending batches, then ends the call with SHUTTING_DOWN. */
+  /** Stops reading, acknowledges pending batches, then ends the call with SHUTTING_DOWN. */
   drain(): void {
     this.#isDraining = true
     this.#appender.drain()
@@ -170,7 +172,7 @@ function ackOf(correlationId: number, outcome: ProduceSuccess): ProduceAck {
   }
 }
 
-/** The same memory as a Buffer: decoded payloads are views of the message, which belongs to this stream. */
+/** Wraps the bytes without copying. Decoded payloads are views of the message, which this stream owns. */
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }

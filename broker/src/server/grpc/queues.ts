@@ -11,7 +11,7 @@ import type { RequestLimits } from './request-limits.ts'
 import { sizeOf } from './work-outbox.ts'
 import { WorkStreamHandler } from './work-stream-handler.ts'
 
-/** What became of thousands of jobs. */
+/** Large enough for the results of thousands of jobs. */
 const RESULTS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 2 }
 
 /** @param assertServing throws SHUTTING_DOWN while the broker stops. */

@@ -1,8 +1,8 @@
 /**
- * gRPC server reflection, so that grpcurl and the like need no .proto files.
+ * gRPC server reflection, so that tools such as grpcurl need no .proto files.
  *
- * `@grpc/reflection` brings a protobuf parser of its own and keeps all descriptors: 5 MB. It is loaded on the first call, whose
- * messages are not read before.
+ * `@grpc/reflection` has its own protobuf parser and keeps all descriptors, which takes 5 MB. It is loaded on the first
+ * call, whose messages are not read until then.
  */
 import { dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -31,7 +31,7 @@ interface Method {
   readonly handle: (call: Call) => void
 }
 
-/** Adds the reflection services (v1 and v1alpha) of what this broker serves. @param onFailure a package is missing. */
+/** Adds the reflection services (v1 and v1alpha). @param onFailure called if a required package is missing. */
 export function addReflection(server: GrpcServer, onFailure: (error: unknown) => void): void {
   let loading: Promise<ReadonlyMap<string, Method>> | null = null
   let methods: ReadonlyMap<string, Method> | null = null

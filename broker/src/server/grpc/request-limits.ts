@@ -1,15 +1,15 @@
 /**
- * Limits the memory that a request may take when it is decoded.
+ * Limits the memory that a decoded request can occupy.
  *
- * Two bytes on the wire can be an object of a hundred in memory: a message of 64 MiB of empty fields would use up the heap. So the
- * fields are counted first, by their tags alone, which costs next to nothing for a message of a few record batches.
+ * Two encoded bytes can become a 100-byte object, so a 64 MiB message of empty fields would exhaust the heap. Fields
+ * are therefore counted before decoding, by their tags alone, which is cheap for a message of a few record batches.
  */
 import { StratalogError } from '@stratalog/proto'
 
 export interface RequestLimits {
   /** Encoded bytes. */
   readonly bytesMax: number
-  /** Fields, those of nested messages down to `depth` included. */
+  /** Maximum number of fields, including those of nested messages down to `depth`. */
   readonly fieldCountMax: number
   /** 1 counts the message's own fields; 2 also those of the messages in it. */
   readonly depth: 1 | 2
@@ -29,7 +29,7 @@ export function checkRequestLimits(path: string, bytes: Uint8Array, limits: Requ
   }
 }
 
-/** Fields between two positions, at most a little more than `enough`; up to the first that is malformed. */
+/** Counts the fields between two positions. Stops shortly after `enough`, or at the first malformed field. */
 function countFields(bytes: Uint8Array, start: number, end: number, depth: number, enough: number): number {
   let count = 0
   let position = start
@@ -61,7 +61,7 @@ function afterVarint(bytes: Uint8Array, start: number): number {
   return position + 1
 }
 
-/** The value, as a float: lengths beyond 2^53 only need to be recognised as too long. */
+/** Returns a float, because lengths beyond 2^53 only need to be recognized as too long. */
 function readVarint(bytes: Uint8Array, start: number): number {
   let value = 0
   let scale = 1

@@ -10,7 +10,7 @@ interface CallLayer {
   readonly stream?: ServerHttp2Stream
 }
 
-/** To be called after the call has ended. The trailers follow the last byte of the message. */
+/** Call it after the call has ended. The trailers follow the last byte of the message. */
 export function wasResponseSent(call: object): boolean {
   if (call instanceof LocalUnaryCall) return call.wasResponseSent
   let layer = (call as CallLayer).call

@@ -61,10 +61,10 @@ function bindAcls(server: GrpcServer, acls: AclApi): void {
     return { warnings }
   })
   server.unary(AdminService.deleteAcls, async ({ filters, validateOnly }, context) => {
-    // Read first: one that is invalid fails the call before anything is deleted.
+    // Parse all filters first, so that an invalid one fails the call before anything is deleted.
     const wanted = filters.map(filterOf)
     if (wanted.some((filter) => Object.values(filter).every((value) => value === null))) {
-      throw invalidField('filters', 'a filter says nothing, and would delete every ACL; name what shall go')
+      throw invalidField('filters', 'an empty filter would delete every ACL; specify which ACLs to delete')
     }
     const deleted = await acls.delete(context, wanted, (filter) => filter, { validateOnly })
     const found = deleted.flatMap((each) => (isStratalogError(each) ? [] : each))
@@ -161,7 +161,7 @@ function aclMessage(acl: NewAcl): stratalog.v1.Acl.$Properties {
   }
 }
 
-/** An empty name is the default for all that have no quota of their own; without a name the entity is not about that. */
+/** An empty name is the default entity; an absent name means that the entity has no such component. */
 function entityOf({ user, clientId, ip }: stratalog.v1.QuotaEntity.$Properties): QuotaEntity {
   return {
     ...(typeof user === 'string' ? { user: user || null } : {}),

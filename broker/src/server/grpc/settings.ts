@@ -11,7 +11,7 @@ const SOURCES: Readonly<Record<SettingSource, stratalog.v1.BrokerConfigSource>> 
   'dynamic-default': BrokerConfigSource.BROKER_CONFIG_SOURCE_ALL_BROKERS,
   broker: BrokerConfigSource.BROKER_CONFIG_SOURCE_START,
   default: BrokerConfigSource.BROKER_CONFIG_SOURCE_DEFAULT,
-  // Not of brokers.
+  // Does not occur for broker settings.
   topic: BrokerConfigSource.BROKER_CONFIG_SOURCE_UNSPECIFIED,
   group: BrokerConfigSource.BROKER_CONFIG_SOURCE_UNSPECIFIED,
 }

@@ -1,6 +1,6 @@
 /**
- * WatchTopics: sends the topics at once and again after every change. The next message waits until the client has taken the last,
- * so that a slow client costs one message of memory.
+ * WatchTopics: sends the topics immediately and after every change. Each message waits until the previous one is
+ * flushed, so a slow client costs at most one message of memory.
  */
 import type { StratalogError, stratalog } from '@stratalog/proto'
 import type { TopicApi, TopicFilter, TopicsDescription } from '../../service/topic-api.ts'
@@ -9,7 +9,7 @@ import { topicsMessage } from './description-messages.ts'
 
 type Stream = OutboundStream<stratalog.v1.DescribeTopicsResponse.$Properties>
 
-/** Bytes of a topic without partitions, and of a partition, in a message: near upper bounds. */
+/** Approximate upper bounds of an encoded topic (without its partitions) and of a partition. */
 const TOPIC_BYTES = 400
 const PARTITION_BYTES = 120
 

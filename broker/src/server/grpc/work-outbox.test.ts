@@ -53,7 +53,7 @@ test('the loss of a job comes after the job', () => {
   )
 })
 
-test('withdrawn jobs are not sent, but the acknowledgements beside them are', async () => {
+test('withdrawn jobs are not sent, but acknowledgements in the same message are', async () => {
   const { sent, outbox } = opened()
   outbox.addJobs([delivery(5)], true)
   outbox.addTaken(7, [delivery(6)])

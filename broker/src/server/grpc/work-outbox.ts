@@ -1,5 +1,6 @@
 /**
- * What a worker is to get: gathered for one turn of the event loop, as a message costs as much as dozens of jobs in it.
+ * Batches a worker's outgoing messages for one event loop turn, because a message costs as much as dozens of jobs in
+ * it.
  */
 import type { StratalogError, stratalog } from '@stratalog/proto'
 import { type Delivery, type JobResult, jobMessage, refusalMessages } from '../../service/queues/queue-messages.ts'
@@ -7,9 +8,9 @@ import type { OutboundStream } from '../stream-call.ts'
 
 type WorkResponse = stratalog.v1.WorkResponse.$Properties
 
-/** Of a job, beside its key, value and headers; and of all else. */
+/** Estimated size of a job without its key, value and headers, and of any other entry. */
 const OVERHEAD_BYTES = 60
-/** Beyond it a message goes at once. */
+/** A message larger than this is sent immediately. */
 const MESSAGE_BYTES_MAX = 512 * 1024
 
 export class WorkOutbox {
@@ -27,20 +28,20 @@ export class WorkOutbox {
     this.#call = call
   }
 
-  /** @param isAhead whether the worker will have room for them soon, and not yet. */
+  /** @param isAhead whether the jobs are prefetched, ahead of the worker's current capacity. */
   addJobs(deliveries: readonly Delivery[], isAhead: boolean): void {
     for (const delivery of deliveries) this.#jobs.push(jobMessage(delivery))
     if (isAhead) this.#aheadCount += deliveries.length
     this.#add(sizeOf(deliveries))
   }
 
-  /** The answer to a take. */
+  /** Adds the response to a take. */
   addTaken(id: number, deliveries: readonly Delivery[]): void {
     this.#taken.push({ id, jobs: deliveries.map(jobMessage) })
     this.#add(sizeOf(deliveries))
   }
 
-  /** One for each result, in the order in which they came: null when it is settled. */
+  /** Adds one outcome per result, in the order received; null means settled. */
   addSettled(errors: readonly (StratalogError | null)[]): void {
     for (const { index, error } of refusalMessages(errors)) {
       this.#refusals.push({ index: this.#settledCount + (index ?? 0), ...(error && { error }) })
@@ -50,7 +51,7 @@ export class WorkOutbox {
     this.#add(0)
   }
 
-  /** Removes the jobs that have not been sent. @returns them, to be given back. */
+  /** Removes the unsent jobs. @returns them, so that the caller can release them. */
   withdrawJobs(): readonly JobResult['delivery'][] {
     const jobs = [...this.#jobs, ...this.#taken.flatMap(({ jobs }) => jobs ?? [])]
     this.#jobs = []
@@ -59,7 +60,7 @@ export class WorkOutbox {
     return jobs.map(({ delivery }) => delivery as JobResult['delivery'])
   }
 
-  /** Sends what has gathered, and then the message. */
+  /** Sends the pending batch, then the message. */
   sendNow(message: WorkResponse, bytes: number): void {
     this.flush()
     this.#call.write(message, OVERHEAD_BYTES + bytes)

@@ -1,4 +1,4 @@
-/** One worker's stream: it says how many jobs it has room for and what became of them, and gets jobs. */
+/** Handles one worker's stream: the worker sends its capacity and job results, and receives jobs. */
 import { isStratalogError, type StratalogError, type stratalog } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
 import { checkTake, type QueueApi, type WorkSession } from '../../service/queue-api.ts'
@@ -10,7 +10,7 @@ import { WorkOutbox } from './work-outbox.ts'
 type WorkRequest = stratalog.v1.WorkRequest
 type WorkResponse = stratalog.v1.WorkResponse.$Properties
 
-/** Jobs that one worker may have room for. */
+/** Maximum capacity that one worker can announce, in jobs. */
 const WANT_MAX = 10_000
 const DELIVERY_BYTES = 40
 
@@ -23,10 +23,10 @@ export class WorkStreamHandler {
   #early: WorkRequest[] | null = null
   #wantCount = 0
   #isRevoked = false
-  /** How to end the takes that are not answered, by id. */
+  /** Cancel functions of the pending takes, by id. */
   readonly #takes = new Map<number, () => void>()
   readonly #outbox: WorkOutbox
-  /** Answers are sent in the order of the requests. */
+  /** Responses are sent in request order. */
   #lastAnswer: Promise<void> = Promise.resolve()
 
   constructor(
@@ -74,7 +74,7 @@ export class WorkStreamHandler {
       },
     )
     this.#session = session
-    // The client may have gone, or lost its access, in the meantime.
+    // The client may have disconnected or lost its access in the meantime.
     if (this.#call.context.signal.aborted || this.#isRevoked) {
       this.#leave()
       return
@@ -126,12 +126,12 @@ export class WorkStreamHandler {
   #settle(results: Parameters<WorkSession['queue']['settle']>[0], queue: WorkSession['queue']): void {
     const settled = queue.settle(results, this.#session!.worker.options.mayDeadLetter)
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail' || outcome.kind === 'retry')
-    // Whoever ends the queue ends the call with the error.
+    // The code that closes the queue fails the call with this error.
     settled.catch(() => undefined)
     this.#lastAnswer = this.#lastAnswer.then(async () => {
       try {
         const errors = await settled
-        // Whoever looks for the job next finds it there.
+        // Wait, so that a subsequent lookup finds the job among the dead letters.
         if (hasFailed) await queue.whenBuried()
         this.#outbox.addSettled(errors)
       } catch (error) {
@@ -152,7 +152,7 @@ export class WorkStreamHandler {
     this.#outbox.flush()
   }
 
-  /** Unsent jobs keep their attempt. */
+  /** Unsent jobs do not use up a delivery attempt. */
   #leave(): void {
     if (this.#session === null) return
     const { queue, worker } = this.#session
@@ -161,7 +161,7 @@ export class WorkStreamHandler {
       const results = this.#outbox
         .withdrawJobs()
         .map((delivery) => ({ delivery, outcome: { kind: 'give-back' } }) as const)
-      // A queue that ends meanwhile redelivers them.
+      // If the queue closes meanwhile, it redelivers them.
       if (results.length > 0) queue.settle(results, () => false).catch(() => undefined)
       queue.leave(worker)
     })

@@ -1,6 +1,6 @@
 /**
- * The operations of the API, as its OpenAPI description has them: the same text that clients get says which parameters and bodies are valid.
- * The types of handlers come from it, too.
+ * The API operations, loaded from the OpenAPI description. The document that clients download also validates parameters
+ * and bodies, and provides the handler types.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -22,11 +22,14 @@ interface Content {
 interface DescribedOperation {
   readonly operationId: string
   readonly tags: readonly string[]
-  /** Empty: nobody has to log in for it. */
+  /** Empty if the operation requires no authentication. */
   readonly security?: readonly object[]
   readonly parameters: ReadonlyArray<Parameter | { readonly $ref: string }>
   readonly requestBody?: Content
-  /** The handler reads and checks the body, as it needs its text, or it is too large for a general check. */
+  /**
+   * The handler reads and validates the body itself, because it needs the raw text or the body is too large for generic
+   * validation.
+   */
   readonly 'x-own-body'?: boolean
   readonly responses: Readonly<Record<string, Content>>
 }
@@ -39,7 +42,7 @@ interface Description {
   }
 }
 
-/** Schemas by the references that lead to them. */
+/** Schemas by their `$ref`. */
 type Schemas = Record<string, Schema>
 
 export class ApiDescription {
@@ -66,14 +69,14 @@ export class ApiDescription {
 
 export class Operation {
   readonly id: string
-  /** The file of the description that it stands in. */
+  /** The description file that defines the operation. */
   readonly area: string
-  /** Whether everybody may ask, without a login. */
+  /** Whether the operation requires no authentication. */
   readonly isOpen: boolean
   readonly method: string
-  /** With its parameters in braces. */
+  /** Path template, with parameters in braces. */
   readonly path: string
-  /** Of an answer that is no error. */
+  /** Status of a successful response. */
   readonly status: number
   readonly #parameters: ReadonlyMap<string, Parameter>
   readonly #body: Schema | null
@@ -97,12 +100,15 @@ export class Operation {
     this.#schemas = schemas
   }
 
-  /** Whether the server reads it. */
+  /** Whether the server reads the body on behalf of the handler. */
   get hasBody(): boolean {
     return this.#body !== null
   }
 
-  /** Parameters with their types, and defaults for those that are not given. An array holds the texts of a repeated parameter. Errors: INVALID_REQUEST. */
+  /**
+   * Returns typed parameters, with defaults for missing ones. A repeated parameter becomes an array of strings. Errors:
+   * INVALID_REQUEST.
+   */
   readParameters(path: Readonly<Record<string, string | undefined>>, query: URLSearchParams): Record<string, unknown> {
     const values: Record<string, unknown> = {}
     for (const [name, text] of Object.entries(path)) values[name] = this.#read(this.#parameters.get(name)!, text ?? '')
@@ -140,11 +146,11 @@ export class Operation {
   }
 
   #faultOf(value: unknown, schema: Schema): { readonly field: string; readonly text: string } | null {
-    // The last error is that of the innermost value.
+    // The last error belongs to the innermost value.
     const fault = validate(value, schema, '2020-12', this.#schemas, true).errors.at(-1)
     if (fault === undefined) return null
     const field = fault.instanceLocation.replace(/^#\/?/, '').replaceAll('/', '.')
-    // Further fields are forbidden by a schema that is `false`.
+    // Unknown fields are rejected by a schema that is `false`.
     return { field, text: fault.keyword === 'false' ? 'there is no such field' : fault.error }
   }
 
@@ -157,7 +163,7 @@ export class Operation {
   }
 }
 
-/** The text itself where it is not of the type, so that the schema refuses it. */
+/** Converts text to the schema's type. Text of another type is returned unchanged, so that validation rejects it. */
 function typedValue({ type }: Schema, text: string): unknown {
   if (type === 'integer' && /^-?\d{1,16}$/.test(text)) return Number(text)
   if (type === 'boolean' && /^(true|false)$/.test(text)) return text === 'true'

@@ -1,17 +1,18 @@
 /**
- * Keeps foreign web pages out: any page that somebody on this host or in its network looks at may send requests to a broker.
+ * Protects against cross-origin requests: any web page opened on this host or in its network can send requests to a
+ * broker.
  *
- * A page whose own name was made to point here (DNS rebinding) is known by the header `host`, other pages by `origin` and
- * `sec-fetch-site`. Answers to a foreign page's GET are kept from it by the browser.
+ * DNS rebinding is detected by the `host` header, and other cross-origin requests by `origin` and `sec-fetch-site`. The
+ * browser itself hides the response to a cross-origin GET from the page.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { isLoopback } from '../../config/host-port.ts'
 
 export interface BrowserRules {
-  /** Hosts that clients are told, and those of further origins; in lower case. */
+  /** Advertised hosts and the hosts of additional origins, in lower case. */
   readonly hosts: ReadonlySet<string>
-  /** Pages of other addresses that may change something, such as `https://console.example`. */
+  /** Additional origins that may make changes, such as `https://console.example`. */
   readonly origins: ReadonlySet<string>
   /** Whether one of the broker's current TLS certificates is valid for a DNS name. */
   readonly isCertified: (name: string) => boolean
@@ -34,29 +35,30 @@ export function isFromBrowser({ method, headers }: Pick<IncomingMessage, 'method
   return (method === 'GET' || method === 'HEAD') && BROWSER_AGENT.test(headers['user-agent'] ?? '')
 }
 
-/** @returns whether the broker is reached by a name that a stranger cannot have. */
+/** @returns whether the request addresses the broker by a name that an attacker cannot own. */
 export function isKnownHost(host: string | undefined, { hosts, isCertified }: BrowserRules): boolean {
   const name = hostName(host ?? '')
-  // A name without a dot belongs to the own network, as in a container's.
+  // A name without a dot is local, such as a name in a container network.
   if (isIP(name) !== 0 || !name.includes('.') || name.endsWith('.localhost')) return true
   const relative = name.replace(/\.$/, '')
   // OpenSSL would match a name with a leading dot against all of its subdomains.
   return hosts.has(name) || hosts.has(relative) || (/^\w[\w.-]*$/.test(relative) && isCertified(relative))
 }
 
-/** @returns whether a request that changes something comes from the console, from an allowed page, or from no page at all. */
+/** @returns whether a mutating request comes from the console, an allowed origin or a non-browser client. */
 export function mayChange({ host, origin, ...headers }: IncomingHttpHeaders, { origins }: BrowserRules): boolean {
   if (origin !== undefined && origins.has(origin)) return true
   const site = headers['sec-fetch-site']
   if (site === 'cross-site' || site === 'same-site') return false
-  // Without the scheme: a proxy may have ended TLS.
+  // Ignore the scheme, because a proxy may have terminated TLS.
   return origin === undefined || origin.replace(/^https?:\/\//, '') === host
 }
 
 /**
- * Whether the page is looked at on the broker's own host. Behind a proxy there every request comes from this host; then its headers name another.
+ * Whether the browser runs on the broker's host. Behind a local proxy every connection is local, so the headers are
+ * checked too.
  *
- * @param clientHost where the connection comes from.
+ * @param clientHost the remote address of the connection.
  */
 export function isOnThisHost(clientHost: string, { host, origin, ...headers }: IncomingHttpHeaders): boolean {
   if (headers.forwarded !== undefined || headers['x-forwarded-for'] !== undefined) return false
@@ -64,7 +66,7 @@ export function isOnThisHost(clientHost: string, { host, origin, ...headers }: I
   return [clientHost, ...named.map(hostName)].every(isLoopback)
 }
 
-/** `HOST[:PORT]` without its port and brackets. */
+/** Strips the port and brackets from `HOST[:PORT]`. */
 function hostName(host: string): string {
   return host
     .replace(/:\d*$/, '')

@@ -1,8 +1,8 @@
 /**
- * The files of the console: one page, and what it loads from `assets/`.
+ * Serves the console: one HTML page and the files under `assets/`.
  *
- * The page does not know at which address it is, as a proxy may have put it below a path. So it names its files relative to itself, with as many
- * steps up as its own path is deep.
+ * A proxy may mount the console below a path prefix, so the page references its files by relative URLs, with one `../`
+ * per level of its own path.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
@@ -28,12 +28,15 @@ const PAGE_HEADERS: Readonly<Record<string, string>> = {
   'content-security-policy': POLICY,
   'cross-origin-opener-policy': 'same-origin',
 }
-/** In the page, the way from its own address to that of the console. */
+/** Placeholder in the page for the relative path to the console's root. */
 const ROOT = '{{root}}'
 const ACCEPTS_GZIP = /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i
 const ASSETS = '/assets/'
 const ASSET_NAME = /^[\w-]+\.\w+$/
-/** The first segment has no dot, unlike a file name; names of topics and groups, further down, may have one. */
+/**
+ * Unlike a file name, the first segment of a page path has no dot. Topic and group names in later segments can have
+ * one.
+ */
 const PAGE_PATH = /^\/(?:$|(?!(?:v1|livez|readyz|metrics)(?:\/|$))[\w-]+(?:\/|$))/
 /** An empty or dot segment, or a backslash. A proxy may resolve such a path differently, so it is not served. */
 const UNNORMALIZED = /\/\/|\/\.\.?(?:\/|$)|\\/
@@ -41,7 +44,10 @@ const UNNORMALIZED = /\/\/|\/\.\.?(?:\/|$)|\\/
 export class ConsoleFiles {
   readonly #directory: string | null
 
-  /** @param directory with index.html, and assets that are there compressed, too; null for none. */
+  /**
+   * @param directory contains index.html and the assets, including their compressed variants; null if there is no
+   * console.
+   */
   constructor(directory: string | null) {
     this.#directory = directory !== null && existsSync(join(directory, 'index.html')) ? directory : null
   }
@@ -54,7 +60,7 @@ export class ConsoleFiles {
     return ASSET_NAME.test(name) && extname(name) in TYPES && existsSync(join(this.#directory, path))
   }
 
-  /** @param path one that the console {@link has}. */
+  /** @param path a path for which {@link has} is true. */
   send(call: HttpCall, path: string): void {
     const directory = this.#directory!
     if (path.startsWith(ASSETS)) {

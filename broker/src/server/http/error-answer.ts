@@ -1,4 +1,4 @@
-/** Errors as HTTP clients get them: a status, and the error's code, text and hint as JSON. */
+/** Maps errors to HTTP responses: a status, and the error's code, message and hint as JSON. */
 import { ERRORS, StratalogError } from '@stratalog/proto'
 import type { ApiError } from '@stratalog/proto/http-api'
 
@@ -48,14 +48,14 @@ export function errorHeaders(error: StratalogError): Readonly<Record<string, str
   return error instanceof HttpError ? error.headers : retryHeaders(error)
 }
 
-/** When the client should ask again, in whole seconds. */
+/** Tells the client when to retry, in whole seconds. */
 function retryHeaders(error: StratalogError): Record<string, string> {
   const status = httpStatusOf(error)
   if (status !== 429 && status !== 503) return {}
   return { 'retry-after': String(Math.max(1, Math.ceil(Number(error.metadata['throttleMs'] ?? 0) / 1000))) }
 }
 
-/** Fields are named as in the JSON, not as in the .proto files. */
+/** Uses the field names of the JSON API, not those of the .proto files. */
 export function apiErrorOf(error: StratalogError): ApiError {
   const { code, hint, retriable, topic, partition, metadata } = error
   const { field } = metadata

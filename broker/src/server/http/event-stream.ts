@@ -1,4 +1,4 @@
-/** An answer of server-sent events. */
+/** A streaming response of server-sent events. */
 import type { ServerResponse } from 'node:http'
 import type { StratalogError } from '@stratalog/proto'
 import { apiErrorOf } from './error-answer.ts'

@@ -1,24 +1,27 @@
-/** What handlers of the API's operations are. Their types come from the description, so that none can answer anything else. */
+/**
+ * Types for operation handlers. They derive from the OpenAPI description, so a handler can only return the documented
+ * response.
+ */
 import type { ClientServices } from '../../service/client-services.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
 import type { HttpCall } from './http-call.ts'
 import type { HttpLogins } from './http-logins.ts'
 
 export interface HttpServerSettings {
-  /** The built console; null: there is none. */
+  /** Directory of the built console; null if there is none. */
   readonly consoleDirectory: string | null
-  /** `auto`: web pages may change something where somebody has logged in, or comes from this host. */
+  /** `auto`: web pages may make changes if the user is logged in or the browser runs on this host. */
   readonly console: 'auto' | 'read-only' | 'off'
-  /** Whether web pages are shown what is in records. */
+  /** Whether web pages may read record contents. */
   readonly showsRecords: boolean
   readonly clusterName: string
-  /** Whether everybody may read the metrics. */
+  /** Whether metrics can be read without authorization. */
   readonly hasOpenMetrics: boolean
-  /** Addresses and CIDR ranges of the proxies whose `x-forwarded-proto` is believed. */
+  /** Addresses and CIDR ranges of the proxies whose `x-forwarded-proto` is trusted. */
   readonly trustedProxies: readonly string[]
-  /** For a connection without requests. */
+  /** Timeout for a connection without requests. */
   readonly idleMs: number
-  /** For a client that does not take its answer. */
+  /** Timeout for a client that does not read its response. */
   readonly stallMs: number
 }
 
@@ -27,7 +30,7 @@ export interface HandlerOptions {
   readonly metrics: MetricsApi
   readonly logins: HttpLogins
   readonly settings: HttpServerSettings
-  /** The text of the API's description. */
+  /** The OpenAPI description as text. */
   readonly description: string
 }
 
@@ -37,7 +40,9 @@ interface OperationTypes {
   readonly answer: unknown
 }
 
-/** One for each operation of an area. `null`: it has sent its answer itself, or there is none. */
+/**
+ * One handler per operation of an area. A handler returns `null` if it sent the response itself or there is no body.
+ */
 export type Handlers<Operations> = {
   readonly [Id in keyof Operations]: Operations[Id] extends OperationTypes
     ? (
@@ -48,5 +53,5 @@ export type Handlers<Operations> = {
     : never
 }
 
-/** What the server calls, after it has checked parameters and body against the description. */
+/** A handler as the server calls it, after validating parameters and body against the description. */
 export type AnyHandler = (call: HttpCall, parameters: object, body: unknown) => object | null | Promise<object | null>

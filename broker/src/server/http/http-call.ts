@@ -1,4 +1,4 @@
-/** One HTTP request as handlers see it: who asks, and ways to answer with something else than JSON. */
+/** One HTTP request as handlers see it: the caller's identity, the body, and ways to send non-JSON responses. */
 import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
@@ -18,7 +18,10 @@ import { RequestBody } from './request-body.ts'
 import { UnsentBytes } from './unsent-bytes.ts'
 import type { OpenWebSocket } from './web-sockets.ts'
 
-/** With all answers. Records are never shown as a page, and no other page may embed or read anything of a broker. */
+/**
+ * Sent with every response, so that records are never rendered as a page and other origins cannot embed or read
+ * anything.
+ */
 const SAFETY_HEADERS: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
   'cross-origin-resource-policy': 'same-origin',
@@ -26,7 +29,7 @@ const SAFETY_HEADERS: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff',
 }
 const CLIENT_ID_HEADER = 'x-client-id'
-/** JSON is parsed in one go, which holds up all others meanwhile. */
+/** Limits how long synchronous JSON parsing blocks the event loop. */
 const BODY_BYTES_MAX = 8 * 1024 * 1024
 
 export class HttpCall implements RequestContext {
@@ -34,15 +37,15 @@ export class HttpCall implements RequestContext {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly deadlineMs: null = null
-  /** Who is over the quota for changes hears so at once; reading and writing only gets slower. */
+  /** Exceeding the mutation quota fails immediately; reads and writes are only throttled. */
   readonly takesQuotaErrors: true = true
-  /** Set before a handler sees it. */
+  /** Set before the handler runs. */
   session: Session | null = null
-  /** Set before a handler sees it, except in operations that need no authentication. */
+  /** Set before the handler runs, except in operations that need no authentication. */
   authorization: CallAuthorization | null = null
-  /** Of the operation; null while that is not known. */
+  /** The operation's meter; null until the operation is known. */
   meter: CallMeter | null = null
-  /** Null when the client asks for none. */
+  /** Null unless the client requested a WebSocket. */
   openWebSocket: OpenWebSocket | null = null
   readonly body: RequestBody
   readonly unsent: UnsentBytes
@@ -79,7 +82,7 @@ export class HttpCall implements RequestContext {
     return String(this.request.headers[CLIENT_ID_HEADER] ?? '').slice(0, 256)
   }
 
-  /** Aborted when the answer was sent, or nobody waits for it any more. */
+  /** Aborted when the response was sent or the client has disconnected. */
   get signal(): AbortSignal {
     return this.#end.signal
   }
@@ -107,7 +110,7 @@ export class HttpCall implements RequestContext {
     return parsed(await this.readText())
   }
 
-  /** The body, which {@link parsed} may take. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
+  /** Reads the body as text, suitable for {@link parsed}. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
   async readText(): Promise<string> {
     const bytes = await this.readBody()
     if (isUtf8(bytes)) return bytes.toString()
@@ -143,7 +146,7 @@ export class HttpCall implements RequestContext {
     this.body.discard(() => response.end())
   }
 
-  /** Begins an answer that lasts until somebody ends it. */
+  /** Starts a response of server-sent events, which stays open until either side ends it. */
   openEvents(): EventStream {
     this.response.writeHead(200, { ...SAFETY_HEADERS, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' })
     const events = new EventStream(this.response, this.unsent)
@@ -151,7 +154,7 @@ export class HttpCall implements RequestContext {
     return events
   }
 
-  /** Begins an answer with a JSON text in each line. It is whole only if it ends by itself. */
+  /** Starts a newline-delimited JSON response. It is complete only if it ends normally. */
   openLines(): LastingAnswer {
     const type = { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' }
     this.response.writeHead(200, { ...SAFETY_HEADERS, ...type })
@@ -160,7 +163,7 @@ export class HttpCall implements RequestContext {
     return lines
   }
 
-  /** @param end ends an answer that lasts: the broker stops. */
+  /** @param end ends a streaming response when the broker shuts down. */
   onEnd(end: () => void): void {
     this.#endLasting = end
   }
@@ -200,7 +203,10 @@ function bodyTooLarge(): StratalogError {
   })
 }
 
-/** Of an empty text an empty object. Errors: INVALID_REQUEST. @param place of the text, for the error. */
+/**
+ * Parses JSON; empty text yields an empty object. Errors: INVALID_REQUEST. @param place location of the text, for the
+ * error message.
+ */
 export function parsed(text: string, place = 'body'): unknown {
   try {
     return text === '' ? {} : JSON.parse(text)

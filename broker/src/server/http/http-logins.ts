@@ -1,6 +1,6 @@
 /**
- * Whom requests act for: their header `authorization`, else the session of a browser's cookie, else the certificate of the connection, else
- * ANONYMOUS where that is allowed.
+ * Authenticates HTTP requests by the first of: the `authorization` header, the browser's session cookie, the
+ * connection's client certificate, or ANONYMOUS if that is allowed.
  *
  * The cookie holds a token of {@link ConsoleSessions}, which every broker of the cluster accepts.
  */
@@ -38,7 +38,9 @@ export class HttpLogins {
     watchCall(this.#logins.reauthorizer, call, session)
   }
 
-  /** For what everybody may ask. Who has logged in already is known, and a wrong login is no error. */
+  /**
+   * Optional authentication for open operations: identifies a caller with valid credentials and ignores invalid ones.
+   */
   async greet(call: HttpCall): Promise<void> {
     call.connection.newcomer?.mayStay()
     call.session = (await this.#sessionOfCookie(call)) ?? this.#logins.withoutLogin(call.connection)
@@ -47,7 +49,7 @@ export class HttpLogins {
     call.session = await Promise.resolve(this.#headers.sessionOf(call, authorization)).catch(() => null)
   }
 
-  /** Begins a session for a browser. Errors: SASL_AUTHENTICATION_FAILED. */
+  /** Starts a browser session. Errors: SASL_AUTHENTICATION_FAILED. */
   async logIn(call: HttpCall, user: string, password: string): Promise<void> {
     const header = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
     const session = await this.#headers.sessionOf(call, header)
@@ -73,7 +75,7 @@ export class HttpLogins {
   }
 }
 
-/** Whether web pages may only read: nobody can say who is behind them, unless they are on this host. */
+/** Whether web pages are read-only. In `auto` mode they are, unless the user is authenticated or on this host. */
 export function isReadOnly(mode: 'auto' | 'read-only' | 'off', { connection, session, request }: HttpCall): boolean {
   if (mode !== 'auto') return true
   if ((session?.mechanism ?? null) !== null) return false

@@ -1,7 +1,7 @@
 /**
- * The connections of HTTP clients: programs, Prometheus, load balancers and browsers.
+ * Accepts the connections of HTTP clients: programs, Prometheus, load balancers and browsers.
  *
- * What serves them is loaded with the first connection, so that a broker which nobody asks by HTTP does not hold it in memory.
+ * The HTTP server is loaded on the first connection, so a broker without HTTP clients does not spend memory on it.
  */
 import type { Socket } from 'node:net'
 import type { ClientConnection } from '../../service/request-context.ts'
@@ -11,7 +11,7 @@ import type { HttpServerOptions } from './call-pipeline.ts'
 import type { HttpServer } from './http-server.ts'
 
 export interface HttpProtocolOptions extends HttpServerOptions {
-  /** Brings the connections. */
+  /** The source of connections. */
   readonly port: ClientPort
 }
 
@@ -34,7 +34,7 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
         else server.accept(socket, connection)
       },
       (error: unknown) => {
-        this.#options.logger.error({ error }, 'HTTP cannot be served')
+        this.#options.logger.error({ error }, 'failed to load the HTTP server')
         socket.destroy()
       },
     )

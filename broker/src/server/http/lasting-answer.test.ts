@@ -7,7 +7,7 @@ import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import { LastingAnswer } from './lasting-answer.ts'
 import { UnsentBytes } from './unsent-bytes.ts'
 
-test('who still writes to an answer that was ended from outside is told, and nothing breaks', async (t) => {
+test('write() after an external end() resolves and isOpen is false', async (t) => {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1').pause()
@@ -19,7 +19,7 @@ test('who still writes to an answer that was ended from outside is told, and not
   const [, response] = (await once(server, 'request')) as [unknown, ServerResponse]
   const memory = new FetchMemory(1024)
   const answer = new LastingAnswer(response, '\n', new UnsentBytes(new FetchAccount(memory), t.signal))
-  // More than the network takes for a client that does not read.
+  // More than the socket buffers hold for a client that does not read.
   const taken = answer.write('x'.repeat(20_000_000))
   assert.equal(answer.isOpen, true)
   assert.equal(memory.usedBytes, 20_000_000)

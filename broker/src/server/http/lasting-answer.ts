@@ -1,15 +1,15 @@
-/** An answer that is sent piece by piece for as long as it lasts, with a sign of life now and then. */
+/** A streaming response with periodic keep-alive messages. */
 import type { ServerResponse } from 'node:http'
 import type { UnsentBytes } from './unsent-bytes.ts'
 
-/** Proxies close answers that are silent for longer, and a client that is gone is noticed by it. */
+/** Keep-alive interval. It stops proxies from closing an idle response and detects disconnected clients. */
 const SIGN_OF_LIFE_MS = 15_000
 
 export class LastingAnswer {
   readonly #response: ServerResponse
   readonly #unsent: UnsentBytes
 
-  /** @param signOfLife text that clients ignore. */
+  /** @param signOfLife keep-alive text that clients ignore. */
   constructor(response: ServerResponse, signOfLife: string, unsent: UnsentBytes) {
     this.#response = response
     this.#unsent = unsent
@@ -20,17 +20,19 @@ export class LastingAnswer {
     else response.flushHeaders()
   }
 
-  /** Bytes that the client has not taken. */
+  /** Bytes buffered for the client. */
   get unsentBytes(): number {
     return this.#response.writableLength
   }
 
-  /** Whether anything can still be sent: it may be ended from outside. */
+  /** False once the response has ended, which can happen externally. */
   get isOpen(): boolean {
     return !this.#response.writableEnded && !this.#response.destroyed
   }
 
-  /** Who sends much waits for it. @returns resolves when the network has taken the text, or nobody will. */
+  /**
+   * Await this for backpressure. @returns resolves when the socket has accepted the text or the response has closed.
+   */
   async write(text: string): Promise<void> {
     if (!this.isOpen) return
     await this.#unsent.holdDuring(text.length, new Promise((resolve) => this.#response.write(text, () => resolve())))
@@ -45,7 +47,7 @@ export class LastingAnswer {
     this.#response.end()
   }
 
-  /** Ends it so that the client notices that something is missing. */
+  /** Aborts the response, so that the client can tell it is incomplete. */
   breakOff(): void {
     this.#response.destroy()
   }

@@ -23,17 +23,17 @@ export function assertPageMay(
   if (method === 'GET' && call.openWebSocket === null) return
   if (!mayChange(call.request.headers, browsers)) {
     const what = method === 'GET' ? 'open no WebSocket' : 'change nothing'
-    throw refusedPage(`pages of other addresses may ${what} here, unless http.origins names them`)
+    throw refusedPage(`pages of other origins may ${what} here, unless http.origins lists them`)
   }
   if (method === 'GET') return
   if (!isOpen && isReadOnly(settings.console, call)) {
-    const reason = settings.console === 'auto' ? 'until somebody has logged in' : `console = ${settings.console}`
+    const reason = settings.console === 'auto' ? 'log in to make changes' : `console = ${settings.console}`
     throw refusedPage(`web pages may only read here: ${reason}`)
   }
 }
 
 export function refusedPage(text: string): StratalogError {
   return new StratalogError('CLUSTER_AUTHORIZATION_FAILED', text, {
-    hint: 'See docs/http.md, and the settings http.origins and console.',
+    hint: 'See docs/http.md, and the settings http.origins and console.mode.',
   })
 }

@@ -7,7 +7,7 @@ import type { HttpCall } from './http-call.ts'
 
 type Handler = (call: HttpCall, parameters: object, body: unknown) => object | null | Promise<object | null>
 
-/** Watches an authenticated request until it ends. Errors: that of a veto. */
+/** Watches an authenticated request until it ends. Throws the veto's error if access is already denied. */
 export function watchCall(reauthorizer: Reauthorizer, call: HttpCall, session: Session): void {
   const authorization = reauthorizer.watch(call, session.forRequest())
   call.authorization = authorization

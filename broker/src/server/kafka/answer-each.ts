@@ -1,4 +1,4 @@
-/** Requests about several topics or partitions are answered one by one: an error of one leaves the others alone. */
+/** Helpers for requests about several topics or partitions, in which each item succeeds or fails independently. */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { runBounded } from '../../runtime/run-bounded.ts'
@@ -6,7 +6,7 @@ import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
 
 const CONCURRENCY_MAX = 32
 
-/** Answers in the order of the items. @param refuse makes the answer of an item that failed. */
+/** Returns the results in item order. @param refuse builds the result of a failed item. */
 export async function answerEach<Item, Answer, Refusal>(
   items: readonly Item[],
   answer: (item: Item) => Answer | Promise<Answer>,
@@ -29,14 +29,14 @@ export interface ErrorFields {
   readonly errorMessage: string
 }
 
-/** The error of an administrative request. */
+/** Converts an error to the fields of an admin response. */
 export function errorFields(error: StratalogError): ErrorFields {
-  // The broker that is asked is stopping: clients look for another one that takes changes.
+  // This broker is stopping; NOT_CONTROLLER makes clients look for another that accepts changes.
   const errorCode = error.code === 'SHUTTING_DOWN' ? KAFKA_ERRORS.NOT_CONTROLLER : kafkaErrorCode(error)
   return { errorCode, errorMessage: errorMessageOf(error) }
 }
 
-/** The answer, or the error alone for a caller without the right to the cluster that such a request needs. */
+/** Returns the response, or only the error fields if the caller lacks the required cluster permission. */
 export async function unlessRefused<Answer>(answer: () => Answer | Promise<Answer>): Promise<Answer | ErrorFields> {
   try {
     return await answer()
@@ -46,19 +46,19 @@ export async function unlessRefused<Answer>(answer: () => Answer | Promise<Answe
   }
 }
 
-/** For answers that repeat this error beside those of the items; no fields if the items have none of it. */
+/** Returns the top-level error for responses that repeat it in addition to the item errors; empty if no item has it. */
 export function commonRefusal(items: readonly { readonly error: StratalogError | null }[]): Partial<ErrorFields> {
   const refused = items.find(({ error }) => isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED'))
   return refused === undefined ? {} : errorFields(refused.error!)
 }
 
-/** Of an item of an administrative request that was done. */
+/** The error fields of a successful item in an admin response. */
 export const NO_ERROR: { readonly errorCode: number; readonly errorMessage: null } = {
   errorCode: KAFKA_ERRORS.NONE,
   errorMessage: null,
 }
 
-/** The answers of a service to all items; if it refuses the request as a whole, its error for each of them. */
+/** Returns a service's results for all items. If it rejects the whole request, each item gets that error. */
 export async function eachOrRefusal<Answer>(
   items: readonly unknown[],
   answer: () => Promise<readonly Answer[]>,

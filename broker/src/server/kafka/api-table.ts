@@ -1,4 +1,4 @@
-/** The requests that are served, by key. ApiVersions tells clients what is here, so that nothing is listed without a handler. */
+/** The supported Kafka APIs, by key. ApiVersions is derived from this table, so every advertised API has a handler. */
 import {
   ApiVersions,
   encodeResponse,
@@ -16,16 +16,17 @@ export class ApiTable {
     this.#handlers = new Map(handlers.map((handler) => [handler.api.key, handler]))
   }
 
-  /** Null for a request or a version that is not served. */
+  /** Returns null for an unsupported API or version. */
   find({ apiKey, apiVersion }: Pick<RequestHeader, 'apiKey' | 'apiVersion'>): KafkaHandler | null {
     const handler = this.#handlers.get(apiKey)
     return handler !== undefined && isIn(handler.versions, apiVersion) ? handler : null
   }
 
   /**
-   * The answer to a request that {@link find} does not know; null when the protocol has none, and the connection ends.
+   * Returns the response to a request that {@link find} does not support, or null if the protocol defines none and the
+   * connection must close.
    *
-   * A client that asks for the versions in a later version than ours reads the first one, and asks again.
+   * A client that sends a newer ApiVersions request gets a version 0 response and retries.
    */
   refusal({ apiKey, correlationId }: RequestHeader): Uint8Array[] | null {
     const handler = this.#handlers.get(apiKey)

@@ -20,7 +20,7 @@ class Arriving implements ArrivingRequest {
 }
 const three = (): [Arriving, Arriving, Arriving] => [new Arriving(), new Arriving(), new Arriving()]
 
-test('above the limit only the request that began first goes on, until it gives its memory back', () => {
+test('above the limit only the oldest request is read, until it releases its memory', () => {
   const memory = new ArrivalMemory(10 * MIB, new ManualClock())
   const [first, second, third] = three()
   memory.hold(first, 4 * MIB)

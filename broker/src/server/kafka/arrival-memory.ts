@@ -1,18 +1,18 @@
 /**
- * The memory of requests that are still arriving, or wait for their turn, over all Kafka connections.
+ * Limits the memory of partially received and queued requests across all Kafka connections.
  *
- * Above the limit connections are not read on, except the one whose request began first: so that one always becomes complete and
- * gives its memory back. Meanwhile clients that send slower than {@link BYTES_PER_SECOND_MIN} are cut off.
- * Invariant: the memory held is at most the limit, the largest request, and one read of each connection.
+ * Above the limit, only the connection with the oldest request is read, so that one request always completes and
+ * releases its memory. Meanwhile clients that send slower than {@link BYTES_PER_SECOND_MIN} are disconnected.
+ * Invariant: the memory held is at most the limit, plus the largest request, plus one read per connection.
  */
 import type { Clock } from '../../runtime/clock.ts'
 import { current, type Live } from '../../runtime/live.ts'
 
-/** A connection on which a large request arrives. */
+/** A connection that is receiving a large request. */
 export interface ArrivingRequest {
-  /** Whether it is not read for a reason that its client cannot help. */
+  /** Whether reading is paused for a reason outside the client's control. */
   readonly isHeldBack: boolean
-  /** There may be memory: asks {@link ArrivalMemory.mustWait} again. */
+  /** Called when memory may be available; the connection checks {@link ArrivalMemory.mustWait} again. */
   resume(): void
   close(reason: string): void
 }
@@ -22,7 +22,7 @@ interface Held {
   sinceMs: number
 }
 
-/** Smaller requests are not counted: connections are limited in number. */
+/** Smaller requests are not counted, because the connection limit bounds them. */
 export const COUNTED_BYTES_MIN: number = 64 * 1024
 const CHECK_MS = 1000
 const PATIENCE_MS = 10_000
@@ -93,7 +93,7 @@ export class ArrivalMemory {
     for (const [request, held] of [...this.#held]) {
       if (this.#waiting.has(request) || request.isHeldBack) held.sinceMs = nowMs
       else if (nowMs - held.sinceMs > PATIENCE_MS + (held.bytes / BYTES_PER_SECOND_MIN) * 1000) {
-        request.close('memory is short, and its request arrives too slowly')
+        request.close('memory is low and the request is arriving too slowly')
       }
     }
   }

@@ -1,4 +1,4 @@
-/** What a client may do, as Kafka says it: a bit for each operation. */
+/** Encodes a client's authorized operations as Kafka's bit field. */
 import type { ClientServices } from '../../service/client-services.ts'
 import { CLUSTER, type RequestContext } from '../../service/request-context.ts'
 
@@ -29,7 +29,7 @@ const BY_TYPE = {
   ],
 } as const satisfies Record<string, readonly Operation[]>
 
-/** For clients that do not ask, and for what they may not even see. */
+/** Reported if the client did not request the operations or may not describe the resource. */
 export const OPERATIONS_NOT_ASKED = -2147483648
 
 export function authorizedOperations(
@@ -41,7 +41,7 @@ export function authorizedOperations(
   return bitsOf(BY_TYPE[type], (operation) => access.allows(context, operation, type, name))
 }
 
-/** None without the right to describe the cluster. */
+/** Reports no operations without permission to describe the cluster. */
 export function clusterOperations(access: Access, context: RequestContext): number {
   const isAllowed = (operation: Operation): boolean => access.allows(context, operation, 'cluster', CLUSTER)
   return isAllowed('describe') ? bitsOf(BY_TYPE.cluster, isAllowed) : 0

@@ -1,4 +1,4 @@
-/** Settings as Kafka's messages have them. */
+/** Converts settings to Kafka's config messages. */
 
 import type { DescribeConfigsResponse } from '@stratalog/kafka'
 import type { DescribedSetting, SettingSource, SettingType } from '../../config/described-setting.ts'
@@ -20,7 +20,7 @@ const TYPES: Readonly<Record<SettingType, number>> = { boolean: 1, string: 2, in
 
 type ConfigMessage = DescribeConfigsResponse['results'][number]['configs'][number]
 
-/** What CreateTopics and DescribeConfigs have in common. */
+/** Returns the fields that CreateTopics and DescribeConfigs share. */
 export function settingMessage({
   name,
   value,
@@ -40,7 +40,7 @@ export function describedValue({ type, value }: DescribedSetting): string | null
   return number === null ? value : formatDouble(number)
 }
 
-/** The values that are set, the one in force first. Inherited ones have Kafka's names. */
+/** Returns all configured values, the effective one first. Inherited ones use Kafka's names. */
 export function synonymMessages(setting: DescribedSetting): ConfigMessage['synonyms'] {
   return setting.origins.map(({ name, value, source }) => {
     return { name: name === setting.name ? name : kafkaSettingName(name), value, source: SOURCES[source] }

@@ -1,8 +1,11 @@
-/** Errors as Kafka clients get them. Our codes below 1000 are Kafka's own; this is the only place that translates the others. */
+/**
+ * Maps errors to Kafka error codes. Stratalog's codes below 1000 equal Kafka's; this is the only place that translates
+ * the others.
+ */
 import { KAFKA_ERRORS, type KafkaErrorName } from '@stratalog/kafka'
 import { ERRORS, type ErrorName, isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
 
-/** Codes that Kafka does not have: its clients try again after the first four. */
+/** Codes that Kafka does not have. Its clients retry after the first four. */
 const TRANSLATED: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   OVERLOADED: 'REQUEST_TIMED_OUT',
   SHUTTING_DOWN: 'NOT_LEADER_OR_FOLLOWER',
@@ -12,7 +15,7 @@ const TRANSLATED: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   QUORUM_WOULD_BE_LOST: 'INVALID_REQUEST',
   BROKER_DECOMMISSIONED: 'BROKER_ID_NOT_REGISTERED',
 }
-/** For requests about groups: clients look for the coordinator again, and try again. Other codes end Java's consumers. */
+/** For group requests: clients rediscover the coordinator and retry. Other codes are fatal to Java consumers. */
 const TRANSLATED_FOR_GROUPS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   OVERLOADED: 'COORDINATOR_NOT_AVAILABLE',
   SHUTTING_DOWN: 'NOT_COORDINATOR',
@@ -21,11 +24,11 @@ const TRANSLATED_FOR_GROUPS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>
   NOT_LEADER_OR_FOLLOWER: 'NOT_COORDINATOR',
   DISK_FULL: 'COORDINATOR_NOT_AVAILABLE',
 }
-/** For requests about transactions, whose clients give up after any other error that they do not know from there. */
+/** For transaction requests, where clients treat any unexpected error as fatal. */
 const TRANSLATED_FOR_TRANSACTIONS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   REQUEST_TIMED_OUT: 'COORDINATOR_NOT_AVAILABLE',
   UNKNOWN_PRODUCER_ID: 'INVALID_PRODUCER_ID_MAPPING',
-  // The client may have come to the same end as one whose place another has taken: it starts anew.
+  // The client is treated like a fenced producer and must start over.
   TRANSACTION_ABORTED: 'PRODUCER_FENCED',
 }
 /** The partition errors of ShareFetch that all share consumers handle. They report any other to the application, or stop. */
@@ -58,14 +61,16 @@ export function shareFetchErrorCode(error: StratalogError): number {
   return KNOWN_TO_SHARE_CONSUMERS.has(code) ? code : KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER
 }
 
-/** For requests that only the coordinator of a group answers. Throws what is no StratalogError: it ends the connection, and is logged. */
+/**
+ * For group coordinator requests. Rethrows anything but a StratalogError, which is logged and closes the connection.
+ */
 export function coordinatorErrorCode(error: unknown): number {
   if (!isStratalogError(error)) throw error
   const name = TRANSLATED_FOR_GROUPS[error.code]
   return name === undefined ? kafkaErrorCode(error) : KAFKA_ERRORS[name]
 }
 
-/** For requests that only the coordinator of a transaction answers. Throws as {@link coordinatorErrorCode}. */
+/** For transaction coordinator requests. Throws like {@link coordinatorErrorCode}. */
 export function transactionErrorCode(error: unknown): number {
   const name = isStratalogError(error) ? TRANSLATED_FOR_TRANSACTIONS[error.code] : undefined
   return name === undefined ? coordinatorErrorCode(error) : KAFKA_ERRORS[name]

@@ -1,4 +1,7 @@
-/** What a handler of a Kafka request is: it translates, calls `service` and translates back; it knows neither frames nor sockets. */
+/**
+ * The interface of Kafka request handlers. A handler translates the request, calls `service` and translates the result;
+ * it never sees frames or sockets.
+ */
 import type { Api, Draft, VersionRange } from '@stratalog/kafka'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { KafkaLogin } from './kafka-login.ts'
@@ -6,17 +9,20 @@ import type { ShareSessions } from './share-sessions.ts'
 
 export interface KafkaContext extends RequestContext {
   readonly login: Pick<KafkaLogin, 'handshake' | 'authenticate'>
-  /** Of the connection. */
+  /** The connection's share sessions. */
   readonly shareSessions: ShareSessions
   readonly apiVersion: number
-  /** Calls `listener` when the network has taken the answer, or nobody will get it: then its buffers may be used again. */
+  /** Calls `listener` when the response was flushed or dropped, after which its buffers can be reused. */
   onSent(listener: () => void): void
   throttle(waitMs: number): void
-  /** The client is a member of a group and must ask again within this time; 0 = it is not known. */
+  /** Marks the client as a group member that must heartbeat within this time; 0 = unknown. */
   heartbeatsWithin(sessionTimeoutMs: number): void
 }
 
-/** @returns null when the client expects no answer. Errors close the connection: what has an error code is answered. */
+/**
+ * @returns null if the client expects no response. A thrown error closes the connection, so errors with a code belong
+ * in the response.
+ */
 type Handle<Request, Response> = (
   context: KafkaContext,
   request: Request,
@@ -24,18 +30,18 @@ type Handle<Request, Response> = (
 
 export interface KafkaHandler {
   readonly api: Api<unknown, unknown>
-  /** Versions that are served: ApiVersions lists them. */
+  /** The supported versions, as advertised by ApiVersions. */
   readonly versions: VersionRange
-  /** Whether the next request of the connection is begun before this one is answered. Answers keep their order in any case. */
+  /** Whether the connection's next request can start before this one completes. Responses always keep their order. */
   readonly isPipelined: boolean
   /** Whether a request may wait for records or for other clients. It is then re-authorized while it waits. */
   readonly waits: boolean
-  /** From this version on clients know the error of a change over their quota. */
+  /** First version in which clients understand the mutation quota error. */
   readonly quotaErrorsSince: number
   readonly handle: Handle<unknown, unknown>
 }
 
-/** @param versions first and last that are served. */
+/** @param versions the first and last supported version. */
 export function kafkaHandler<Request, Response>(
   api: Api<Request, Response>,
   versions: VersionRange,

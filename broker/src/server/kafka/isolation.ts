@@ -1,4 +1,4 @@
-/** Which records of transactions a request of the Kafka protocol is about. */
+/** Parses the isolation level of a Kafka request. */
 const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
 

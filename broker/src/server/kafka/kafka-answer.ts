@@ -1,2 +1,5 @@
-/** The pieces of a response, null for none, or why the connection ends instead; expected ends are not worth a warning. */
+/**
+ * The outcome of a request: the buffers of a response, null for none, or a reason to close the connection. Expected
+ * closes log no warning.
+ */
 export type KafkaAnswer = readonly Uint8Array[] | null | { readonly closeReason: string; readonly isExpected?: boolean }

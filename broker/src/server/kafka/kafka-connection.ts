@@ -4,8 +4,8 @@
  * ```
  *  socket ──► RequestReader ──► RequestQueue ──► handler ──► RequestQueue ──► socket
  * ```
- * Nothing is read while a request waits for its turn, too many are under way, a budget is used up, or the client leaves its answers
- * untaken. Invariant: what a connection holds is bounded, whatever its client does.
+ * Reading pauses while a request is queued, too many are in flight, a budget is exhausted, or the client does not read
+ * its responses. Invariant: a connection's memory is bounded, regardless of what its client does.
  */
 import type { Socket } from 'node:net'
 import { KafkaReader, type RequestHeader, readRequestHeader } from '@stratalog/kafka'
@@ -27,9 +27,9 @@ import { RequestReader, type RequestSizeLimits } from './request-reader.ts'
 import { ShareSessions } from './share-sessions.ts'
 
 export interface KafkaLimits extends RequestSizeLimits {
-  /** A connection on which nothing was asked for so long is closed. */
+  /** Time without requests after which a connection is closed. */
   readonly idleMs: number
-  /** So is one whose client takes nothing of its answers, or stops within a request. */
+  /** Timeout for a client that reads no responses or stalls within a request. */
   readonly stallMs: number
 }
 
@@ -40,24 +40,30 @@ export interface KafkaConnectionOptions extends Omit<KafkaLoginOptions, 'connect
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
   readonly logger: Pick<Logger, 'debug'>
   readonly nameError: NameError
-  /** A request has no answer but the end of its connection. */
+  /** Called when a request is rejected by closing its connection. */
   readonly onRefused: (details: { readonly peer: string; readonly clientId: string; readonly reason: string }) => void
 }
 
-/** Requests under way. */
+/** Maximum number of requests in flight. */
 const REQUESTS_MAX = 1000
-/** The same before the login, for which clients wait at each step. */
+/** The limit before authentication, during which clients wait for each response. */
 const LOGIN_REQUESTS_MAX = 10
 const LOGIN_BYTES_MAX = 512 * 1024
-/** From the reason for a failed login to the end of the connection: kafka-python drops an answer that comes together with the end. */
+/**
+ * Delay between a failed authentication's response and the close, because kafka-python drops a response that arrives
+ * with the close.
+ */
 const REFUSAL_READ_MS = 500
 /** Interval at which a silent connection is checked. */
 const SILENT_PERIOD_MS = 10_000
-/** Items of all arrays of a request: each is an object of a hundred bytes or so. */
+/** Maximum number of array items in a request. Each becomes an object of about 100 bytes. */
 const ITEMS_MAX = 100_000
-/** Answers that a client may leave untaken before no more is done for it. */
+/** Unread response bytes at which no further requests are started. */
 const UNSENT_BYTES_MAX = 1024 * 1024
-/** For what is not read right into a request. Shared by all connections, as it is emptied after each read. */
+/**
+ * Receives bytes that are not read directly into a request. All connections share it, because it is emptied after each
+ * read.
+ */
 const shared: Buffer = Buffer.allocUnsafeSlow(64 * 1024)
 const NO_HEADER: RequestHeader = { apiKey: -1, apiVersion: 0, correlationId: 0, clientId: null }
 
@@ -74,15 +80,15 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   /** The part of a request that the socket reads into; null for `shared`. */
   #place: Buffer | null = null
   #unsentBytes = 0
-  /** What `arrivals` counts for this connection. */
+  /** Bytes of this connection that are counted in `arrivals`. */
   #countedBytes = 0
   #silentPeriods = 0
   #isPaused = false
   #isWaitingForBudget = false
   #isCorked = false
-  /** What arrives is dropped. */
+  /** Set when input is discarded. */
   #isDraining = false
-  /** Nothing is answered any more, either. */
+  /** Set when no more responses are sent either. */
   #isEnding = false
   #drained: Promise<void> | null = null
   #onAnswered: () => void = () => {}
@@ -132,7 +138,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
 
   send(pieces: readonly Uint8Array[], request: KafkaRequest): void {
     this.#silentPeriods = 0
-    // Answers that are ready together leave in one write.
+    // Responses that are ready together are sent in one write.
     if (!this.#isCorked) {
       this.#isCorked = true
       this.#socket.cork()
@@ -180,7 +186,10 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     this.#goOn()
   }
 
-  /** Reads no more, answers what was received, and ends the connection. Resolves when all is answered, or the client is gone. */
+  /**
+   * Stops reading, completes received requests and closes the connection. Resolves when all responses are sent or the
+   * client has disconnected.
+   */
   drain(): Promise<void> {
     if (this.#isEnding) return Promise.resolve()
     this.#stopReading()
@@ -220,7 +229,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   }
 
   #onRequest(bytes: Buffer): boolean {
-    if (this.#isNewcomer && this.#queue.length >= LOGIN_REQUESTS_MAX) return this.#refuse('too much before a login')
+    if (this.#isNewcomer && this.#queue.length >= LOGIN_REQUESTS_MAX) return this.#refuse('too many pre-auth requests')
     if (this.#login.takesBareMessages) return this.#onBareMessage(bytes)
     const reader = new KafkaReader(bytes, 0, ITEMS_MAX)
     let header: RequestHeader
@@ -243,9 +252,9 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     return !this.#isDraining
   }
 
-  /** A step of a login, as the oldest clients send it. */
+  /** Handles a SASL message without a header, as the oldest clients send it. */
   #onBareMessage(bytes: Buffer): boolean {
-    if (this.#login.isBusy) return this.#refuse('a message of a login before the last was answered')
+    if (this.#login.isBusy) return this.#refuse('a SASL message before the response to the previous one')
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
     const answered = (answer: KafkaAnswer): void => {
       request.answer = answer
@@ -258,7 +267,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     return true
   }
 
-  /** Ends the connection after the answers to what came before. */
+  /** Closes the connection after the responses to earlier requests. */
   #refuse(closeReason: string, isExpected = false): false {
     this.#stopReading()
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
@@ -277,11 +286,11 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     this.#socket.pause()
   }
 
-  /** To be called after every change: begins what may begin, and reads or does not. */
+  /** Call after every state change: starts eligible requests, and pauses or resumes reading. */
   #goOn(): void {
     if (this.#isEnding) return
     this.#queue.advance()
-    // An answer may have been the last one.
+    // A response may have ended the connection.
     if (this.#isEnding) return
     if (this.#isNewcomer && !this.#login.isNeeded) this.#welcome()
     this.#countMemory()
@@ -296,7 +305,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     else this.#socket.resume()
   }
 
-  /** The client has logged in. */
+  /** Called when the client has authenticated. */
   #welcome(): void {
     this.#isNewcomer = false
     this.#reader.limits = this.#options.limits
@@ -326,7 +335,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     this.#options.arrivals.hold(this, counted)
   }
 
-  /** Nothing has come or gone for another period. */
+  /** Called after each period without traffic. */
   #onSilence(): void {
     const { idleMs, stallMs } = this.#options.limits
     this.#silentPeriods++
@@ -334,7 +343,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     const isStalled = silentMs >= stallMs
     if (this.#isEnding) this.#socket.destroy()
     else if (this.#unsentBytes > 0 && isStalled) {
-      this.close('the client takes none of its answers')
+      this.close('the client does not read its responses')
     } else if (isStalled && this.#reader.isWithinRequest && !this.#isPaused) {
       this.close('the client has stopped within a request')
     } else if (silentMs >= idleMs && this.#queue.length === 0 && !this.#quotaPause.isOn) this.end('the client is idle')

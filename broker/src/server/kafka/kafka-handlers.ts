@@ -1,4 +1,4 @@
-/** All requests of Kafka clients that are served. */
+/** The handlers of all supported Kafka requests. */
 import type { ClientServices } from '../../service/client-services.ts'
 import type { KafkaHandler } from './handler.ts'
 import { aclHandlers } from './handlers/acls.ts'

@@ -1,8 +1,8 @@
 /**
- * The login of one connection: asks the service, and answers as Kafka does.
+ * SASL authentication of one connection: calls the service and responds as Kafka does.
  *
- * After a failure the answer is held back, nothing more is read, and the connection ends. After a handshake of version 0 the client's
- * messages come without headers, and a failure has no answer.
+ * After a failure the response is delayed, nothing more is read, and the connection closes. After a version 0
+ * handshake, the client's messages have no headers and a failure gets no response.
  */
 import {
   type Draft,
@@ -38,18 +38,21 @@ interface Caller {
   readonly clientId: string
 }
 
-/** What has been said of a login: its answer, how long the session lasts, or why it has failed. */
+/** The result of an authentication step: the response and session lifetime, or the reason for the failure. */
 type Outcome = { readonly answer: Buffer; readonly sessionLifetimeMs: number } | { readonly failure: string }
 
 const MISSING_SASL =
-  'it asks without a login: give the client security.protocol=SASL_SSL (SASL_PLAINTEXT without TLS), sasl.mechanism, a user and a password'
+  'it sent a request without authenticating: give the client security.protocol=SASL_SSL (SASL_PLAINTEXT without TLS), sasl.mechanism, a user and a password'
 
 export class KafkaLogin {
-  /** Of the connection, which releases it. An expiry does not revoke it: the client may still re-authenticate. */
+  /**
+   * The connection's authorization, which the connection releases. Expiry does not revoke it, because the client can
+   * still re-authenticate.
+   */
   readonly authorization: CallAuthorization
   readonly #options: KafkaLoginOptions
   readonly #state: SaslState
-  /** Whom the connection acts for; null for nobody. */
+  /** The connection's session; null while it is unauthenticated. */
   #session: Session | null
   #exchange: LoginExchange | null = null
   #mechanism: Mechanism | null = null
@@ -82,37 +85,37 @@ export class KafkaLogin {
     return this.#options.logins.reauthorizer.watch(request, this.#session)
   }
 
-  /** Whom requests act for. */
+  /** The principal of the connection's requests. */
   get principal(): Principal {
     return this.#state.session?.principal ?? ANONYMOUS
   }
 
-  /** Whether nothing but a login is served. */
+  /** Whether only authentication requests are served. */
   get isNeeded(): boolean {
     return this.#state.session === null
   }
 
-  /** Whether requests may be begun as they come. */
+  /** Whether requests can start as they arrive. */
   get isSettled(): boolean {
     return this.#state.isServing
   }
 
-  /** Whether an answer is being worked out, or held back: nothing more is to be read. */
+  /** Whether a response is being computed or delayed, during which nothing must be read. */
   get isBusy(): boolean {
     return this.#isBusy
   }
 
-  /** Whether the next message is one of {@link bareMessage}. */
+  /** Whether the next message must go to {@link bareMessage}. */
   get takesBareMessages(): boolean {
     return this.#takesBareMessages
   }
 
-  /** Why the connection is to end after the answer that is sent next; null if it goes on. */
+  /** The reason to close the connection after the next response; null if it stays open. */
   get endReason(): string | null {
     return this.#endReason
   }
 
-  /** To be called before each request is begun. @returns why the connection must end instead, or null. */
+  /** Call before starting each request. @returns the reason to close the connection instead, or null. */
   refusalOf(apiKey: number, clientId: string): string | null {
     const refusal = this.authorization.revocation?.message ?? this.#state.refusalOf(apiKey)
     const { logins, connection } = this.#options
@@ -136,7 +139,7 @@ export class KafkaLogin {
       this.#exchange = logins.begin(this.#mechanism)
       this.#takesBareMessages = apiVersion === 0
     } else if (error === 'UNSUPPORTED_SASL_MECHANISM') {
-      const text = `this way to log in is not taken here; there are ${offered.join(', ')}`
+      const text = `this SASL mechanism is not available here; use one of ${offered.join(', ')}`
       await this.#fail(mechanism, new LoginError(text))
     }
     return { errorCode: KAFKA_ERRORS[error], mechanisms: [...offered] }
@@ -144,7 +147,7 @@ export class KafkaLogin {
 
   async authenticate(_: Caller, { authBytes }: SaslAuthenticateRequest): Promise<Draft<SaslAuthenticateResponse>> {
     if (this.#state.isServing) {
-      return { errorCode: KAFKA_ERRORS.ILLEGAL_SASL_STATE, errorMessage: 'the client has logged in already' }
+      return { errorCode: KAFKA_ERRORS.ILLEGAL_SASL_STATE, errorMessage: 'the client is already authenticated' }
     }
     const outcome = await this.#next(authBytes)
     if ('failure' in outcome) {
@@ -153,7 +156,7 @@ export class KafkaLogin {
     return { authBytes: outcome.answer, sessionLifetimeMs: outcome.sessionLifetimeMs }
   }
 
-  /** Takes a message without a header. */
+  /** Handles a message without a header. */
   async bareMessage(message: Buffer): Promise<KafkaAnswer> {
     const outcome = await this.#next(message)
     if ('failure' in outcome) return { closeReason: outcome.failure, isExpected: true }
@@ -181,7 +184,7 @@ export class KafkaLogin {
     }
   }
 
-  /** @returns how long the session lasts, ms; 0 for no limit. */
+  /** @returns the session lifetime in ms; 0 for no limit. */
   #admit(login: Login): number {
     const { logins, connection } = this.#options
     const session = logins.admitted({ connection, clientId: this.#clientId }, login)
@@ -193,7 +196,7 @@ export class KafkaLogin {
     return session.remainingMs ?? 0
   }
 
-  /** Resolves when the client may be told. */
+  /** Resolves when the failure delay has passed. */
   async #fail(mechanism: string, error: LoginError): Promise<void> {
     const { logins, connection } = this.#options
     this.#isBusy = true

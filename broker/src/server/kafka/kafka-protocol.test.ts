@@ -60,7 +60,7 @@ async function start(
   return { port, protocol, connect }
 }
 
-/** A handler whose answers a test gives, in whatever order. */
+/** A handler whose responses the test supplies, in any order. */
 class Gate {
   readonly begun: string[] = []
   readonly #open = new Map<string, () => void>()
@@ -80,7 +80,7 @@ const produceOf = (name: string, bytes = 0) => ({
   topicData: [{ name, partitionData: [{ index: 0, records: Buffer.alloc(bytes, 1) }] }],
 })
 
-/** Resolves when the broker has closed the connection: long before it would for silence. */
+/** Resolves when the broker has closed the connection, well before the idle timeout. */
 const closed = async (client: KafkaWireClient): Promise<void> => {
   if (!client.socket.destroyed) await once(client.socket, 'close', { signal: AbortSignal.timeout(IDLE_MS / 2) })
 }
@@ -98,7 +98,7 @@ test('ApiVersions lists what has a handler, in every version, and is never a rea
     assert.equal(answer.errorCode, 0)
     assert.deepEqual(answer.apiKeys, apiKeys)
   }
-  // A later version than ours is answered in the first one.
+  // An unsupported newer version gets a version 0 response.
   const later = Buffer.concat(encodeRequest(ApiVersions, 5, { correlationId: 77, clientId: 'later' }, software))
   later.writeInt16BE(6, SIZE_BYTES + 2)
   const frame = client.nextFrame()
@@ -276,7 +276,7 @@ test('a client that never reads is given a bounded number of answers, then cut o
     client.send(encodeRequest(Fetch, 12, { correlationId: count, clientId: '' }, {}))
   }
   await waitFor(() => port.size === 0, 'the end of the connection')
-  // What the operating system has taken on both sides, and one or two more.
+  // Allows for what the socket buffers on both sides hold, plus one or two.
   assert.ok(begunCount < 30, `${begunCount} answers were made`)
   assert.equal(sentCount, begunCount)
 })

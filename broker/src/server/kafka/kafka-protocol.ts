@@ -1,8 +1,8 @@
 /**
- * The connections of Kafka clients.
+ * Serves the connections of Kafka clients.
  *
- * At a stop what was received is answered, and the connections end; by then other brokers lead the partitions, so that clients find
- * them at once.
+ * On shutdown, received requests are completed and the connections close. By then other brokers lead the partitions, so
+ * clients find the new leaders immediately.
  */
 import type { Socket } from 'node:net'
 import type { InvariantError } from '@stratalog/proto'
@@ -20,7 +20,7 @@ import type { KafkaHandler } from './handler.ts'
 import { KafkaConnection, type KafkaConnectionOptions, type KafkaLimits } from './kafka-connection.ts'
 
 export interface KafkaProtocolOptions {
-  /** Brings the connections. */
+  /** The source of connections. */
   readonly port: ClientPort
   readonly handlers: readonly KafkaHandler[]
   readonly logins: LoginApi
@@ -43,7 +43,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
     const nameError = errorNamer(logger, onInvariantBroken)
     const onRefused: KafkaConnectionOptions['onRefused'] = (details) => {
       this.#refusedCount++
-      // Powers of two: clients come again, and their number is not limited.
+      // Log only at powers of two, because clients retry without limit.
       if (!Number.isInteger(Math.log2(this.#refusedCount))) return
       logger.warn({ ...details, refusedCount: this.#refusedCount }, 'refused a request of a Kafka client')
     }

@@ -1,4 +1,4 @@
-/** A request that was received and is not yet answered: its handler's context, and then its answer. */
+/** A request in flight: its handler's context and, later, its response. */
 import type { KafkaReader, RequestHeader } from '@stratalog/kafka'
 import type { CallAuthorization, ClientConnection, Principal } from '../../service/request-context.ts'
 import type { KafkaContext, KafkaHandler } from './handler.ts'
@@ -6,10 +6,10 @@ import type { KafkaAnswer } from './kafka-answer.ts'
 import type { KafkaLogin } from './kafka-login.ts'
 import type { ShareSessions } from './share-sessions.ts'
 
-/** What a handler has to process. */
+/** A request that has not been decoded yet. */
 export interface UnreadRequest {
   readonly handler: KafkaHandler
-  /** At the body. */
+  /** Positioned at the body. */
   readonly reader: KafkaReader
   readonly bytes: number
 }
@@ -25,13 +25,13 @@ export class KafkaRequest implements KafkaContext {
   takesQuotaErrors = false
   /** Null unless its handler waits. */
   authorization: CallAuthorization | null = null
-  /** What the client must wait after the answer, ms. */
+  /** Throttle time after the response, in ms. */
   throttleMs = 0
   /** Null unless the request comes from a member of a group. */
   sessionTimeoutMs: number | null = null
-  /** Null once it is begun. */
+  /** Null once the request has started. */
   unread: UnreadRequest | null = null
-  /** Undefined until it is known. */
+  /** Undefined until the handler has finished. */
   answer: KafkaAnswer | undefined
   #end: AbortController | null = null
   #isOver = false
@@ -76,14 +76,14 @@ export class KafkaRequest implements KafkaContext {
     this.#sentListeners.push(listener)
   }
 
-  /** Nobody waits for the answer any more. */
+  /** Called when the response is no longer needed. */
   abort(): void {
     this.#isOver = true
     this.authorization?.release()
     this.#end?.abort()
   }
 
-  /** The network has taken the answer, or nobody will get it. */
+  /** Called when the response was flushed or dropped. */
   sent(): void {
     const listeners = this.#sentListeners
     this.#sentListeners = null

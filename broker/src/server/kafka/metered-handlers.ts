@@ -1,4 +1,4 @@
-/** Counts the requests of Kafka clients: how long their answers take, and the errors in them. */
+/** Meters Kafka requests: their latency and the errors in their responses. */
 import { kafkaErrorName } from '@stratalog/kafka'
 import { isStratalogError } from '@stratalog/proto'
 import type { CallMeter, CallMeters } from '../../runtime/call-meter.ts'
@@ -43,7 +43,10 @@ function metered(handler: KafkaHandler, meter: CallMeter, clock: Pick<Clock, 'mo
   return { ...handler, handle }
 }
 
-/** Each item of a response, such as a partition, has an error code of its own. Runs for every answer, so it allocates nothing. */
+/**
+ * Counts the error code of each item in a response, such as a partition. Runs for every response, so it does not
+ * allocate.
+ */
 function countErrors(message: object, meter: CallMeter): void {
   for (const name in message) {
     const field = (message as Record<string, unknown>)[name]

@@ -1,14 +1,17 @@
-/** Topics and leaders in requests for data: the protocol names topics first by name, then by id, and answers as it was asked. */
+/**
+ * Topic and leader references in data requests. Older versions identify topics by name and newer ones by id; responses
+ * use the request's form.
+ */
 import { NO_UUID } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { BrokerAddresses } from '../../service/broker-addresses.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { TopicNames } from '../../service/topic-names.ts'
 
-/** For services that can check a topic's id: the name has been looked up by it already, or there is none. */
+/** Skips a service's topic id check, because the name was already resolved from the id or the request has none. */
 export const ANY_TOPIC_ID: Uint8Array = new Uint8Array()
 
-/** The topic's name, or why there is none. The operation is what the client is about to do with it. */
+/** Returns the topic's name, or an error. The operation is the one that the client is about to perform. */
 export function topicNamed(
   names: TopicNames,
   context: RequestContext,
@@ -25,7 +28,7 @@ interface NodeEndpoint {
   readonly rack: string | null
 }
 
-/** Leaders that are named in an answer, so that its client can go there without asking where they are. */
+/** Collects the leaders mentioned in a response, so that the client can reach them without a Metadata request. */
 export class NamedLeaders {
   readonly #addresses: BrokerAddresses
   readonly #context: RequestContext
@@ -36,7 +39,7 @@ export class NamedLeaders {
     this.#context = context
   }
 
-  /** The fields of a partition's answer: none unless the error says who leads it. */
+  /** Returns the leader fields of a partition's response; empty unless the error identifies the leader. */
   fieldsOf(error: unknown): { readonly currentLeader?: { readonly leaderId: number; readonly leaderEpoch: number } } {
     const leader = isStratalogError(error) ? error.leader : null
     if (leader === null || leader.leaderId === null) return {}
@@ -48,7 +51,7 @@ export class NamedLeaders {
     return { currentLeader: { leaderId, leaderEpoch } }
   }
 
-  /** Of the answer as a whole, once all partitions have theirs. */
+  /** The top-level endpoints. Read it after all partitions were added. */
   get nodeEndpoints(): NodeEndpoint[] {
     return [...this.#endpoints.values()]
   }

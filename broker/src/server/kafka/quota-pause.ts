@@ -1,19 +1,20 @@
 /**
- * Makes a client that is over its quota wait: its answer tells it to, and its connection is not read for as long.
+ * Throttles a client that exceeds its quota: the response carries the throttle time, and the connection is not read for
+ * that long.
  *
- * A connection that heartbeats for a member of a group is read again after a third of the member's session time-out, or the member would
- * lose its partitions. What is left of the wait follows after the next answer.
+ * A connection that heartbeats for a group member resumes after a third of the session timeout, so that the member
+ * keeps its partitions. The remaining time is applied after the next response.
  */
 import type { Clock } from '../../runtime/clock.ts'
 
 const SESSION_SHARE = 1 / 3
-/** The shortest that members of Kafka's groups usually have. */
+/** The shortest session timeout that Kafka group members commonly use. */
 const UNKNOWN_SESSION_MS = 6_000
 
 export class QuotaPause {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>
   readonly #onEnd: () => void
-  /** When all is waited for; 0 = nothing to wait for. */
+  /** End of the total throttle time; 0 = not throttled. */
   #dueMs = 0
   /** Null while the connection may be read. */
   #startMs: number | null = null
@@ -21,26 +22,26 @@ export class QuotaPause {
   #cancel: () => void = () => {}
   #sessionTimeoutMs = Number.POSITIVE_INFINITY
 
-  /** @param onEnd the connection may be read again. */
+  /** @param onEnd called when reading can resume. */
   constructor(clock: Pick<Clock, 'monotonicMs' | 'schedule'>, onEnd: () => void) {
     this.#clock = clock
     this.#onEnd = onEnd
   }
 
-  /** Whether nothing must be read now. */
+  /** Whether reading is paused. */
   get isOn(): boolean {
     return this.#startMs !== null
   }
 
-  /** The connection heartbeats for a member with this session time-out; 0 = it is not known. */
+  /** Notes that the connection heartbeats for a member with this session timeout; 0 = unknown. */
   heartbeatsWithin(sessionTimeoutMs: number): void {
     if (sessionTimeoutMs > 0) this.#sessionTimeoutMs = sessionTimeoutMs
     else if (this.#sessionTimeoutMs === Number.POSITIVE_INFINITY) this.#sessionTimeoutMs = UNKNOWN_SESSION_MS
   }
 
   /**
-   * To be called for every answer.
-   * @param waitMs what the client must wait because of its request. @returns what it is to be told.
+   * Call for every response.
+   * @param waitMs the throttle time caused by the request. @returns the throttle time to report to the client.
    */
   begin(waitMs: number): number {
     if (waitMs === 0 && this.#dueMs === 0) return 0
@@ -65,7 +66,7 @@ export class QuotaPause {
     return toldMs
   }
 
-  /** The connection is closed. */
+  /** Called when the connection has closed. */
   close(): void {
     this.#cancel()
   }

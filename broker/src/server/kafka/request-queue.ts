@@ -1,8 +1,8 @@
 /**
- * The unanswered requests of one connection: has them processed, and passes their answers on in the order of the requests.
+ * The in-flight requests of one connection: starts their handlers and sends the responses in request order.
  *
- * A pipelined request (Produce) is begun when it comes, any other when all before it are answered: clients rely on seeing what
- * their earlier requests have done.
+ * A pipelined request (Produce) starts on arrival. Any other starts once all earlier ones have completed, because
+ * clients rely on seeing the effects of their earlier requests.
  */
 import { encodeResponse, KafkaMessageError, readRequest } from '@stratalog/kafka'
 import { isStratalogError, messageOf } from '@stratalog/proto'
@@ -11,21 +11,23 @@ import type { KafkaHandler } from './handler.ts'
 import type { KafkaRequest } from './kafka-request.ts'
 
 export interface AnswerSink {
-  /** Whether the client leaves its answers untaken: then no further request is begun. */
+  /** Whether the client is not reading its responses, in which case no further request starts. */
   readonly isFull: boolean
-  /** Whether requests may be begun before those ahead of them are answered: a login may decide on them. */
+  /**
+   * Whether requests can start before earlier ones complete. False while a pending authentication could affect them.
+   */
   readonly isSettled: boolean
-  /** Asked before a request is begun. @returns why the connection must end instead, or null. */
+  /** Called before a request starts. @returns the reason to close the connection instead, or null. */
   refusalOf(request: KafkaRequest, apiKey: number): string | null
-  /** To be called for each answer. @returns how long the client is told to wait, ms. */
+  /** Called for each response. @returns the throttle time to report, in ms. */
   throttle(request: KafkaRequest): number
-  /** An answer has become known: {@link RequestQueue.advance} must follow. */
+  /** Called when a response is ready. {@link RequestQueue.advance} must follow. */
   resume(): void
   /** `request.sent()` must follow. */
   send(pieces: readonly Uint8Array[], request: KafkaRequest): void
-  /** Ends the connection after what was sent: this request has no other answer. */
+  /** Rejects a request by closing the connection after what was already sent. */
   refuse(request: KafkaRequest, reason: string): void
-  /** Does the same where that is nothing to warn of. */
+  /** Like `refuse`, but without a warning. */
   end(reason: string): void
 }
 
@@ -42,12 +44,12 @@ export class RequestQueue {
     this.#nameError = nameError
   }
 
-  /** Requests under way. */
+  /** Number of requests in flight. */
   get length(): number {
     return this.#requests.length
   }
 
-  /** Bytes of requests that wait for their turn; 0 when none does. */
+  /** Bytes of requests that have not started yet. */
   get waitingBytes(): number {
     return this.#waitingBytes
   }
@@ -60,9 +62,9 @@ export class RequestQueue {
     this.advance()
   }
 
-  /** Passes on the answers that are due, and begins what may begin. */
+  /** Sends the responses that are due and starts eligible requests. */
   advance(): void {
-    // A handler that answers at once brings us here again.
+    // A handler that responds synchronously re-enters this method.
     if (this.#isAdvancing) return
     this.#isAdvancing = true
     for (let first = this.#requests[0]; first !== undefined; first = this.#requests[0]) {
@@ -74,7 +76,7 @@ export class RequestQueue {
     this.#isAdvancing = false
   }
 
-  /** Nobody will get an answer: what is under way is told so. */
+  /** Aborts the requests in flight and drops their responses. */
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true

@@ -1,30 +1,34 @@
 /**
- * Splits what a Kafka client sends into requests, each in memory of its own, which its handler may keep.
+ * Splits a Kafka client's input into requests. Each has its own buffer, which the handler may keep.
  *
  * ```
- *  socket ── shared memory ──► size known, bytes there: memory for the request ──► the rest is read right into it
+ *  socket ── shared buffer ──► size known, bytes arrived: allocate the request ──► the rest is read directly into it
  * ```
- * Memory follows the bytes that have come, not the size that is announced: it doubles, unless the connection has sent such large
- * requests before. So next to nothing of bulk data is copied twice, and an announcement costs nothing.
+ * Allocation follows the bytes received instead of the announced size: the buffer doubles, unless the connection has
+ * sent equally large requests before. Bulk data is therefore rarely copied twice, and announcing a large size costs no
+ * memory.
  */
 import { SIZE_BYTES } from '@stratalog/kafka'
 
 export interface RequestSizeLimits {
-  /** Of a Produce request. */
+  /** Maximum size of a Produce request. */
   readonly produceBytesMax: number
-  /** Of any other request. */
+  /** Maximum size of any other request. */
   readonly otherBytesMax: number
 }
 
-/** Takes a request without its size. @returns false to stop: the rest is dropped and nothing more must be pushed. */
+/**
+ * Receives a request without its size prefix. @returns false to stop: the rest is dropped and nothing more may be
+ * pushed.
+ */
 export type RequestSink = (request: Buffer) => boolean
 
 const EMPTY: Buffer = Buffer.alloc(0)
 const PRODUCE_KEY = 0
 const KEY_BYTES = 2
-/** A smaller rest is read together with what follows it. */
+/** A smaller remainder is read together with the bytes that follow it. */
 const PLACE_BYTES_MIN = 16 * 1024
-/** Memory that a connection gets at once because it has sent such requests before. */
+/** Maximum up-front allocation for a connection that has sent such requests before. */
 const USUAL_BYTES_MAX = 1024 * 1024
 
 export class RequestReader {
@@ -33,20 +37,20 @@ export class RequestReader {
   readonly #mayBeGenerous: () => boolean
   readonly #sizeField: Buffer = Buffer.allocUnsafe(SIZE_BYTES)
   #sizeFilled = 0
-  /** Of the request that is arriving; null between requests. */
+  /** Size of the request being received; null between requests. */
   #size: number | null = null
   #request: Buffer = EMPTY
   #filled = 0
   #usualBytes = 0
 
-  /** @param mayBeGenerous whether memory may be taken for bytes that have not come yet. */
+  /** @param mayBeGenerous whether memory may be allocated for bytes that have not arrived. */
   constructor(limits: RequestSizeLimits, mayBeGenerous: () => boolean, sink: RequestSink) {
     this.#limits = limits
     this.#mayBeGenerous = mayBeGenerous
     this.#sink = sink
   }
 
-  /** For requests that are still to begin. */
+  /** Applies to future requests. */
   set limits(limits: RequestSizeLimits) {
     this.#limits = limits
   }
@@ -56,23 +60,25 @@ export class RequestReader {
     return this.#size !== null || this.#sizeFilled > 0
   }
 
-  /** Memory of the request that is arriving. */
+  /** Memory held by the request being received. */
   get heldBytes(): number {
     return this.#request.length
   }
 
-  /** Where the next bytes should be read to, followed by {@link placed}; null to use {@link push}. */
+  /** Returns the buffer to read into, after which {@link placed} must be called; null means use {@link push}. */
   place(): Buffer | null {
     return this.#request.length - this.#filled < PLACE_BYTES_MIN ? null : this.#request.subarray(this.#filled)
   }
 
-  /** The next `count` bytes are in {@link place}. */
+  /** Reports that `count` bytes were read into {@link place}. */
   placed(count: number): void {
     this.#filled += count
     if (this.#filled === this.#size) this.#passOn()
   }
 
-  /** Takes the next bytes; the chunk may be reused afterwards. @returns why the connection must end, or null. */
+  /**
+   * Consumes the next bytes; the chunk can be reused afterwards. @returns the reason to close the connection, or null.
+   */
   push(chunk: Buffer): string | null {
     let position = 0
     while (position < chunk.length) {

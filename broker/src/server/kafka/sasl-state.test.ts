@@ -19,7 +19,7 @@ function loggedIn(facts: Partial<SaslSession> = {}): SaslState {
   return state
 }
 
-test('who must log in is served ApiVersions once, and the login in its order', () => {
+test('a client that must authenticate is served one ApiVersions, then the SASL requests in order', () => {
   const state = new SaslState(null, false)
   assert.equal(state.refusalOf(Metadata.key), NO_LOGIN)
   assert.match(state.refusalOf(SaslAuthenticate.key)!, /without a handshake/)
@@ -27,7 +27,8 @@ test('who must log in is served ApiVersions once, and the login in its order', (
   assert.match(state.refusalOf(ApiVersions.key)!, /second/)
   assert.equal(state.refusalOf(SaslHandshake.key), null)
   state.handshake('PLAIN', OFFERED, 0)
-  for (const { key } of [ApiVersions, SaslHandshake, Produce]) assert.match(state.refusalOf(key)!, /within a login/)
+  for (const { key } of [ApiVersions, SaslHandshake, Produce])
+    assert.match(state.refusalOf(key)!, /during authentication/)
   assert.equal(state.refusalOf(SaslAuthenticate.key), null)
   assert.equal(state.isServing, false)
   assert.equal(state.loggedIn(session('alice')), null)
@@ -43,7 +44,7 @@ test('a mechanism that is not offered ends it; names are case sensitive', () => 
   }
 })
 
-test('nobody gets in after a failed login', () => {
+test('no request is served after a failed authentication', () => {
   const state = new SaslState(null, false)
   state.handshake('PLAIN', OFFERED, 0)
   state.failed()
@@ -51,7 +52,7 @@ test('nobody gets in after a failed login', () => {
     assert.notEqual(state.refusalOf(key), null)
 })
 
-test('who need not log in may, before anything else', () => {
+test('optional authentication must precede all other requests', () => {
   const served = new SaslState(OPEN, false)
   for (const { key } of [ApiVersions, ApiVersions, Metadata, SaslHandshake]) assert.equal(served.refusalOf(key), null)
   assert.equal(served.handshake('PLAIN', OFFERED, 0).error, 'ILLEGAL_SASL_STATE')
@@ -64,7 +65,7 @@ test('who need not log in may, before anything else', () => {
   assert.equal(late.session?.principal.name, 'alice')
 })
 
-test('where nobody logs in, a handshake is answered and changes nothing', () => {
+test('with authentication off, a handshake gets a response and changes nothing', () => {
   const state = new SaslState(OPEN, true)
   assert.equal(state.isServing, true)
   assert.deepEqual(state.handshake('PLAIN', [], 0), { error: 'ILLEGAL_SASL_STATE', begins: false })

@@ -1,43 +1,50 @@
 /**
- * Which requests a connection may send before, in and after its login, as Kafka's brokers see it. Pure.
+ * The state machine that decides which requests a connection may send before, during and after authentication, as in
+ * Kafka. Pure.
  *
  * ```
  *  new ── ApiVersions, once ──► SaslHandshake ──► SaslAuthenticate, 1 to n ──► serving ── SaslHandshake, in time ──► ...
  * ```
- * A connection that need not log in is served from its first other request on. Invariant: nothing but these three is served to one that
- * must, and a login never changes for whom a connection acts.
+ * If authentication is optional, any other request moves the connection to serving. Invariant: if it is required, only
+ * these three requests are served before it, and re-authentication never changes the principal.
  */
 import { ApiVersions, type KafkaErrorName, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import type { Principal } from '../../service/request-context.ts'
 
 export interface SaslSession {
   readonly principal: Principal
-  /** Null: nobody has logged in. */
+  /** Null without SASL authentication. */
   readonly mechanism: string | null
-  /** Null: as long as the connection. */
+  /** Null if the session lasts as long as the connection. */
   readonly endsAtMs: number | null
   readonly isOver: boolean
 }
 
 export interface HandshakeAnswer {
   readonly error: KafkaErrorName
-  /** Whether a login begins. Otherwise the connection ends after an answer of UNSUPPORTED_SASL_MECHANISM, and stays after others. */
+  /**
+   * Whether authentication starts. If not, the connection closes after UNSUPPORTED_SASL_MECHANISM and stays open after
+   * other errors.
+   */
   readonly begins: boolean
 }
 
-export const NO_LOGIN = 'a request without a login'
+export const NO_LOGIN = 'a request without authentication'
 const LOGIN_INTERVAL_MS_MIN = 1_000
 
 export class SaslState {
-  /** Whom requests act for; null for nobody. */
+  /** The current session; null while unauthenticated. */
   #session: SaslSession | null
   #phase: 'new' | 'login' | 'serving' | 'ended'
   #hasVersions = false
-  /** Of the login under way, or the last one. */
+  /** Mechanism of the current or most recent authentication. */
   #mechanism = ''
   #againAtMs = Number.NEGATIVE_INFINITY
 
-  /** @param session whom the connection acts for without a login; null if it must log in. @param isOff nobody can log in. */
+  /**
+   * @param session the session without SASL; null if authentication is required. @param isOff whether authentication is
+   * disabled.
+   */
   constructor(session: SaslSession | null, isOff: boolean) {
     this.#session = session
     this.#phase = isOff && session !== null ? 'serving' : 'new'
@@ -51,26 +58,26 @@ export class SaslState {
     return this.#phase === 'serving'
   }
 
-  /** To be called before each request is begun. @returns why the connection must end instead, or null. */
+  /** Call before starting each request. @returns the reason to close the connection instead, or null. */
   refusalOf(apiKey: number): string | null {
     if (this.#phase === 'serving') {
       return this.#session?.isOver && apiKey !== SaslHandshake.key ? 'the session has ended' : null
     }
-    if (this.#phase === 'ended') return 'the login has failed'
-    if (this.#phase === 'login') return apiKey === SaslAuthenticate.key ? null : 'another request within a login'
+    if (this.#phase === 'ended') return 'authentication has failed'
+    if (this.#phase === 'login') return apiKey === SaslAuthenticate.key ? null : 'another request during authentication'
     if (apiKey === SaslHandshake.key) return null
     if (apiKey === SaslAuthenticate.key) return 'SaslAuthenticate without a handshake'
     if (apiKey === ApiVersions.key) {
       const isAgain = this.#hasVersions
       this.#hasVersions = true
-      return isAgain && this.#session === null ? 'a second ApiVersions before the login' : null
+      return isAgain && this.#session === null ? 'a second ApiVersions before authentication' : null
     }
     if (this.#session === null) return NO_LOGIN
     this.#phase = 'serving'
     return null
   }
 
-  /** @param offered the mechanisms that are taken from this client. */
+  /** @param offered the mechanisms available to this client. */
   handshake(mechanism: string, offered: readonly string[], nowMs: number): HandshakeAnswer {
     if (this.#phase === 'serving') {
       if (!this.#mayLogInAgain(nowMs)) return { error: 'ILLEGAL_SASL_STATE', begins: false }
@@ -85,14 +92,17 @@ export class SaslState {
     return { error: 'NONE', begins: true }
   }
 
-  /** Why the login under way cannot succeed whatever the client says, as text for it; null otherwise. */
+  /** The error message for a re-authentication with a different mechanism, which always fails; otherwise null. */
   get changeOfMechanism(): string | null {
     const before = this.#lastLogin?.mechanism ?? this.#mechanism
     if (before === this.#mechanism) return null
     return `Cannot change the SASL mechanism during re-authentication from ${before} to ${this.#mechanism}`
   }
 
-  /** The login under way has succeeded. @returns why it fails all the same, as text for the client, or null. */
+  /**
+   * Records a successful authentication. @returns an error message for the client if it is rejected nonetheless, or
+   * null.
+   */
   loggedIn(session: SaslSession): string | null {
     const before = this.#lastLogin?.principal
     const { kind, name } = session.principal
@@ -105,12 +115,12 @@ export class SaslState {
     return null
   }
 
-  /** The connection is about to end. */
+  /** Records a failed authentication, after which the connection closes. */
   failed(): void {
     this.#phase = 'ended'
   }
 
-  /** Null before the first login: it may be of any user, whatever the certificate says. */
+  /** Null before the first SASL authentication, which may be for any user regardless of the certificate. */
   get #lastLogin(): SaslSession | null {
     const mechanism = this.#session?.mechanism ?? 'certificate'
     return mechanism === 'certificate' ? null : this.#session

@@ -1,4 +1,4 @@
-/** What a share consumer says of the records that it has, as results of jobs. */
+/** Translates a share consumer's acknowledgements into job results. */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { RequestContext } from '../../service/request-context.ts'
@@ -17,7 +17,7 @@ export interface AcknowledgedTopic {
 interface AcknowledgementBatch {
   readonly firstOffset: number
   readonly lastOffset: number
-  /** One for all, or one for each. */
+  /** One type for the whole batch, or one per record. */
   readonly acknowledgeTypes: readonly number[]
 }
 
@@ -33,7 +33,7 @@ export interface AcknowledgementServices {
   readonly nowMs: () => number
 }
 
-/** By the numbers of Kafka's AcknowledgeType. What a gap stands for needs nobody's work. */
+/** Indexed by Kafka's AcknowledgeType. A gap has no record to process. */
 const OUTCOMES: readonly JobResult['outcome'][] = [
   { kind: 'done' },
   { kind: 'done' },
@@ -46,7 +46,10 @@ interface Acknowledged extends SharePlace {
   readonly results: readonly JobResult[]
 }
 
-/** One answer for each partition with acknowledgements. With an error none of its records has changed, unless others have got them. */
+/**
+ * Returns one result per partition with acknowledgements. After an error none of its records has changed, unless other
+ * members have acquired them.
+ */
 export async function acknowledge(
   services: AcknowledgementServices,
   session: ShareSession,
@@ -66,7 +69,7 @@ export async function acknowledge(
   return (await Promise.all(answers)).flat()
 }
 
-/** @returns a code of Kafka's errors if one of the batches is wrong. */
+/** @returns a Kafka error code if one of the batches is invalid. */
 function resultsOf(
   session: ShareSession,
   place: SharePlace,

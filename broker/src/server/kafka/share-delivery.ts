@@ -163,7 +163,7 @@ export class ShareDelivery {
     return found
   }
 
-  /** @returns the records whose locks have begun again. */
+  /** @returns the records whose locks were renewed. */
   async #renew(read: readonly ReadPartition[]): Promise<readonly ReadPartition[]> {
     const all = read.flatMap(({ records }) => records)
     const renewed = await this.#settle(all, { kind: 'extend' })

@@ -1,8 +1,9 @@
 /**
- * The share sessions of a connection (KIP-932): which partitions a member reads from this broker, and which records it was sent.
+ * The share sessions of a connection (KIP-932): which partitions a member reads from this broker, and which records it
+ * was sent.
  *
- * Sessions end with their connection, and then others get the records at once. Without I/O: whoever opens a session is told what it still
- * held when it ends.
+ * Sessions end with their connection, and their records are then released immediately. This module does no I/O: a
+ * listener receives each ended session with the records that it still held.
  */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import type { ShareRecord } from './share-settlement.ts'
@@ -14,7 +15,7 @@ export interface SharePlace {
 }
 
 export interface HeldRecord {
-  /** Of the coordinator that has given it. */
+  /** Epoch of the coordinator that delivered the record. */
   readonly epoch: number
   readonly attempt: number
   /** On the broker's monotonic clock. */
@@ -22,24 +23,24 @@ export interface HeldRecord {
 }
 
 interface SessionPartition extends SharePlace {
-  /** Whether its records are wanted; else only those that it has left are acknowledged. */
+  /** Whether the member still fetches the partition. If not, it only acknowledges the records that it holds. */
   isRead: boolean
-  /** By offset, those whose locks end first at the beginning. */
+  /** By offset, in order of lock expiry. */
   readonly held: Map<number, HeldRecord>
 }
 
 export const CLOSING_EPOCH = -1
 const EPOCH_MAX = 0x7fffffff
-/** Of a connection. Consumers have one. */
+/** Maximum number of sessions per connection. Consumers use one. */
 const SESSIONS_MAX = 100
 
 export class ShareSession {
   readonly groupId: string
   readonly memberId: string
-  /** Of the next request. */
+  /** The epoch expected in the next request. */
   epoch = 1
   isClosed = false
-  /** How long records are the member's own, as the coordinator said last. */
+  /** Lock duration, as last reported by the coordinator. */
   lockMs = 30_000
   /** Whether the member may renew its locks, as the coordinator reported last. */
   allowsRenew = true
@@ -47,7 +48,7 @@ export class ShareSession {
   countMax: number = Number.POSITIVE_INFINITY
   /** Resolves when the coordinator has the records that the last response gave back, so that newer ones do not overtake them. */
   givingBack: Promise<unknown> = Promise.resolve()
-  /** Counts responses: the partitions take turns at being the first. */
+  /** Response counter, used to rotate which partition comes first. */
   turn = 0
   readonly #partitions = new Map<string, SessionPartition>()
 
@@ -56,7 +57,7 @@ export class ShareSession {
     this.memberId = memberId
   }
 
-  /** Those whose records are wanted. */
+  /** Returns the partitions that the member fetches. */
   partitions(): readonly SharePlace[] {
     return [...this.#partitions.values()].filter(({ isRead }) => isRead)
   }
@@ -72,7 +73,7 @@ export class ShareSession {
     if (partition.held.size === 0) this.#partitions.delete(keyOf(place))
   }
 
-  /** The record is being sent. */
+  /** Tracks a record that is being sent. */
   add(place: SharePlace, offset: number, record: HeldRecord): void {
     const { held } = this.#partition(place)
     held.delete(offset)
@@ -88,7 +89,7 @@ export class ShareSession {
     else this.countMax = Math.max(2 * sentCount, acquiredCount - sentCount)
   }
 
-  /** Null for a record that the member does not have. */
+  /** Returns null if the member does not hold the record. */
   find(place: SharePlace, offset: number): HeldRecord | null {
     return this.#partitions.get(keyOf(place))?.held.get(offset) ?? null
   }
@@ -97,7 +98,7 @@ export class ShareSession {
     return this.#partitions.get(keyOf(place))?.held.size ?? 0
   }
 
-  /** The member has its record for longer. */
+  /** Extends the lock of a record. */
   extend(place: SharePlace, offset: number, lockedUntilMs: number): void {
     const held = this.#partitions.get(keyOf(place))?.held
     const record = held?.get(offset)
@@ -113,7 +114,7 @@ export class ShareSession {
     if (!partition.isRead && partition.held.size === 0) this.#partitions.delete(keyOf(place))
   }
 
-  /** Forgets records whose locks are over: others may have them. */
+  /** Drops records whose locks have expired, because other members may hold them now. */
   expire(nowMs: number): void {
     for (const partition of this.#partitions.values()) {
       const over: number[] = []
@@ -158,7 +159,7 @@ export class ShareSessions {
     this.#onEnd = listener
   }
 
-  /** Ends the one before. @returns a code of Kafka's errors if there are too many. */
+  /** Opens a session, replacing the member's previous one. @returns a Kafka error code if there are too many. */
   open(groupId: string, memberId: string): ShareSession | number {
     const key = JSON.stringify([groupId, memberId])
     const former = this.#sessions.get(key)
@@ -170,7 +171,7 @@ export class ShareSessions {
     return session
   }
 
-  /** The session of a request that continues or closes it. @returns a code of Kafka's errors if there is none. */
+  /** Finds the session that a request continues or closes. @returns a Kafka error code if there is none. */
   find(groupId: string, memberId: string, epoch: number): ShareSession | number {
     const key = JSON.stringify([groupId, memberId])
     const session = this.#sessions.get(key)
@@ -185,7 +186,7 @@ export class ShareSessions {
     return session
   }
 
-  /** The connection has ended. */
+  /** Called when the connection has closed. */
   close(): void {
     this.#isClosed = true
     for (const [key, session] of this.#sessions) this.#end(key, session)

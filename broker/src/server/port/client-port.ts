@@ -1,12 +1,13 @@
 /**
- * The listening sockets for clients, and a bounded number of connections, with their budgets.
+ * The listening sockets for clients, and a bounded number of connections with their budgets.
  *
- * A connection waits until the broker is ready. Then its first bytes tell which protocol's server gets the socket, with those bytes
- * still to be read. If they begin a TLS handshake, the same is done with what TLS carries, unless the handshake has named the protocol.
+ * A connection waits until the broker is ready. Its first bytes then select the protocol server, which receives the
+ * socket with those bytes unread. For TLS, the same detection runs on the decrypted bytes, unless ALPN has selected the
+ * protocol.
  *
- * A client counts as gone when nothing has arrived from it for {@link SILENCE_MS}, unless its protocol has no pings. Every client
- * answers pings, but only after it has received all earlier data, which takes minutes on a slow line. Meanwhile it grants credit or
- * opens windows.
+ * A client is considered dead when nothing has arrived from it for {@link SILENCE_MS}, unless its protocol has no
+ * pings. Any traffic counts, because a client responds to a ping only after receiving all earlier data. That can take
+ * minutes on a slow link, during which it still sends credit and window updates.
  */
 import { createServer, type Server, type Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
@@ -30,34 +31,34 @@ import {
 import { type ClientTls, TlsHandshakes } from './tls-handshakes.ts'
 
 export interface PortLimits extends ConnectionLimits, ConnectionBudgets {
-  /** Silence after which a client counts as gone, ms; default {@link SILENCE_MS}. */
+  /** Idle time after which a client is considered dead, in ms. Default: {@link SILENCE_MS}. */
   readonly silenceMs?: number
 }
 
 /** Serves the connections of one protocol. */
 export interface ConnectionServer {
-  /** Whether its clients answer pings. Otherwise it closes idle connections itself. */
+  /** Whether its clients respond to pings. Otherwise it closes idle connections itself. */
   readonly hasPings: boolean
   accept(socket: Socket, connection: ClientConnection): void
-  /** Lets each connection end, after the answers that it waits for. */
+  /** Closes each connection gracefully, after its pending responses. */
   endConnections(): void
-  /** Ends what is still under way. */
+  /** Aborts whatever is still in flight. */
   cutOff(): void
 }
 
-/** How long a new connection of an address waits to be served, ms; null: it is one too many. */
+/** Returns the delay in ms before a new connection from the address is served, or null to reject it. */
 export type ConnectionRate = (address: string) => number | null
 
 /** Three ping intervals. */
 export const SILENCE_MS = 90_000
 /**
- * Connections that may wait to be accepted; the kernel has a limit of its own (`net.core.somaxconn`). With Node's 511 a busy broker whose clients all
- * come back at once has some of them reset.
+ * The listen backlog, which the kernel caps at `net.core.somaxconn`. With Node's default of 511, a busy broker resets
+ * some connections when all clients reconnect together.
  */
 const BACKLOG = 4096
-/** How often each connection is checked within the silence that is allowed. */
+/** Number of checks of each connection per silence timeout. */
 const CHECKS = 9
-/** Checks within which a client must have said what it speaks, in a TLS handshake or without. */
+/** Number of checks within which a client's protocol must be identified, including any TLS handshake. */
 const UNIDENTIFIED_CHECKS = 3
 
 export class ClientPort {
@@ -72,14 +73,14 @@ export class ClientPort {
   readonly #warnings: RareWarnings
   readonly #tls: ClientTls | null
   readonly #handshakes: TlsHandshakes | null
-  /** Those whose protocol is not known yet. */
+  /** Connections whose protocol is not identified yet. */
   readonly #unidentified = new Set<PortConnection>()
   #connectionWaitMs: ConnectionRate = () => 0
   #newcomers: Newcomers | null = null
   #isAdmitting = false
   #stopping: Promise<void> | null = null
 
-  /** @param tls null: clients come without. */
+  /** @param tls null for plaintext only. */
   constructor(limits: PortLimits, logger: Logger, tls: ClientTls | null = null) {
     this.#limits = limits
     this.#logger = logger
@@ -90,12 +91,12 @@ export class ClientPort {
     this.#timer = setInterval(() => this.#closeSilent(), (limits.silenceMs ?? SILENCE_MS) / CHECKS).unref()
   }
 
-  /** Connections now open. */
+  /** Number of open connections. */
   get size(): number {
     return this.#connections.size
   }
 
-  /** Those whose clients have said what they speak. */
+  /** Connections whose protocol is identified. */
   get identified(): readonly ClientConnection[] {
     return [...this.#connections.values()].filter((connection) => !this.#unidentified.has(connection))
   }
@@ -110,7 +111,7 @@ export class ClientPort {
     return { counts, openedCount, refusedCount }
   }
 
-  /** To be called before {@link admit}. */
+  /** Registers a protocol's server. Call it before {@link admit}. */
   serve(protocol: Protocol, server: ConnectionServer): void {
     this.#servers.set(protocol, server)
   }
@@ -134,12 +135,12 @@ export class ClientPort {
     })
   }
 
-  /** To be called before {@link admit}. */
+  /** Limits the rate of new connections. Call it before {@link admit}. */
   limitRate(waitMs: ConnectionRate): void {
     this.#connectionWaitMs = waitMs
   }
 
-  /** Somebody must log in over each connection. To be called before {@link admit}. */
+  /** Requires every connection to authenticate. Call it before {@link admit}. */
   requireLogins(newcomers: Newcomers): void {
     this.#newcomers = newcomers
   }
@@ -160,19 +161,22 @@ export class ClientPort {
     }
   }
 
-  /** The connection with these ends; one that was just closed gets budgets of its own. */
+  /** Finds a connection by its addresses. One that has just closed gets a substitute with its own budgets. */
   find(ends: ConnectionEnds): ClientConnection {
     return this.#connections.get(connectionKey(ends)) ?? new PortConnection(null, defaultListener(null), this.#limits)
   }
 
-  /** A connection within this process, which needs no socket. @param address what its client is told of this broker. */
+  /** Creates an in-process connection without a socket. @param address the address advertised to its client. */
   localConnection(address: HostPort): ClientConnection {
     const connection = new PortConnection(null, defaultListener(address), this.#limits)
     connection.certificatePrincipal = OWN_PROGRAM
     return connection
   }
 
-  /** Accepts no more and lets connections end; after `graceMs` they are cut off. Further calls wait for the first one. */
+  /**
+   * Stops accepting and closes connections gracefully, aborting them after `graceMs`. Further calls wait for the first
+   * one.
+   */
   stop(graceMs: number): Promise<void> {
     this.#stopping ??= this.#stop(graceMs)
     return this.#stopping
@@ -193,7 +197,7 @@ export class ClientPort {
   }
 
   #onConnection(socket: Socket, listener: Listener): void {
-    // Without a listener a reset connection would end the process.
+    // Without a listener, a connection reset would crash the process.
     socket.on('error', () => socket.destroy())
     const address = withoutIpv4Mapping(socket.remoteAddress ?? '')
     const waitMs = this.#isAdmitting ? this.#connectionWaitMs(address) : 0
@@ -226,14 +230,14 @@ export class ClientPort {
     if (connection.socket?.destroyed !== false) return
     if (this.#newcomers !== null) {
       connection.awaitLogin(this.#newcomers, (reason) => {
-        this.#logger.debug({ peer: connection.clientAddress, reason }, 'a connection without a login is closed')
+        this.#logger.debug({ peer: connection.clientAddress, reason }, 'closed an unauthenticated connection')
         connection.destroy()
       })
     }
     this.#identify(connection)
   }
 
-  /** Passes the socket on as soon as its client has said enough. */
+  /** Hands the socket to its protocol server as soon as enough bytes have arrived. */
   #identify(connection: PortConnection): void {
     const { socket } = connection
     if (socket === null) return
@@ -266,7 +270,7 @@ export class ClientPort {
       endConnection(socket)
     } else {
       if (this.#tls !== null && !connection.isEncrypted) {
-        this.#warnings.warn({ peer: connection.clientAddress, protocol }, 'a client still comes without TLS')
+        this.#warnings.warn({ peer: connection.clientAddress, protocol }, 'a client still connects without TLS')
       }
       connection.mustTalk = server.hasPings
       server.accept(socket, connection)
@@ -279,7 +283,7 @@ export class ClientPort {
     if (protocolOf(head) === 'tls' && this.#tls === null) {
       this.#warnings.warn({ peer }, 'refused a client that speaks TLS: tls = off here')
     } else {
-      this.#logger.debug({ peer, firstBytes: head.toString('latin1', 0, 16) }, 'no protocol that is served here')
+      this.#logger.debug({ peer, firstBytes: head.toString('latin1', 0, 16) }, 'unsupported protocol')
     }
     endConnection(socket)
   }
@@ -306,7 +310,7 @@ export class ClientPort {
     for (const connection of this.#connections.values()) {
       const isLate = this.#unidentified.has(connection) && ++connection.unidentifiedChecks > UNIDENTIFIED_CHECKS
       if (!isLate && (!connection.mustTalk || connection.checkSilence() <= CHECKS)) continue
-      this.#logger.debug({ peer: connection.clientAddress }, 'a client has gone silent: its connection is closed')
+      this.#logger.debug({ peer: connection.clientAddress }, 'closed the connection of an unresponsive client')
       connection.destroy()
     }
   }

@@ -1,9 +1,9 @@
-/** Counts the open connections, of all clients and of each address, and refuses those above the limits. */
+/** Counts open connections, in total and per address, and rejects those above the limits. */
 import type { EventLog } from '../../runtime/event-log.ts'
 
 export interface ConnectionLimits {
   readonly connectionsMax: number
-  /** Of one client address; default: no limit of its own. */
+  /** Limit per client address. Default: no separate limit. */
   readonly addressConnectionsMax?: number
 }
 
@@ -12,7 +12,7 @@ export class ConnectionCounts {
   readonly #logger: EventLog
   readonly #byAddress = new Map<string, number>()
   #total = 0
-  /** Since the start, as the other one. */
+  /** Both counters are totals since startup. */
   openedCount = 0
   refusedCount = 0
 
@@ -21,7 +21,7 @@ export class ConnectionCounts {
     this.#logger = logger
   }
 
-  /** @returns false for one too many; else {@link remove} must follow when it is closed. */
+  /** @returns false if a limit is reached. Otherwise call {@link remove} when the connection closes. */
   add(address: string): boolean {
     const { connectionsMax, addressConnectionsMax = connectionsMax } = this.#limits
     const count = this.#byAddress.get(address) ?? 0
@@ -40,7 +40,7 @@ export class ConnectionCounts {
     else this.#byAddress.delete(address)
   }
 
-  /** Writes it to the log. @param limit what is exceeded. */
+  /** Counts and logs a rejection. @param limit the limit that was exceeded. */
   refuse(limit: object): false {
     this.refusedCount++
     // Powers of two: a flood of connections must not become a flood of log lines.

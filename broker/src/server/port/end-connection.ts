@@ -1,14 +1,14 @@
 /**
- * Ends a connection after what was written.
+ * Closes a connection gracefully, after pending writes.
  *
- * What the client still sends is read and dropped for a moment: unread, it would make the operating system reset the connection,
- * and a reset overtakes the last answers.
+ * Further input is discarded for a moment. Unread input would make the operating system reset the connection, and the
+ * reset would overtake the last responses.
  */
 import type { Socket } from 'node:net'
 
 const LINGER_MS = 5000
 
-/** @param afterMs keeps the connection open for so long, for clients that drop an answer which comes together with its end. */
+/** @param afterMs delays the close, for clients that drop a response which arrives together with it. */
 export function endConnection(socket: Socket, afterMs = 0): void {
   const timers = [setTimeout(() => socket.destroy(), afterMs + LINGER_MS).unref()]
   if (afterMs === 0) socket.end()

@@ -1,4 +1,4 @@
-/** Tells by the first bytes of a connection which protocol its client speaks. */
+/** Detects a connection's protocol from its first bytes. */
 import { DATA_CONNECTION_START } from '@stratalog/proto'
 
 export type Protocol = 'grpc' | 'kafka' | 'http' | 'data'
@@ -8,9 +8,9 @@ const STARTS: readonly (readonly [string, Protocol])[] = [
   ['PRI ', 'grpc'],
   [DATA_CONNECTION_START, 'data'],
 ]
-/** A Kafka request begins with its size, of which this is the highest byte: requests have up to 112 MiB. */
+/** A Kafka request begins with its size. Requests have up to 112 MiB, which bounds the highest byte. */
 const KAFKA_FIRST_BYTE_MAX = 6
-/** The type of a TLS record with a part of a handshake. */
+/** The content type of a TLS handshake record. */
 const TLS_HANDSHAKE = 0x16
 
 /** @returns null for a protocol that is not served; `unclear` while more bytes are needed. */

@@ -15,7 +15,7 @@ test('clients that a stricter setting would refuse are named, each host once', (
   const connections = [secured, ...plain, ...nobody]
   assert.deepEqual(lateClientNotices({ tls: 'optional', auth: 'optional' }, connections), [
     'tls = optional: clients connected without TLS: 10.0.0.2, 10.0.0.3',
-    'auth = optional: clients connected without a login: 10.0.0.4, 10.0.0.5, 10.0.0.6, 10.0.0.7, 10.0.0.8 and 1 more',
+    'auth = optional: clients connected without authentication: 10.0.0.4, 10.0.0.5, 10.0.0.6, 10.0.0.7, 10.0.0.8 and 1 more',
   ])
   assert.deepEqual(lateClientNotices({ tls: 'optional', auth: 'optional' }, [secured]), [])
   assert.deepEqual(lateClientNotices({ tls: 'off', auth: 'off' }, connections), [])

@@ -1,4 +1,6 @@
-/** Clients that the next stricter setting would refuse, named for an operator who is about to choose it. */
+/**
+ * Lists the clients that `tls = required` or `auth = required` would reject, for an operator who is migrating to it.
+ */
 import { hostOf } from '../../config/host-port.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 
@@ -9,13 +11,15 @@ interface ChangeOver {
 
 const ADDRESSES_MAX = 5
 
-/** Sentences without a full stop. @param connections those whose clients have said what they speak. */
+/** Returns notices without a final period. @param connections those whose protocol is identified. */
 export function lateClientNotices({ tls, auth }: ChangeOver, connections: readonly ClientConnection[]): string[] {
   const plain = tls === 'optional' ? connections.filter(({ isEncrypted }) => !isEncrypted) : []
   const unknown = auth === 'optional' ? connections.filter(({ hasNoLogin }) => hasNoLogin) : []
   return [
     ...(plain.length === 0 ? [] : [`tls = optional: clients connected without TLS: ${addressesOf(plain)}`]),
-    ...(unknown.length === 0 ? [] : [`auth = optional: clients connected without a login: ${addressesOf(unknown)}`]),
+    ...(unknown.length === 0
+      ? []
+      : [`auth = optional: clients connected without authentication: ${addressesOf(unknown)}`]),
   ]
 }
 

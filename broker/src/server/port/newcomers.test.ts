@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { ManualClock } from '../../testing/manual-clock.ts'
 import { Newcomers } from './newcomers.ts'
 
-test('who does not log in is closed in time, and the oldest when there are too many', async () => {
+test('unauthenticated connections are closed after a timeout, and the oldest when there are too many', async () => {
   const clock = new ManualClock()
   const newcomers = new Newcomers(clock, 3)
   const events: string[] = []
@@ -12,18 +12,18 @@ test('who does not log in is closed in time, and the oldest when there are too m
     client.onLogin(() => events.push(`${name} is in`))
     return client
   })
-  assert.deepEqual(events.splice(0), ['first: more than 3 connections have not logged in'])
+  assert.deepEqual(events.splice(0), ['first: more than 3 connections have not authenticated'])
   second!.loggedIn()
   assert.deepEqual(events.splice(0), ['second is in'])
   third!.mayStay()
   await clock.advance(9_999)
   assert.deepEqual(events, [])
   await clock.advance(1)
-  assert.deepEqual(events.splice(0), ['fourth: no login within 10 s'])
+  assert.deepEqual(events.splice(0), ['fourth: not authenticated within 10 s'])
   assert.equal(clock.alarmCount, 0)
   for (let count = 0; count < 3; count++) newcomers.add(() => undefined).left()
   assert.deepEqual(events, [], 'who has left takes no room')
   for (let count = 0; count < 3; count++) newcomers.add(() => undefined)
-  assert.deepEqual(events, ['third: more than 3 connections have not logged in'])
+  assert.deepEqual(events, ['third: more than 3 connections have not authenticated'])
   fourth!.left()
 })

@@ -1,7 +1,8 @@
 /**
- * Connections that must log in and have not yet: they get little time, and cannot take up the room of all others.
+ * Limits the number and lifetime of connections that have yet to authenticate, so that they cannot crowd out other
+ * clients.
  *
- * When there are too many, the oldest is closed: a client that knows its password needs the shortest time.
+ * If there are too many, the oldest is closed, because a client with valid credentials authenticates quickly.
  */
 import type { Clock } from '../../runtime/clock.ts'
 import { current, type Live } from '../../runtime/live.ts'
@@ -20,14 +21,14 @@ export class Newcomers {
     this.#countMax = countMax
   }
 
-  /** @param close ends the connection; `left()` must follow its end. */
+  /** @param close closes the connection, after which `left()` must be called. */
   add(close: (reason: string) => void): WaitingClient {
     const remove = (client: WaitingClient): void => void this.#waiting.delete(client)
     const client = new WaitingClient(this.#clock, { remove, close })
     this.#waiting.add(client)
     const [oldest] = this.#waiting
     const countMax = current(this.#countMax)
-    if (this.#waiting.size > countMax) oldest?.close(`more than ${countMax} connections have not logged in`)
+    if (this.#waiting.size > countMax) oldest?.close(`more than ${countMax} connections have not authenticated`)
     return client
   }
 }
@@ -44,7 +45,9 @@ export class WaitingClient implements Newcomer {
 
   constructor(clock: Pick<Clock, 'schedule'>, ends: ClientEnds) {
     this.#ends = ends
-    this.#stopTimer = clock.schedule(LOGIN_MS_MAX, () => this.close(`no login within ${LOGIN_MS_MAX / 1000} s`))
+    this.#stopTimer = clock.schedule(LOGIN_MS_MAX, () =>
+      this.close(`not authenticated within ${LOGIN_MS_MAX / 1000} s`),
+    )
   }
 
   loggedIn(): void {
@@ -61,7 +64,7 @@ export class WaitingClient implements Newcomer {
     this.#listeners.push(listener)
   }
 
-  /** Its connection is closed. */
+  /** Called when the connection has closed. */
   left(): void {
     this.#stopTimer()
     this.#listeners = []

@@ -1,4 +1,4 @@
-/** A client's connection: its addresses, its budgets, and when something last came over it. */
+/** A client connection: its addresses, budgets and idle tracking. */
 
 import type { Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
@@ -16,12 +16,12 @@ import type { SecureClient } from './tls-handshakes.ts'
 export interface ConnectionBudgets {
   readonly produceUnansweredBytes: Live<number>
   readonly fetchOutstandingBytes: Live<number>
-  /** Of all connections together; default: no limit. */
+  /** Shared by all connections. Default: no limit. */
   readonly produceBudget?: ByteBudget
   readonly fetchMemory?: FetchMemory
 }
 
-/** Both ends of a connection: a client may use one port of its own for several listeners. */
+/** Identifies a connection by both ends, because a client can use the same local port for several listeners. */
 export interface ConnectionEnds {
   readonly localAddress?: string | undefined
   readonly localPort?: number | undefined
@@ -45,9 +45,9 @@ export class PortConnection implements ClientConnection {
   certificatePrincipal: Principal | null = null
   certificateExpiresAtMs: number | null = null
   certificate: CertificateIdentity | null = null
-  /** What its client speaks; null until it has said enough. */
+  /** Null until the protocol is identified. */
   protocol: Protocol | null = null
-  /** Whether silence ends it: its client answers pings, or has not said anything yet. */
+  /** Whether silence closes the connection: its protocol has pings or is not identified yet. */
   mustTalk = true
   /** Checks that have found no protocol yet. */
   unidentifiedChecks = 0
@@ -73,7 +73,7 @@ export class PortConnection implements ClientConnection {
     if (socket !== null) this.fetchAccount.trackProgress(() => sentBytesOf(socket))
   }
 
-  /** What its client says is read from here; null for a connection that is gone. */
+  /** The socket to read the client's data from; null for a closed connection. */
   get socket(): Socket | null {
     return this.#socket
   }
@@ -82,7 +82,7 @@ export class PortConnection implements ClientConnection {
     return this.#newcomer
   }
 
-  /** Somebody must log in. @param close ends the connection. */
+  /** Requires the connection to authenticate in time. @param close closes the connection. */
   awaitLogin(newcomers: Newcomers, close: (reason: string) => void): void {
     const newcomer = newcomers.add(close)
     this.#newcomer = newcomer
@@ -92,7 +92,7 @@ export class PortConnection implements ClientConnection {
     this.#tcpSocket?.once('close', () => newcomer.left())
   }
 
-  /** The TLS handshake is done. */
+  /** Called when the TLS handshake is complete. */
   secured({ socket, principal, expiresAtMs, certificate }: SecureClient): void {
     this.certificate = certificate
     this.#socket = socket
@@ -106,7 +106,7 @@ export class PortConnection implements ClientConnection {
     this.#socket?.destroy()
   }
 
-  /** @returns how many checks in a row found nothing received since the one before. */
+  /** @returns the number of consecutive checks that found no new input. */
   checkSilence(): number {
     // HTTP/2 and TLS read from the socket's handle, which has the count.
     const receivedBytes = this.#tcpSocket?.bytesRead ?? 0

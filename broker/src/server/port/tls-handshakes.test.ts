@@ -174,7 +174,7 @@ test('only TLS is served where it is required, and the log names the missing set
   assert.match(JSON.stringify(warnings[0]), /security\.protocol = SSL.*tls = required/)
 })
 
-test('a certificate says who a client is', async (t) => {
+test('a certificate identifies the client', async (t) => {
   const { accepted, warnings, secure } = await start(t, { clientCertificates: 'requested' })
   const withCertificate = (name: string, by = authority, more: ConnectionOptions = {}): TLSSocket => {
     const { certificate: cert, key } = newClientCertificate(by, name)
@@ -210,7 +210,7 @@ test('a client without a certificate is refused where one is required', async (t
   assert.equal(accepted.length, 0)
 })
 
-test('who never finishes a handshake, or says nothing, is cut off', async (t) => {
+test('a client that never finishes the handshake or sends nothing is disconnected', async (t) => {
   const { port, plain, secure } = await start(t, { silenceMs: 900 })
   const silent = plain()
   const half = plain()

@@ -1,8 +1,8 @@
 /**
- * TLS of the client port: does the handshakes and decides about the certificates of clients.
+ * TLS on the client port: performs handshakes and validates client certificates.
  *
- * The server of `node:tls` never listens: {@link TlsHandshakes.accept} gives it sockets that begin with a TLS hello, still to be read.
- * It is given real sockets only, since TLS over any other stream costs twice the time.
+ * The `node:tls` server never listens; {@link TlsHandshakes.accept} passes it sockets with an unread ClientHello. It
+ * gets only real sockets, because TLS over any other stream takes twice the time.
  */
 
 import type { Socket } from 'node:net'
@@ -15,23 +15,23 @@ import type { Principal } from '../../service/request-context.ts'
 import type { Protocol } from './first-bytes.ts'
 
 export interface ClientTls {
-  /** Otherwise clients may also come without TLS. */
+  /** If false, plaintext clients are accepted too. */
   readonly isRequired: boolean
   readonly clientCertificates: 'none' | 'requested' | 'required'
   readonly files: CertificateFiles
   /** Default: none. */
   readonly revoked?: Pick<RevokedCertificates, 'has'>
-  /** @param certificate DER. @returns null if no user has such a name. */
+  /** @param certificate DER. @returns null if the subject maps to no user. */
   readonly principalOf: (certificate: Buffer) => Principal | null
 }
 
-/** What the handshake has told; later the socket may not know it any more. */
+/** The results of a handshake, saved because the socket may not report them later. */
 export interface SecureClient {
   readonly socket: TLSSocket
-  /** Null: its first bytes tell. */
+  /** Null if the protocol must be detected from the first bytes. */
   readonly protocol: Protocol | null
   readonly principal: Principal | null
-  /** Of the client's certificate, ms since 1970. */
+  /** Expiry of the client certificate, in ms since 1970. */
   readonly expiresAtMs: number | null
   readonly certificate: CertificateIdentity | null
 }
@@ -43,8 +43,8 @@ export interface HandshakeListener {
 }
 
 /**
- * By the name that clients offer (ALPN). Of several that a client offers, the first one here is taken: browsers offer both, and over HTTP/2 there
- * is only gRPC, whose clients offer nothing else.
+ * Protocols by ALPN name, in order of preference. HTTP/1.1 comes first because browsers offer both, while HTTP/2 serves
+ * only gRPC, whose clients offer nothing else.
  */
 const PROTOCOLS: Readonly<Record<string, Protocol>> = { 'http/1.1': 'http', h2: 'grpc' }
 
@@ -68,7 +68,7 @@ export class TlsHandshakes {
     })
     this.#server.on('secureConnection', (socket) => this.#onSecure(socket))
     this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
-      // A client that goes away is no news, and after a time-out Node would leave the socket open.
+      // A disconnect is not worth reporting. After a timeout, Node would leave the socket open.
       if (error.code !== 'ECONNRESET') listener.onRefused(peerOf(socket), reasonOf(error))
       socket.destroy()
     })
@@ -99,7 +99,7 @@ export class TlsHandshakes {
       this.#listener.onRefused(peerOf(socket), reason)
       socket.destroy()
     }
-    // Node shows the certificates of strangers, too.
+    // Node also exposes untrusted certificates.
     if (certificate !== undefined && !socket.authorized) {
       refuse(`its certificate is not accepted: ${socket.authorizationError}`)
       return
@@ -116,7 +116,7 @@ export class TlsHandshakes {
     }
     const principal = certificate === undefined ? null : this.#tls.principalOf(certificate.raw)
     if (certificate !== undefined && principal === null) {
-      refuse('no rule of ssl.principal.mapping.rules fits the name in its certificate')
+      refuse('no rule of ssl.principal.mapping.rules matches the name in its certificate')
       return
     }
     if (certificate !== undefined) this.#trusted.add(socket, certificate)
@@ -137,7 +137,7 @@ function peerOf(socket: TLSSocket): string {
   return `${remoteAddress}:${remotePort}`
 }
 
-/** OpenSSL's own words, without its codes and source files. */
+/** Returns OpenSSL's reason text, without its codes and source files. */
 function reasonOf(error: NodeJS.ErrnoException & { readonly reason?: string }): string {
   return error.reason ?? error.message
 }

@@ -1,4 +1,4 @@
-/** Users, ACLs and quotas, and what the ACLs allow. */
+/** Handlers for users, ACLs, quotas and permission checks. */
 import type { AccessOperations, Acl as JsonAcl, Quota } from '@stratalog/proto/http-api'
 import type { AclFilter } from '../../../service/security/acl-filter.ts'
 import type { NewAcl } from '../../../service/security/new-acl.ts'
@@ -10,7 +10,7 @@ type SessionOperations = 'describeSession' | 'logIn' | 'logOut'
 const EVERY_ACL: AclFilter = {
   ...{ resourceType: null, pattern: null, name: null, principal: null, host: null, operation: null, permission: null },
 }
-/** One change that is invalid fails all of them. */
+/** One invalid change fails the whole request. */
 const WHOLE = { isWhole: true } as const
 
 export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<AccessOperations>, SessionOperations> {
@@ -63,7 +63,7 @@ function aclAsJson({ principal, host, permission, operation, resourceType, patte
   return { principal, host, permission, operation, resourceType, pattern, resourceName: name }
 }
 
-/** A name of null is the default for all; a kind that is missing does not matter. */
+/** A null name is the default entity; an absent kind is not part of the entity. */
 function namesOf({ user, clientId, address }: QuotaEntity): Pick<Quota, 'user' | 'clientId' | 'address'> {
   return {
     ...(user === undefined ? {} : { user }),

@@ -1,4 +1,4 @@
-/** All operations of the API, by the id that the description gives them. */
+/** All API handlers, by operation id. */
 import type { AnyHandler, HandlerOptions } from '../handlers.ts'
 import { onlyIfAuthorized } from '../reauthorization.ts'
 import { accessHandlers } from './access.ts'

@@ -1,4 +1,4 @@
-/** Balancing of the cluster. */
+/** Handlers for cluster balancing. */
 import type { BalanceOperations } from '@stratalog/proto/http-api'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 

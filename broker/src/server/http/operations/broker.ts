@@ -1,4 +1,4 @@
-/** What is asked of one broker: probes, metrics, the description of the API. */
+/** Handlers for broker-local requests: probes, metrics and the OpenAPI description. */
 import type { BrokerOperations } from '@stratalog/proto/http-api'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 

@@ -1,10 +1,10 @@
-/** The cluster and its brokers. */
+/** Handlers for the cluster and its brokers. */
 import type { Broker, BrokerChange, Cluster, ClusterOperations } from '@stratalog/proto/http-api'
 import type { BrokerDescription, ClusterDescription } from '../../../service/cluster-api.ts'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
-/** history.ts has what the cluster was like before. */
+/** The history operations are in history.ts. */
 type Operations = Omit<ClusterOperations, 'listChanges' | 'readHistory' | 'listTrends'>
 
 export function clusterHandlers({ services, settings }: HandlerOptions): Handlers<Operations> {
@@ -56,7 +56,7 @@ function clusterAsJson(
 
 function brokerAsJson(broker: BrokerDescription, controllerId: number | null, rates: Rates | null): Broker {
   const { brokerId, endpoint, report, assignedCount, unreachableSinceMs } = broker
-  // Who may not describe the cluster is told neither the process nor its disk and traffic.
+  // Callers without permission to describe the cluster get no process, disk or traffic details.
   const isOpen = report !== null && report.pid !== 0
   return {
     brokerId,
@@ -96,7 +96,7 @@ function changeAsJson(broker: BrokerDescription | null): BrokerChange {
   }
 }
 
-/** Clocks of some hosts tell fractions of a millisecond. */
+/** Some hosts' clocks report fractions of a millisecond. */
 function whole(timeMs: number | null): number | null {
   return timeMs === null ? null : Math.round(timeMs)
 }

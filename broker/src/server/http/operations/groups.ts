@@ -1,4 +1,4 @@
-/** Consumer groups. Any broker answers and changes them. */
+/** Handlers for consumer groups. Any broker can describe and change a group. */
 import type { Group, GroupDetails, GroupsOperations, Stall } from '@stratalog/proto/http-api'
 import type { GroupDetails as Details } from '../../../service/group-descriptions.ts'
 import type { GroupProgress } from '../../../service/group-progress.ts'
@@ -92,7 +92,7 @@ function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): Group
   }
 }
 
-/** Services have -1 for what they do not know. */
+/** The service layer uses -1 for unknown values. */
 function known(value: number): number | null {
   return value < 0 ? null : Math.round(value)
 }

@@ -1,4 +1,4 @@
-/** What happened: minute by minute, and change by change. */
+/** Handlers for the cluster's history: per-minute metrics and the list of changes. */
 import type { ClusterOperations, History } from '@stratalog/proto/http-api'
 import { invalidField } from '../../../service/invalid-field.ts'
 import type { Values } from '../../../service/statistics/history.ts'

@@ -1,4 +1,4 @@
-/** The unfinished jobs of a queue, one by one. */
+/** Handlers for individual unfinished jobs of a queue. */
 import { StratalogError } from '@stratalog/proto'
 import type { JobEntry, JobsOperations } from '@stratalog/proto/http-api'
 import type { JobStatus } from '../../../service/queues/job-messages.ts'

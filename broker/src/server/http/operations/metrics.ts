@@ -1,4 +1,4 @@
-/** The metrics of this broker, for Prometheus and whatever else reads its formats. */
+/** Serves this broker's metrics to Prometheus and compatible scrapers. */
 import type { BrokerOperations } from '@stratalog/proto/http-api'
 import type { MetricsFormat } from '../../../service/metrics/exposition.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
@@ -15,7 +15,7 @@ export function metricsHandlers({
   }
 }
 
-/** Prometheus asks for OpenMetrics first; people and older programs get the format that they can read without a library. */
+/** Prometheus requests OpenMetrics; other clients get the plain text format, which needs no library to read. */
 function formatFor(accept: string): MetricsFormat {
   return accept.includes('application/openmetrics-text') ? 'openmetrics' : 'prometheus'
 }

@@ -1,4 +1,4 @@
-/** Puts the body of a request as a job. Its options travel in record headers. */
+/** Enqueues a request body as a job. The job's options are stored in record headers. */
 import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
 import type { PutAnswer, QueuesOperations } from '@stratalog/proto/http-api'
 import type { RecordHeader } from '@stratalog/proto/records'

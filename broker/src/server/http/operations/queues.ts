@@ -1,4 +1,7 @@
-/** Work queues, for programs with nothing but HTTP. No connection holds a job here: only time ends its lock. */
+/**
+ * Handlers for work queues over plain HTTP. Jobs are not tied to a connection here, so a disconnect does not release a
+ * lock.
+ */
 
 import type { JobFailure, QueuesOperations } from '@stratalog/proto/http-api'
 import { invalidField } from '../../../service/invalid-field.ts'
@@ -73,7 +76,7 @@ function deliveryOf(job: string): JobResult['delivery'] {
   if (epoch === undefined) {
     throw invalidField(
       'job',
-      `job is ${JSON.stringify(job)}; it must be the \`job\` of one that was taken, such as 0-4711-1-3`,
+      `job is ${JSON.stringify(job)}; it must be the \`job\` field of a taken job, such as 0-4711-1-3`,
     )
   }
   return { partition: Number(partition), offset: Number(offset), attempt: Number(attempt), epoch: Number(epoch) }

@@ -1,4 +1,4 @@
-/** Records of a topic: written, read, searched and followed, through any broker. */
+/** Handlers that write, read, search and follow the records of a topic through any broker. */
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import { liveHandlers } from './records/live-handlers.ts'

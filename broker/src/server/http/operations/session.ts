@@ -1,11 +1,11 @@
-/** Who asks, and logins of browsers. */
+/** Handlers for the caller's identity and for browser login and logout. */
 import type { AccessOperations, Session } from '@stratalog/proto/http-api'
 import { CLUSTER } from '../../../service/request-context.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
 import { isReadOnly } from '../http-logins.ts'
 
-/** What the console offers only to who may do it, by the right that it takes on the cluster. */
+/** Console features that depend on a permission, with the cluster operation that each requires. */
 const RIGHTS = {
   'describe-cluster': 'describe',
   'alter-cluster': 'alter',

@@ -1,4 +1,4 @@
-/** Settings of brokers. */
+/** Handlers for broker settings. */
 import type { BrokerSetting, BrokerSettingList, SettingsOperations } from '@stratalog/proto/http-api'
 import type { DescribedSetting, SettingSource } from '../../../config/described-setting.ts'
 import { allSettings } from '../../../config/load-config.ts'
@@ -10,7 +10,7 @@ const SOURCES: Readonly<Record<SettingSource, BrokerSetting['source']>> = {
   'dynamic-default': 'all-brokers',
   broker: 'start',
   default: 'default',
-  // Not of brokers.
+  // Does not occur for broker settings.
   topic: 'default',
   group: 'default',
 }

@@ -1,4 +1,4 @@
-/** Partitions: their replicas, leaders and segments, and what is done to them by hand. */
+/** Handlers for partitions: replicas, leaders, segments and manual operations. */
 import type { Partition, Replica, TopicsOperations } from '@stratalog/proto/http-api'
 import type { ListedPartition } from '../../../service/partition-list.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
@@ -10,7 +10,7 @@ type Operations = Pick<
   'listPartitions' | 'describePartition' | 'transferLeadership' | 'movePartition' | 'cancelMove' | 'deleteRecords'
 >
 
-/** All that is committed. */
+/** Selects all committed records. */
 const BEFORE_END = -1
 
 export function topicPartitionHandlers({ services }: HandlerOptions): Handlers<Operations> {

@@ -1,4 +1,4 @@
-/** The settings of a topic. */
+/** Handlers for topic settings. */
 import type { Setting, TopicsOperations } from '@stratalog/proto/http-api'
 import type { TopicSetting } from '../../../service/topic-settings.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'

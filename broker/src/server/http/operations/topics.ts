@@ -1,4 +1,4 @@
-/** Topics: lists, details, creation and deletion. */
+/** Handlers that list, describe, create and delete topics. */
 import type { Topic, TopicsOperations } from '@stratalog/proto/http-api'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
 import type { ListedTopic } from '../../../service/topic-list.ts'
@@ -13,9 +13,9 @@ type Operations = Pick<
   'listTopics' | 'createTopic' | 'describeTopic' | 'deleteTopic' | 'addPartitions' | 'listTopicGroups'
 >
 
-/** What the console offers only to who may do it. */
+/** Topic permissions that determine which actions the console offers. */
 const RIGHTS = ['read', 'write', 'alter', 'delete', 'alter-configs'] as const satisfies Topic['rights']
-/** Requests over HTTP are not repeated by themselves. */
+/** HTTP requests are not retried automatically, so they need no deduplication. */
 const NO_COMMAND_ID = ''
 
 export function topicHandlers({ services }: HandlerOptions): Handlers<Operations> {
@@ -54,7 +54,7 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
     },
     deleteTopic: async (call, { topic: name, dryRun, topicId }) => {
       const request = { name, commandId: NO_COMMAND_ID, topicId: topicIdOf(topicId) }
-      // What is deleted is told by the dry run; afterwards nobody knows it any more.
+      // A dry run reports what will be deleted; that information is gone afterwards.
       const deleted = await topics.delete(call, { ...request, validateOnly: true })
       const partitions = await partitionList.list(call, name)
       const readers = (await topicList.one(call, name)).groups
@@ -69,7 +69,7 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
   }
 }
 
-/** Null while a part is unknown. */
+/** Returns null if any value is unknown. */
 function total(values: readonly (number | null)[]): number | null {
   return values.reduce((sum, value) => (sum === null || value === null ? null : sum + value), 0)
 }

@@ -20,7 +20,7 @@ import { knownCode, knownCodeOr } from '../../known-code.ts'
 import { eachOrRefusal, errorFields, NO_ERROR } from '../answer-each.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
-/** In filters: whatever it is. */
+/** Matches any value in a filter. */
 const ANY = 1
 
 export function aclHandlers(acls: AclApi): readonly KafkaHandler[] {

@@ -1,4 +1,4 @@
-/** Tells clients which requests are served, in which versions. */
+/** ApiVersions: advertises the supported APIs and their versions. */
 import { ApiVersions, KAFKA_ERRORS } from '@stratalog/kafka'
 import { keyOf } from '../api-table.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
@@ -9,7 +9,7 @@ export interface BrokerIdentity {
 }
 
 const FIRST_WITH_SOFTWARE = 3
-/** Kafka's features that hold here, with their levels. They cannot be changed. */
+/** The Kafka feature levels that the broker reports. They cannot be changed. */
 const FEATURE_LEVELS: readonly (readonly [string, number])[] = [
   // The consumer group protocol (KIP-848).
   ['group.version', 1],
@@ -17,7 +17,7 @@ const FEATURE_LEVELS: readonly (readonly [string, number])[] = [
   ['metadata.version', 33],
   // Share groups (KIP-932).
   ['share.version', 1],
-  // Each transaction has an epoch of its own, and what comes late cannot end or join the next one (KIP-890).
+  // Each transaction has its own epoch, so a late request cannot end or join the next one (KIP-890).
   ['transaction.version', 2],
 ]
 const FEATURES = {
@@ -31,7 +31,10 @@ const FEATURES = {
 /** Letters, digits, dots and hyphens; neither of the latter at an end. */
 const SOFTWARE_PATTERN = /^(?![.-])[a-zA-Z0-9.-]+(?<![.-])$/
 
-/** @param handlers all others. @param hasTransactions whether the cluster has them by now: that never ends. */
+/**
+ * @param handlers all other handlers. @param hasTransactions whether the cluster supports transactions yet; once true
+ * it stays true.
+ */
 export function apiVersionsHandler(
   handlers: readonly KafkaHandler[],
   { clusterId, brokerId }: BrokerIdentity,
@@ -50,11 +53,11 @@ export function apiVersionsHandler(
     if ((apiVersion >= FIRST_WITH_SOFTWARE && !isNamed) || isHalfAddressed) {
       return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
     }
-    // The client was sent here by an address that another broker or cluster had before.
+    // The client followed an address that used to belong to another broker or cluster.
     const isElsewhere = request.clusterId !== null && (request.clusterId !== clusterId || request.nodeId !== brokerId)
     if (isElsewhere) return { errorCode: KAFKA_ERRORS.REBOOTSTRAP_REQUIRED }
     if (apiVersion < FIRST_WITH_SOFTWARE || !hasTransactions()) return { apiKeys }
-    // Clients take over features with a higher epoch than those that they know.
+    // Clients adopt features only if their epoch is higher than the one they know.
     return { apiKeys, ...FEATURES, finalizedFeaturesEpoch: 2 }
   })
 }

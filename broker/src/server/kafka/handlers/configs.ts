@@ -23,11 +23,11 @@ import { answerEach, errorFields, unlessRefused } from '../answer-each.ts'
 import { describedValue, settingMessage, settingTypeNumber, synonymMessages } from '../config-messages.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
-/** What has settings, by the numbers of Kafka's ConfigResource. */
+/** Resource types, as numbered in Kafka's ConfigResource. */
 const TOPIC = 2
 const BROKER = 4
 const GROUP = 32
-/** These and two more, of which there are none here: loggers of brokers, and client metrics. */
+/** Also includes broker loggers and client metrics, which do not exist here. */
 const RESOURCE_TYPES: ReadonlySet<number> = new Set([TOPIC, BROKER, GROUP, 8, 16])
 
 /** By the numbers of Kafka's AlterConfigOp. */
@@ -136,7 +136,7 @@ async function changeConfigs(
   return { responses }
 }
 
-/** Null for what all brokers share. Errors: INVALID_REQUEST for anything but a broker. */
+/** Returns null for the cluster-wide default. Errors: INVALID_REQUEST for any resource other than a broker. */
 function brokerIdOf({ resourceType, resourceName }: Resource): number | null {
   if (resourceType !== BROKER) {
     throw invalidField(
@@ -146,7 +146,7 @@ function brokerIdOf({ resourceType, resourceName }: Resource): number | null {
   }
   if (resourceName === '') return null
   if (/^\d{1,9}$/.test(resourceName)) return Number(resourceName)
-  throw invalidField('resource_name', `${JSON.stringify(resourceName)} is no id of a broker`)
+  throw invalidField('resource_name', `${JSON.stringify(resourceName)} is not a valid broker id`)
 }
 
 function refuse({ resourceType, resourceName }: Resource, error: StratalogError) {
@@ -159,7 +159,7 @@ async function listResources(
   { resourceTypes }: ListConfigResourcesRequest,
 ): Promise<Draft<ListConfigResourcesResponse>> {
   if (!resourceTypes.every((type) => RESOURCE_TYPES.has(type))) return { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION }
-  // The first version asks for subscriptions to client metrics, which no broker has.
+  // Version 0 lists only client metrics subscriptions, of which there are none.
   const isWanted = (type: number): boolean =>
     context.apiVersion > 0 && (resourceTypes.length === 0 || resourceTypes.includes(type))
   const { topics, brokerIds } = configs.resources(context)

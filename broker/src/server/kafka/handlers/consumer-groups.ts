@@ -1,4 +1,7 @@
-/** ConsumerGroupHeartbeat, ConsumerGroupDescribe: groups whose partitions the coordinator assigns (KIP-848), as for our own consumers. */
+/**
+ * ConsumerGroupHeartbeat, ConsumerGroupDescribe: groups with coordinator-side assignment (KIP-848), which Stratalog's
+ * consumers also use.
+ */
 import { randomUUID } from 'node:crypto'
 import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, type ConsumerGroupHeartbeatRequest } from '@stratalog/kafka'
 import type { CoordinatedMember, TopicPartitions } from '../../../service/classic-group-api.ts'
@@ -9,7 +12,7 @@ import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { checkHeartbeat, JOIN_EPOCH } from './group-heartbeat-checks.ts'
 
-/** At least so many: the answer does not name the session time-out. */
+/** Minimum heartbeats per session timeout. The response does not include the timeout itself. */
 const HEARTBEATS_PER_SESSION = 3
 
 type GroupSubscription = NonNullable<GroupHeartbeat['subscription']>
@@ -29,7 +32,7 @@ export function consumerGroupHandlers(services: Services): readonly KafkaHandler
 
 function heartbeatHandler({ groups, access }: Services): KafkaHandler {
   return kafkaHandler(ConsumerGroupHeartbeat, [0, 1], async (context, request) => {
-    // In version 0 the coordinator names the member.
+    // In version 0 the coordinator generates the member id.
     const memberId = request.memberId === '' && request.memberEpoch === JOIN_EPOCH ? randomUUID() : request.memberId
     try {
       const invalid = checkHeartbeat(request, context.apiVersion)
@@ -64,7 +67,7 @@ function heartbeatOf(request: ConsumerGroupHeartbeatRequest, memberId: string, c
     },
     stalls: [],
     isKafka: true,
-    // The client's commits would wait behind the answer, on the same connection.
+    // No long polling, because the client's commits would queue behind the response on the same connection.
     maxWaitMs: 0,
   }
 }
@@ -85,7 +88,7 @@ interface AssignedTopic {
   readonly partitions: readonly number[]
 }
 
-/** Null = as before. */
+/** Returns null if the assignment is unchanged. */
 function assignmentOf(
   partitions: readonly TopicPartitions[] | undefined,
 ): { readonly topicPartitions: readonly AssignedTopic[] } | null {

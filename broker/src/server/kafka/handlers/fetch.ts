@@ -1,4 +1,4 @@
-/** Fetch: whole batches as they are stored in the logs, in pieces that are never joined. */
+/** Fetch: returns whole batches as stored in the logs, without concatenating their buffers. */
 import { type Draft, Fetch, type FetchRequest, type FetchResponse, KAFKA_ERRORS } from '@stratalog/kafka'
 import type { StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
@@ -15,13 +15,13 @@ export type FetchServices = Pick<ClientServices, 'fetchSessions' | 'addresses' |
 
 type PartitionAnswer = Draft<FetchResponse['responses'][number]['partitions'][number]>
 
-/** In versions below, these fields do not exist. */
+/** First version with the current leader fields. */
 const LEADERS_SINCE = 12
 const ENDPOINTS_SINCE = 16
 /** The version of librdkafka 2.0, which stays with a follower after NOT_LEADER_OR_FOLLOWER unless the response also names another replica. */
 const REDIRECTED_ERRORS_VERSION = 11
 
-/** Consumers stop at any other. */
+/** Any other error is fatal to consumers. */
 const KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.OFFSET_OUT_OF_RANGE,
   KAFKA_ERRORS.CORRUPT_MESSAGE,
@@ -121,7 +121,7 @@ function batchesOf(
     highWatermark: end,
     lastStableOffset: stableEnd,
     logStartOffset: start,
-    // Some clients show records of a transaction that is out of order, or crash without a list.
+    // Some clients expose aborted records if this list is unordered, or crash if it is missing.
     abortedTransactions: isReadCommitted
       ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
       : null,

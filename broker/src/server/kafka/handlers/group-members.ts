@@ -1,4 +1,4 @@
-/** JoinGroup, SyncGroup, Heartbeat, LeaveGroup: members of groups that assign their partitions among themselves. */
+/** JoinGroup, SyncGroup, Heartbeat, LeaveGroup: classic groups, with client-side assignment. */
 import { Heartbeat, JoinGroup, KAFKA_ERRORS, LeaveGroup, SyncGroup } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClassicGroupApi, ClassicIdentity } from '../../../service/classic-group-api.ts'
@@ -8,11 +8,11 @@ import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.t
 
 /** From this version on a new member is given its id before it joins. */
 const ID_FIRST_VERSION = 4
-/** From this version on the leader can be told not to assign partitions. */
+/** From this version on the leader can be instructed to skip the assignment. */
 const SKIP_ASSIGNMENT_VERSION = 9
-/** From this version on the answer to a member that is refused may leave out the protocol. */
+/** From this version on an error response may omit the protocol. */
 const NULL_PROTOCOL_VERSION = 7
-/** From this version on several members can leave at once, and each gets an answer. */
+/** From this version on several members can leave in one request, each with its own result. */
 const LEAVES_VERSION = 3
 /** From this version on SyncGroup must name the protocol. */
 const SYNC_PROTOCOL_VERSION = 5
@@ -34,7 +34,7 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
           ...{ groupId, memberId, instanceId: instanceIdOf(request), protocolType, sessionTimeoutMs },
           // Version 0 has no rebalance timeout, and one of 0 would remove the member before its SyncGroup.
           rebalanceTimeoutMs: rebalanceTimeoutMs <= 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
-          // The request's bytes are a view of its frame, and these are kept.
+          // Copied, because the metadata is retained and the request's bytes are a view of its frame.
           protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
           takesIdFirst: context.apiVersion >= ID_FIRST_VERSION && groupInstanceId === null,
           canSkipAssignment: context.apiVersion >= SKIP_ASSIGNMENT_VERSION,

@@ -8,7 +8,10 @@ import { groupOffsetHandlers } from './group-offsets.ts'
 
 const { NOT_COORDINATOR, UNKNOWN_MEMBER_ID, UNSTABLE_OFFSET_COMMIT } = KAFKA_ERRORS
 
-/** The error codes of the group and of its only partition, null where the answer does not name the partition. */
+/**
+ * Returns the error codes of the group and of its only partition; the latter is null if the response omits the
+ * partition.
+ */
 async function refused(code: 'NOT_COORDINATOR' | 'UNKNOWN_MEMBER_ID', version: number) {
   const fetchOffsets = () => Promise.reject(new StratalogError(code))
   const call = kafkaCalls(groupOffsetHandlers({ classic: { fetchOffsets } } as unknown as GroupApi))

@@ -1,4 +1,4 @@
-/** OffsetCommit, OffsetFetch, OffsetDelete: the offsets of groups, which are the same for clients of every protocol. */
+/** OffsetCommit, OffsetFetch, OffsetDelete: committed offsets, which clients of all protocols share. */
 import {
   type Draft,
   KAFKA_ERRORS,
@@ -17,9 +17,9 @@ import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { instanceIdOf } from './group-members.ts'
 
-/** From this version on several groups are asked for at once, each with its own answer. */
+/** From this version on a request can query several groups, each with its own result. */
 const GROUPS_VERSION = 8
-/** From this version on clients know offsets that are not stable yet, and ask for them again. */
+/** From this version on clients understand unstable offsets and retry. */
 const UNSTABLE_VERSION = 7
 /** From this version on a commit to an unknown group fails with GROUP_ID_NOT_FOUND. */
 const UNKNOWN_GROUP_VERSION = 9
@@ -43,7 +43,7 @@ function commitHandler(groups: ClassicGroupApi): KafkaHandler {
   )
 }
 
-/** What OffsetCommit and TxnOffsetCommit have in common. */
+/** The fields that OffsetCommit and TxnOffsetCommit share. */
 type CommitRequest = Pick<OffsetCommitRequest, 'memberId' | 'groupInstanceId' | 'generationIdOrMemberEpoch' | 'topics'>
 
 /**
@@ -85,7 +85,7 @@ export async function commitOffsets(
   }
 }
 
-/** Null for a client that is not in the group: one that chooses its partitions itself, or an operator's tool. */
+/** Returns null for a non-member, such as a consumer with manual assignment or an admin tool. */
 function committerOf(request: CommitRequest): ClassicIdentity | null {
   const { memberId, generationIdOrMemberEpoch } = request
   const instanceId = instanceIdOf(request)
@@ -150,7 +150,7 @@ function topicsOf(
   const byTopic = new Map<string, { name: string; topicId: string; results: Map<number, OffsetResult> }>()
   for (const result of results) {
     const topicId = Buffer.from(result.topicId).toString('hex')
-    // Of a topic that was deleted: nobody can read it.
+    // Skip offsets of a deleted topic, which cannot be read.
     if (wanted === null && result.topic === '') continue
     const topic = byTopic.get(topicId) ?? { name: result.topic, topicId, results: new Map() }
     byTopic.set(topicId, topic)
@@ -170,7 +170,9 @@ function topicsOf(
   })
 }
 
-/** Errors of a partition. For a topic that does not exist there is no offset, which is none, unless it is named by its id. */
+/**
+ * Per-partition errors. A missing topic just has no offset, which is an error only if the topic was requested by id.
+ */
 const FETCH_ERRORS = ['UNKNOWN_TOPIC_ID', 'TOPIC_AUTHORIZATION_FAILED', 'UNSTABLE_OFFSET_COMMIT'] as const
 
 function fetchedPartition(partitionIndex: number, result: OffsetResult | undefined) {
@@ -185,9 +187,10 @@ function fetchedPartition(partitionIndex: number, result: OffsetResult | undefin
 }
 
 /**
- * The error of each partition beside that of the group; null = none is named. Version 1 has no other place for an error.
+ * Returns the error to repeat on each partition of a failed group; null omits the partitions. Version 1 has no other
+ * error field.
  *
- * librdkafka looks for the new coordinator when the group's error says so, but asks it only if an offset was unstable.
+ * After a group error librdkafka looks up the new coordinator, but repeats the request only if an offset was unstable.
  * Otherwise it would never read these partitions.
  */
 function partitionErrorCode(errorCode: number, apiVersion: number): number | null {

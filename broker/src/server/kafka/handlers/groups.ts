@@ -18,11 +18,11 @@ import { type Access, authorizedOperations } from '../authorized-operations.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
-/** From this version on several coordinators are looked for at once. */
+/** From this version on a request can look up several coordinators. */
 const KEYS_VERSION = 4
-/** From this version on a group that does not exist is an error; before it is one in the state `Dead`. */
+/** From this version on an unknown group is an error; earlier versions report it in the state `Dead`. */
 const UNKNOWN_GROUP_VERSION = 6
-/** A key of FindCoordinator is a group's id, or that of a transactional producer, or of a share group. */
+/** FindCoordinator key types: group, transactional id or share group. */
 const GROUP_KEY = 0
 const TRANSACTION_KEY = 1
 const SHARE_TYPE = 'share'
@@ -77,11 +77,11 @@ function findHandler({ groups, transactions }: Services): KafkaHandler {
 }
 
 function notServed(keyType: number): StratalogError {
-  const text = `coordinators of type ${keyType} are not supported: there are those of consumer groups, type ${GROUP_KEY}, and of transactions, type ${TRANSACTION_KEY}`
+  const text = `coordinators of type ${keyType} are not supported: use type ${GROUP_KEY} for consumer groups or type ${TRANSACTION_KEY} for transactions`
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'key_type' } })
 }
 
-/** Clients ask all brokers, and put their answers together. */
+/** Clients query all brokers and merge the responses. */
 function listHandler({ groups, shares }: Services): KafkaHandler {
   return kafkaHandler(ListGroups, [0, 5], async (context, { statesFilter, typesFilter }) => {
     const hasPassed = (filter: readonly string[], value: string): boolean =>
@@ -95,7 +95,7 @@ function listHandler({ groups, shares }: Services): KafkaHandler {
         return {
           ...{ groupId, protocolType },
           groupState: classicState === null ? STATES[state] : CLASSIC_STATES[classicState],
-          // One with offsets alone counts as classic, as in Kafka.
+          // As in Kafka, a group that has only offsets counts as classic.
           groupType: classicState === null && protocolType !== '' ? 'consumer' : 'classic',
         }
       })

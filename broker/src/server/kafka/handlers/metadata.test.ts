@@ -79,7 +79,7 @@ test('a topic is created at its first use when client and broker allow it, and t
   await core.stop()
 })
 
-test('an answer waits two seconds for a new topic, which goes on being made; a stop meanwhile harms nothing', async () => {
+test('a response waits two seconds for a new topic while creation continues; a shutdown meanwhile is safe', async () => {
   const clock = new ManualClock()
   const fileSystem = new FakeFileSystem()
   const { promise, resolve: release } = withResolvers<void>()

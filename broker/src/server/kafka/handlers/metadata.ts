@@ -1,4 +1,4 @@
-/** Metadata, DescribeCluster and DescribeTopicPartitions: where the brokers and the partitions are. */
+/** Metadata, DescribeCluster and DescribeTopicPartitions: broker addresses and partition locations. */
 
 import {
   DescribeCluster,
@@ -23,12 +23,12 @@ import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.t
 
 type ResponseTopic = Draft<MetadataResponse['topics'][number]>
 
-/** From this version on topics can be asked for by their ids. */
+/** From this version on topics can be requested by id. */
 const TOPIC_IDS_SINCE = 12
-/** The kinds of endpoints that DescribeCluster knows. */
+/** The endpoint types of DescribeCluster. */
 const BROKERS = 1
 
-/** Of an answer to DescribeTopicPartitions. */
+/** Maximum number of partitions in a DescribeTopicPartitions response. */
 const PARTITION_COUNT_MAX = 2000
 
 interface Services {
@@ -90,7 +90,7 @@ function referenceOf(
   return version >= TOPIC_IDS_SINCE && topicId !== NO_UUID ? { topicId } : { name: name ?? '' }
 }
 
-/** @param operationsOn what the client may do with a topic. */
+/** @param operationsOn returns the client's authorized operations on a topic. */
 function unknownTopic(
   reference: TopicReference,
   error: StratalogError,
@@ -208,7 +208,7 @@ interface PageTopic {
   readonly partitions: readonly LocatedPartition[]
 }
 
-/** Up to `limit` partitions from the cursor on. @param names of the topics, in the same order. */
+/** Returns up to `limit` partitions, starting at the cursor. @param names the topics' names, in the same order. */
 function pageOf(
   topics: readonly (LocatedTopic | StratalogError)[],
   names: readonly string[],

@@ -1,4 +1,4 @@
-/** ListOffsets and OffsetForLeaderEpoch: where records are. DeleteRecords: where they begin from now on. */
+/** ListOffsets, OffsetForLeaderEpoch and DeleteRecords: offset lookups, and advancing the log start offset. */
 import {
   DeleteRecords,
   type DeleteRecordsRequest,
@@ -27,14 +27,14 @@ export type OffsetServices = Pick<ClientServices, 'fetch' | 'cluster'>
 
 type Position = RecordOffsetQuery['position']
 
-/** Timestamps of ListOffsets that are positions, and the first version that has each. */
+/** The special timestamps of ListOffsets, with the position and first version of each. */
 const POSITIONS: ReadonlyMap<number, readonly [Position, number]> = new Map([
   [-1, ['latest', 1]],
   [-2, ['earliest', 1]],
   [-3, ['max-timestamp', 7]],
-  // The earliest on the broker's own disk, which is all that there is.
+  // The earliest local offset, which is the earliest overall because there is no tiered storage.
   [-4, ['earliest', 8]],
-  // The latest offset in tiered storage, and the first that still has to go there.
+  // The latest offset in tiered storage, and the first one pending upload.
   [-5, ['tiered', 9]],
   [-6, ['tiered', 11]],
 ])
@@ -87,7 +87,7 @@ function byPartition<Query extends { readonly partitionIndex: number }>(
   return distinct
 }
 
-/** Null for one that this version of the request does not have. */
+/** Returns null for a position that this request version does not support. */
 function positionOf(timestamp: number, apiVersion: number): Position | null {
   if (timestamp >= 0) return timestamp
   const known = POSITIONS.get(timestamp)
@@ -147,7 +147,7 @@ async function deleteRecords(
       async ({ partitionIndex, offset }) => {
         const named = { topic, partition: partitionIndex, topicId: ANY_TOPIC_ID }
         await assertNotLedElsewhere(fetch, context, named)
-        // Below -1, which stands for the end, there is nothing. Errors about the partition come first.
+        // -1 means the end of the log, and lower offsets are invalid. Partition errors take precedence.
         if (offset < -1) {
           await cluster.deleteRecords(context, { ...named, beforeOffset: 0, validateOnly: true })
           return { partitionIndex, lowWatermark: -1, errorCode: KAFKA_ERRORS.OFFSET_OUT_OF_RANGE }

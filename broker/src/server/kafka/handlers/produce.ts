@@ -1,8 +1,9 @@
 /**
- * Produce: whole batches, which go from the request's memory into the logs as they came. InitProducerId: ids for producers whose
- * repeated batches are to be recognised, or that write in transactions.
+ * Produce appends whole batches from the request's buffer to the logs unchanged. InitProducerId allocates ids for
+ * idempotent and transactional producers.
  *
- * All batches of a request are given to their partitions before any is waited for, so that one sync makes them durable.
+ * All batches of a request are submitted to their partitions before any is awaited, so that one sync makes them
+ * durable.
  */
 import {
   type Draft,
@@ -37,13 +38,14 @@ export type ProduceServices = Pick<ClientServices, 'produce' | 'topicNames' | 'a
 type PartitionAnswer = Draft<ProduceResponse['responses'][number]['partitionResponses'][number]>
 type Outcome = ProduceOutcome | BatchRefusal
 
-/** From this version on a partition has the transaction join it; before, clients did that with a request of its own. */
+/** From this version on Produce adds the partition to the transaction; earlier clients send a separate request. */
 const JOINING_SINCE = 12
 
 const TRANSLATED: Readonly<Partial<Record<StratalogError['code'], KafkaErrorName>>> = {
-  // Some clients take "written before" for success, and this batch was written too long ago to tell where.
+  // Some clients treat a duplicate as success, but this batch is too old for its offset to be known.
   DUPLICATE_SEQUENCE_NUMBER: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
-  // A transaction may say these of its coordinator. Clients know them from there only, and repeat a batch after this one.
+  // Coordinator errors that a transaction can cause. Clients do not expect them from Produce, but retry after the
+  // replacement.
   CONCURRENT_TRANSACTIONS: 'NOT_ENOUGH_REPLICAS',
   NOT_COORDINATOR: 'NOT_ENOUGH_REPLICAS',
   COORDINATOR_NOT_AVAILABLE: 'NOT_ENOUGH_REPLICAS',
@@ -60,7 +62,8 @@ const ACKS: ReadonlyMap<number, Acks> = new Map([
 
 export function produceHandlers(services: ProduceServices): readonly KafkaHandler[] {
   return [
-    // Versions below 3 are listed for old clients that look at the range, and have no messages: they end the connection.
+    // Versions below 3 are advertised only for old clients that check the range. They have no schema and close the
+    // connection.
     kafkaHandler(Produce, [0, 13], (context, request) => produce(services, context, request), { isPipelined: true }),
     kafkaHandler(InitProducerId, [0, 5], (context, request) => initProducerId(services, context, request)),
   ]
@@ -73,7 +76,7 @@ async function produce(
 ): Promise<Draft<ProduceResponse> | null> {
   const outcomes = await new AppendedRequest(services, context, request).done
   if (request.acks !== 0) return responseTo(services, context, request, outcomes)
-  // The client waits for no answer: that the connection ends is all that it can be told.
+  // The client expects no response, so closing the connection is the only way to signal an error.
   for (const outcome of outcomes) {
     if (outcome.kind === 'error') throw outcome.error
     if (outcome.kind === 'refused') throw new StratalogError('INVALID_REQUEST', outcome.message)
@@ -94,7 +97,7 @@ class AppendedRequest {
   readonly #context: KafkaContext
   readonly #batchBytes: number
   readonly #outcomes: Outcome[] = []
-  /** Partitions without an outcome, and the request itself while it is gone through. */
+  /** Partitions without an outcome, plus one while the request is being iterated. */
   #openCount = 1
   #resolve: (outcomes: readonly Outcome[]) => void = () => {}
 
@@ -160,9 +163,9 @@ class AppendedRequest {
   }
 }
 
-/** Undefined for a request that is refused. */
+/** Returns undefined for an invalid value. */
 function acksOf({ transactionalId, acks }: ProduceRequest): Acks | undefined {
-  // What a transaction commits must be there.
+  // Transactional writes must be durable when they commit, so they always use `all`.
   return transactionalId === null || !ACKS.has(acks) ? ACKS.get(acks) : 'all'
 }
 
@@ -245,7 +248,7 @@ async function initProducerId(
     return await api.initProducerId(context, null)
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    // The only retriable error that all clients take for one here.
+    // The only error that all clients treat as retriable here.
     const errorCode = error.retriable ? KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS : kafkaErrorCode(error)
     return { errorCode, producerId: -1, producerEpoch: -1 }
   }

@@ -1,4 +1,4 @@
-/** What the protocol demands of the records of a Produce request, beyond what every batch has to be. */
+/** Kafka's requirements for the records of a Produce request, in addition to general batch validation. */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import { Compression, isTransactional } from '@stratalog/proto/records'
 
@@ -9,18 +9,18 @@ export interface BatchRefusal {
 }
 
 const SIZE_POSITION = 8
-/** What the size does not count. */
+/** Bytes that a batch's length field does not include. */
 const SIZE_OVERHEAD_BYTES = 12
 const MAGIC_POSITION = 16
 const CODEC_POSITION = 22
 const CODEC_MASK = 7
-/** Older clients could not read it. */
+/** First Produce version with zstd, which older clients cannot read. */
 const ZSTD_SINCE = 7
-/** Batches that are a smaller part of the memory that they came in get their own. */
+/** Batches that are a smaller fraction of their receive buffer are copied. */
 const SHARE_MIN = 1 / 4
 
 /**
- * Null if the bytes are one batch; whether it is a valid one is checked later.
+ * Returns null if the bytes are exactly one batch; its contents are validated later.
  * @param transactionalId of the request.
  */
 export function refusalOf(
@@ -30,10 +30,10 @@ export function refusalOf(
 ): BatchRefusal | null {
   if (records === null || records.length <= CODEC_POSITION) return invalid('there is no record batch')
   const magic = records[MAGIC_POSITION]!
-  if (magic < 2) return invalid(`the records have format ${magic}; only record batches (2) are taken`)
+  if (magic < 2) return invalid(`the records have format ${magic}; only record batches (2) are accepted`)
   const sizeBytes = records.readInt32BE(SIZE_POSITION) + SIZE_OVERHEAD_BYTES
   if (sizeBytes > records.length) return invalid(`a batch of ${sizeBytes} bytes in ${records.length}`)
-  // A size that no batch can have is damage, which has an error of its own.
+  // An impossible size is corruption, which has its own error.
   if (sizeBytes > CODEC_POSITION && sizeBytes < records.length) return invalid('there is more than one record batch')
   if (version < ZSTD_SINCE && (records[CODEC_POSITION]! & CODEC_MASK) === Compression.zstd) {
     const message = `zstd can be used from version ${ZSTD_SINCE} of the request on`
@@ -47,8 +47,9 @@ export function refusalOf(
 }
 
 /**
- * The batch in memory that it may keep: the log holds it for a while, and with it all that it shares its memory with.
- * @param requestBytes of all batches of the request: they come and go together.
+ * Returns the batch in a buffer that it can keep. The log retains the batch for a while, which pins the entire
+ * underlying buffer.
+ * @param requestBytes total size of the request's batches, which have the same lifetime.
  */
 export function ownedBatch(batch: Buffer, requestBytes: number): Buffer {
   if (requestBytes >= batch.buffer.byteLength * SHARE_MIN) return batch

@@ -15,7 +15,7 @@ import type { QuotaApi, QuotaEntity, QuotaFilter } from '../../../service/securi
 import { eachOrRefusal, errorFields, NO_ERROR } from '../answer-each.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
-/** Kafka's names for what an entity consists of. */
+/** Kafka's names for the components of an entity. */
 const FIELDS: ReadonlyMap<string, keyof QuotaEntity> = new Map([
   ['user', 'user'],
   ['client-id', 'clientId'],
@@ -88,7 +88,7 @@ function entityMessage(entity: QuotaEntity): EntityMessage {
   })
 }
 
-/** How a component names what it asks for, by the numbers of Kafka's match types: with a name, the default, any. */
+/** Kafka's match types for a filter component: an exact name, the default, or any. */
 const EXACT = 0
 const DEFAULT = 1
 const SPECIFIED = 2

@@ -58,7 +58,7 @@ test('partitions that cannot move, or do not, say why', async () => {
   await core.stop()
 })
 
-test('an election that is not needed is told to those alone who name the partition', async () => {
+test('an unneeded election is reported only for explicitly requested partitions', async () => {
   const { core, call } = await started()
   await core.createTopic('orders')
   for (let version = 0; version <= 2; version++) {
@@ -97,7 +97,7 @@ test('DescribeLogDirs gives the size of the replicas on this broker', async () =
   await core.stop()
 })
 
-test('DescribeQuorum tells who keeps the metadata', async () => {
+test('DescribeQuorum reports the replicas of the metadata log', async () => {
   const { core, call } = await started()
   for (let version = 0; version <= 2; version++) {
     const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]

@@ -1,4 +1,4 @@
-/** Where replicas are, who leads and what they take: reassignments, ElectLeaders, DescribeLogDirs and DescribeQuorum. */
+/** Replica placement, leadership and disk usage: reassignments, ElectLeaders, DescribeLogDirs and DescribeQuorum. */
 import {
   AlterPartitionReassignments,
   type AlterPartitionReassignmentsRequest,
@@ -30,12 +30,12 @@ interface Services {
   readonly replicas: ReplicaApi
 }
 
-/** Of ElectLeaders: the first replica, or any replica whatever it lacks. */
+/** Election types of ElectLeaders: preferred (the first replica) or unclean (any replica). */
 const PREFERRED = 0
 const UNCLEAN = 1
-/** From this version of ElectLeaders on there is an error for all partitions. */
+/** From this version on ElectLeaders has a top-level error. */
 const COMMON_ERROR_SINCE = 1
-/** The only partition whose replicas DescribeQuorum knows. */
+/** The only partition that DescribeQuorum supports. */
 const METADATA = { topic: '__cluster_metadata', partition: 0 }
 
 export function replicaHandlers(services: Services): readonly KafkaHandler[] {
@@ -146,7 +146,7 @@ async function electLeaders(
     ...commonRefusal(elections),
     replicaElectionResults: byTopic(elections, (topic, partitions) => ({
       topic,
-      // Who names no partitions is told of those only that needed a leader.
+      // A request without partitions gets results only for those that needed an election.
       partitionResult: partitions
         .filter(({ isNeeded }) => isNeeded || asked !== undefined)
         .map(({ partition, ...election }) => ({ partitionId: partition, ...electionResult(election) })),

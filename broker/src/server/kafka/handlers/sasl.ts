@@ -1,4 +1,4 @@
-/** Logins of Kafka clients. What they may send when is decided for each connection: see {@link KafkaLogin}. */
+/** SASL requests of Kafka clients. {@link KafkaLogin} decides for each connection which requests are allowed when. */
 import { SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 

@@ -68,7 +68,7 @@ test('ACLs are created, found by what they touch, and deleted, in every version'
       results.map(({ errorCode }) => errorCode),
       [0, 0, 0, 0],
     )
-    // Those that exist already are not there twice.
+    // Existing ACLs are not duplicated.
     assert.equal(core.controller.image.security.acls.size, creations.length)
     const namesOf = async (filter: object): Promise<string[]> => {
       const { errorCode, resources } = await call(DescribeAcls, version, { ...EVERY, ...filter })

@@ -1,9 +1,9 @@
 /**
- * ShareFetch, ShareAcknowledge: records that one member of a share group has at a time (KIP-932).
+ * ShareFetch, ShareAcknowledge: records that are locked to one member of a share group at a time (KIP-932).
  *
  * ```
  *  ShareFetch ─► acknowledgements ─► coordinator
- *             ─► which records may the member have? ─► coordinator ─► their batches, from this broker's log (share-delivery.ts)
+ *             ─► acquire records ─► coordinator ─► their batches, from this broker's log (share-delivery.ts)
  * ```
  */
 import {
@@ -110,7 +110,7 @@ class ShareRequest {
     }
   }
 
-  /** The session of the request, or the error for all of it. */
+  /** Returns the request's session, or the top-level error. */
   #session(
     { groupId, memberId, shareSessionEpoch }: Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'shareSessionEpoch'>,
     mayOpen: boolean,
@@ -126,7 +126,7 @@ class ShareRequest {
     } catch (error) {
       return { errorCode: kafkaErrorCode(error), errorMessage: errorMessageOf(error) }
     }
-    // The connection may end at any time: then others get what the member had.
+    // If the connection closes, the member's records are released to other members.
     shareSessions.onEnd((ended, isLost) => void this.#release(ended, isLost))
     const session = mayOpen
       ? shareSessions.open(groupId, memberId)

@@ -1,4 +1,4 @@
-/** ShareGroupHeartbeat, ShareGroupDescribe: who reads the topics of a share group (KIP-932). */
+/** ShareGroupHeartbeat, ShareGroupDescribe: membership of share groups (KIP-932). */
 import { ShareGroupDescribe, ShareGroupHeartbeat } from '@stratalog/kafka'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import type { ShareApi, ShareMember } from '../../../service/share-groups/share-api.ts'
@@ -7,7 +7,7 @@ import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 const LEAVE_EPOCH = -1
-/** Kafka's only one, which gives each partition to several members as well. */
+/** Kafka's only share assignor, which also assigns each partition to several members. */
 const ASSIGNOR = 'simple'
 
 interface Services {

@@ -1,4 +1,7 @@
-/** DescribeShareGroupOffsets, AlterShareGroupOffsets, DeleteShareGroupOffsets: how far a share group has got, for operators. */
+/**
+ * DescribeShareGroupOffsets, AlterShareGroupOffsets, DeleteShareGroupOffsets: admin requests for the progress of a
+ * share group.
+ */
 import {
   AlterShareGroupOffsets,
   DeleteShareGroupOffsets,
@@ -12,10 +15,10 @@ import { NO_ERROR } from '../answer-each.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
-/** From this version on clients are told how many records are not done. */
+/** From this version on the response includes the lag. */
 const LAG_VERSION = 1
 const NO_PROGRESS = { startOffset: -1, openCount: -1 }
-/** Errors of these are those of the group, and not of one topic. */
+/** Errors that apply to the whole group instead of one topic. */
 const OF_THE_GROUP: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.NOT_COORDINATOR,
   KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,

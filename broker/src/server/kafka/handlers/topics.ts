@@ -28,7 +28,7 @@ interface Services {
 
 type NewTopic = CreateTopicsRequest['topics'][number]
 
-/** Stands for the broker's default. */
+/** Selects the broker's default. */
 const DEFAULT = -1
 const NO_COMMAND_ID = ''
 const PLAIN_DELETION = { commandId: NO_COMMAND_ID, topicId: Buffer.alloc(0), validateOnly: false }
@@ -99,7 +99,7 @@ function placementOf({ numPartitions, replicationFactor, assignments }: NewTopic
   }
   if (assignments.length === 0) return counts
   if (counts.partitionCount !== null || counts.replicationFactor !== null) {
-    throw invalidField('num_partitions', 'the numbers of partitions and replicas must be -1 beside assignments')
+    throw invalidField('num_partitions', 'the numbers of partitions and replicas must be -1 with assignments')
   }
   const ordered = [...assignments].sort((a, b) => a.partitionIndex - b.partitionIndex)
   if (ordered.some(({ partitionIndex }, index) => partitionIndex !== index)) {
@@ -134,7 +134,7 @@ async function deleteTopics(
       const deleted = await topics.delete(context, { name, ...PLAIN_DELETION })
       return { name, topicId: deleted.topicId.toString('hex') }
     },
-    // Who may see a topic that is named by its id learns its name.
+    // If the caller may describe a topic that it specified by id, the response includes its name.
     ({ item: { name, topicId } }, error) => ({ name: name ?? error.topic, topicId, ...errorFields(error) }),
   )
   return { responses }
@@ -163,7 +163,7 @@ async function createPartitions(
   return { results }
 }
 
-/** One item for each key, and whether there are more of it. */
+/** Returns one item per key, and whether the key was repeated. */
 function onceEach<Item>(items: readonly Item[], keyOf: (item: Item) => string) {
   const byKey = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>()
   for (const item of items) byKey.set(keyOf(item), { item, isRepeated: byKey.has(keyOf(item)) })

@@ -19,7 +19,7 @@ const STATES: Readonly<Record<RegisteredSummary['state'], string>> = {
   committed: 'CompleteCommit',
   aborted: 'CompleteAbort',
 }
-/** There is none of these here, but they may be asked for. */
+/** States that never occur here but are valid in a filter. */
 const OTHER_STATES: readonly string[] = ['PrepareAbort', 'Dead', 'PrepareEpochFence']
 
 export function transactionToolHandlers(transactions: TransactionServices): readonly KafkaHandler[] {
@@ -31,7 +31,10 @@ export function transactionToolHandlers(transactions: TransactionServices): read
   ]
 }
 
-/** Clients ask all brokers, and put their answers together. Version 2 has patterns, which could keep a broker busy for ever. */
+/**
+ * Clients query all brokers and merge the responses. Version 2 is omitted because its patterns could keep a broker busy
+ * indefinitely.
+ */
 function listHandler({ descriptions }: TransactionServices): KafkaHandler {
   return kafkaHandler(ListTransactions, [0, 1], async (context, request) => {
     const { stateFilters, producerIdFilters, durationFilter } = request
@@ -94,7 +97,10 @@ function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
   }))
 }
 
-/** Has the coordinator abort, which then sends the markers: one that is written against its decision would tear the transaction. */
+/**
+ * Makes the coordinator abort and send the markers, because a marker that contradicts its decision would break
+ * atomicity.
+ */
 function markersHandler({ api }: TransactionServices): KafkaHandler {
   const abort = async (context: KafkaContext, producerId: number, producerEpoch: number): Promise<number> => {
     try {

@@ -1,8 +1,8 @@
 /**
  * EndTxn, AddPartitionsToTxn, AddOffsetsToTxn and TxnOffsetCommit, and InitProducerId with a transactional id.
  *
- * With `transaction.version` 2 partitions and groups join by themselves, and each transaction has an epoch of its own. Older versions are
- * those of clients that have them join with requests, and keep one epoch.
+ * With `transaction.version` 2, partitions and groups are added implicitly and each transaction has its own epoch.
+ * Pre-KIP-890 clients use older versions, add them with explicit requests and keep one epoch.
  */
 import {
   AddOffsetsToTxn,
@@ -63,7 +63,7 @@ function endHandler({ registered, older, connections }: TransactionServices): Ka
         return await registered.end(context, transactionalId, transaction, outcome)
       }
       if (connections.isGivenUp(context, transactionalId)) {
-        // It would end the client's next transaction.
+        // The client has abandoned this request; running it would end the client's next transaction.
         context.connection.destroy()
         return null
       }
@@ -75,7 +75,7 @@ function endHandler({ registered, older, connections }: TransactionServices): Ka
   })
 }
 
-/** Later versions are those of brokers among themselves. */
+/** Later versions are used only between Kafka brokers. */
 function partitionsHandler({ older }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddPartitionsToTxn, [0, 3], async (context, request) => {
     const topics = request.v3AndBelowTopics
@@ -102,7 +102,7 @@ function partitionsHandler({ older }: TransactionServices): KafkaHandler {
   })
 }
 
-/** All of them join, or none. */
+/** Either all partitions are added or none. */
 function codesOf(faults: readonly (StratalogError | null)[]): readonly number[] {
   if (faults.every((fault) => fault === null)) return faults.map(() => 0)
   return faults.map((fault) => (fault === null ? KAFKA_ERRORS.OPERATION_NOT_ATTEMPTED : kafkaErrorCode(fault)))
@@ -145,12 +145,13 @@ function errorCodeOf(error: unknown, { apiVersion }: KafkaContext, fencedSince =
   return code === KAFKA_ERRORS.PRODUCER_FENCED && apiVersion < fencedSince ? KAFKA_ERRORS.INVALID_PRODUCER_EPOCH : code
 }
 
-/** Clients abort the transaction after ILLEGAL_GENERATION, and would stop for good after the others. */
+/** Clients abort the transaction after ILLEGAL_GENERATION, but treat the other errors as fatal. */
 function offsetErrorCode(error: unknown): number {
   if (isStratalogError(error, 'PRODUCER_FENCED')) return KAFKA_ERRORS.INVALID_PRODUCER_EPOCH
   if (isStratalogError(error, 'STALE_MEMBER_EPOCH')) return KAFKA_ERRORS.ILLEGAL_GENERATION
   if (isStratalogError(error, 'FENCED_MEMBER_EPOCH')) return KAFKA_ERRORS.ILLEGAL_GENERATION
-  // Repeated at once, without looking for a coordinator: it is not the group's that is meant.
+  // Makes the client retry immediately without a coordinator lookup, because the error is not from the group
+  // coordinator.
   if (isStratalogError(error, 'CONCURRENT_TRANSACTIONS')) return KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS
   return transactionErrorCode(error)
 }

@@ -45,7 +45,7 @@ type Alteration =
   | AlterUserScramCredentialsRequest['deletions'][number]
   | AlterUserScramCredentialsRequest['upsertions'][number]
 
-/** One answer for each user, who may get a password for both mechanisms at once. */
+/** Returns one result per user, even if a request changes both of the user's mechanisms. */
 async function alterUsers(
   users: UserApi,
   context: KafkaContext,
@@ -82,6 +82,6 @@ function credentialChange(alteration: Alteration) {
 
 function mechanismOf(code: number): ScramMechanism {
   const mechanism = nameOfCode(SCRAM_MECHANISMS, code)
-  if (mechanism === null) throw new StratalogError('UNSUPPORTED_SASL_MECHANISM', `mechanism ${code} is not known here`)
+  if (mechanism === null) throw new StratalogError('UNSUPPORTED_SASL_MECHANISM', `mechanism ${code} is not supported`)
   return mechanism
 }

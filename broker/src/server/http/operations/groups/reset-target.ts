@@ -1,4 +1,4 @@
-/** Where the offsets of a group are to be set, as requests say it. */
+/** Parses the target of an offset reset. */
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { ResetTarget } from '../../../../service/offset-resets.ts'
 import { readTime } from '../records/read-position.ts'

@@ -1,4 +1,4 @@
-/** Follows a topic: records as server-sent events, as fast as the client takes them. */
+/** Follows a topic and streams its records as server-sent events, at the pace of the client. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'

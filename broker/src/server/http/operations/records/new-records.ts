@@ -1,8 +1,8 @@
 /**
- * Reads the records that a client wants written from the text of its request.
+ * Parses the records of a write request.
  *
- * The text counts, not what `JSON.parse` makes of it: a value that is JSON keeps all its digits, and a field that comes twice is refused
- * instead of the first being lost. The work is done in steps, between which the event loop goes on.
+ * It works on the raw text instead of the result of `JSON.parse`, so JSON values keep all their digits and a duplicate
+ * field is rejected instead of overwritten. Parsing yields to the event loop between steps.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
@@ -12,14 +12,14 @@ import { parsed } from '../../http-call.ts'
 
 type NewRecords = Pick<PlainRecords, 'acks' | 'records'>
 
-/** The text of each field by its name. */
+/** Raw text of each field, by name. */
 type Fields = ReadonlyMap<string, string>
 
 export const NEW_RECORDS_MAX = 10_000
 const STEP_RECORDS = 500
 const BODY_FIELDS = ['records', 'acks']
 const RECORD_FIELDS = ['partition', 'key', 'keyBase64', 'value', 'valueBase64', 'headers', 'timestamp']
-/** Of records that were read, and say nothing about new ones. */
+/** Also accepts the fields of fetched records, which are ignored when writing. */
 const READ_FIELDS = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch']
 const HEADER_FIELDS = ['key', 'value', 'valueBase64']
 const PARTITION_MAX = 2 ** 31 - 1
@@ -27,7 +27,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u
 
 /** Errors: INVALID_REQUEST, which names the field. */
 export async function readNewRecords(text: string): Promise<NewRecords> {
-  // The functions that keep the text take valid JSON only.
+  // Validate first, because the raw-text functions require valid JSON.
   parsed(text)
   const fields = fieldsOf(text, 'body', BODY_FIELDS)
   const acks = fields.get('acks') ?? '"all"'
@@ -45,7 +45,10 @@ export async function readNewRecords(text: string): Promise<NewRecords> {
   return { acks: acks === '"all"' ? 'all' : 'leader', records }
 }
 
-/** A record that may have been read from a topic, with its place there. Errors: INVALID_REQUEST. @param text valid JSON. */
+/**
+ * Parses a record that may have been exported from a topic, including its original position. Errors: INVALID_REQUEST.
+ * @param text valid JSON.
+ */
 export function readExportedRecord(text: string, place: string): PlainRecord {
   return newRecord(text, place, READ_FIELDS)
 }
@@ -77,7 +80,10 @@ function headerReader(record: string): (text: string, index: number) => { key: s
   }
 }
 
-/** The bytes of a text, or of the text of other JSON; null for null and for nothing. `<name>Base64` has any bytes. */
+/**
+ * Returns the bytes of a string, or the raw text of other JSON; null if the field is null or absent. `<name>Base64`
+ * carries binary data.
+ */
 function bytesOf(fields: Fields, name: string, record: string): Buffer | null {
   const text = fields.get(name)
   const base64 = fields.get(`${name}Base64`)
@@ -104,7 +110,7 @@ function textOf(text: string, place: string): string {
   throw invalidField(place, `${place} has half of a surrogate pair, which no UTF-8 text can have`)
 }
 
-/** Null for null and for nothing. */
+/** Returns null if the field is null or absent. */
 function integerOf(fields: Fields, name: string, record: string, min: number, max: number): number | null {
   const text = fields.get(name) ?? 'null'
   if (text === 'null') return null

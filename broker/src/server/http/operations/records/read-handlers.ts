@@ -1,4 +1,4 @@
-/** Reads a partition forwards, searches a topic backwards, and shows how much there is when. */
+/** Reads a partition forwards, searches a topic backwards, and reports record counts over time. */
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { FetchApi } from '../../../../service/fetch-api.ts'
 import { decodeRecords } from '../../../../service/peer-requests.ts'
@@ -8,7 +8,7 @@ import type { Handlers } from '../../handlers.ts'
 import { readPosition, readTime } from './read-position.ts'
 import { foundAsJson, recordAsJson } from './record-json.ts'
 
-/** Of one answer, unless its first record is larger. */
+/** Maximum size of one response, unless its first record is larger. */
 const ANSWER_BYTES_MAX = 1024 * 1024
 const ANY_ID = new Uint8Array()
 

@@ -1,4 +1,4 @@
-/** Where in a topic to begin, as requests say it: an offset, an end of the log, or a time. */
+/** Parses a start position: an offset, either end of the log, or a time. */
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { RecordQuery } from '../../../../service/plain-records/record-types.ts'
 
@@ -28,7 +28,7 @@ export function readTime(name: string, text: string, others = ''): number {
   const seconds = second === '60' ? '59.999' : `${second}.${fraction.padEnd(3, '0').slice(0, 3)}`
   const offset = zone.toUpperCase().replace(' ', '+')
   const timeMs = day === undefined ? Number.NaN : Date.parse(`${day}T${minute}:${seconds}${offset}`)
-  // A day that the month does not have would become one of the next month.
+  // `Date` would roll an invalid day over into the next month.
   const hasDay = new Date(`${text.slice(0, 10)}T00:00:00Z`).getUTCDate() === Number(text.slice(8, 10))
   if (timeMs >= 0 && hasDay) return timeMs
   const example = 'a time with its zone, such as 2026-01-14T03:07:00Z'

@@ -1,4 +1,4 @@
-/** One record: what is in it, how it is stored and who has read it, and its value as a file. */
+/** Handlers for a single record: its contents, storage details and readers, and its value as a download. */
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { FetchApi } from '../../../../service/fetch-api.ts'
@@ -29,7 +29,7 @@ export function singleRecordHandlers(
     },
     downloadValue: async (call, { topic, partition, offset }) => {
       const query = { topic, partition, topicId: ANY_ID, offset, anchor: null, timestampMs: null }
-      // One record comes however large it is.
+      // The first record is always returned, regardless of the byte limit.
       const request = { queries: [query], limits: { records: 1, bytes: 1 }, maxWaitMs: 0, isReplay: false }
       const [answer] = await fetch.fetchRecords(call, request)
       if (answer!.error !== null) throw answer!.error

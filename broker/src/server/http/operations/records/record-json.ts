@@ -24,7 +24,7 @@ export function recordAsJson(partition: number, record: LogRecord): JsonRecord {
   }
 }
 
-/** With the beginning of a long value. */
+/** Converts a search result, in which a long value is truncated. */
 export function foundAsJson({ partition, record, valueBytes }: FoundInPartition): JsonRecord {
   return { ...recordAsJson(partition, record), ...(valueBytes === null ? {} : { valueBytes }) }
 }

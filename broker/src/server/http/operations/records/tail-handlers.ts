@@ -1,4 +1,4 @@
-/** Sends all records of a topic from a position on, as fast as the client takes them. */
+/** Streams all records of a topic from a position, at the pace of the client. */
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { FetchApi } from '../../../../service/fetch-api.ts'
@@ -10,7 +10,7 @@ import { recordAsJson } from './record-json.ts'
 import { TailEvents, TailLines, type TailOutput, type TailPart, TailSocket } from './tail-outputs.ts'
 import { positionWriter, readTailPositions, tailPositionsText } from './tail-positions.ts'
 
-/** Browsers send it when they connect again. */
+/** Sent by browsers when they reconnect. */
 const LAST_EVENT_ID = 'last-event-id'
 
 export function tailHandlers(
@@ -34,7 +34,7 @@ export function tailHandlers(
   }
 }
 
-/** Null when the client has asked for a WebSocket in a way that is not valid. */
+/** Returns null after an invalid WebSocket handshake. */
 function outputOf(call: HttpCall, tail: RecordTail): TailOutput | null {
   if (call.openWebSocket === null) return new TailEvents(call.openEvents(), tailPositionsText(tail.positions))
   const socket = call.openWebSocket()

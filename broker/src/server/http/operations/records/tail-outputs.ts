@@ -1,4 +1,4 @@
-/** The forms in which a tail is sent: server-sent events, lines, and messages of a WebSocket. */
+/** Output formats of a tail: server-sent events, JSON lines and WebSocket messages. */
 import type { StratalogError } from '@stratalog/proto'
 import type { Gap, Record as JsonRecord, TailMessage } from '@stratalog/proto/http-api'
 import type { WebSocket } from 'ws'
@@ -7,28 +7,28 @@ import type { EventStream } from '../../event-stream.ts'
 import type { LastingAnswer } from '../../lasting-answer.ts'
 import type { UnsentBytes } from '../../unsent-bytes.ts'
 
-/** Records of a partition, or that some are gone. */
+/** Records of one partition, or a notice that records were deleted. */
 export interface TailPart {
   readonly records: readonly JsonRecord[]
   readonly gap: Gap | null
   readonly nextOffset: number
-  /** The position of the whole tail when the partition has come to an offset. */
+  /** Returns the position of the whole tail once this partition has reached `nextOffset`. */
   readonly positionAt: (nextOffset: number) => string
 }
 
 export interface TailOutput {
-  /** False once it was ended, here or because the broker stops. */
+  /** False once the output was ended, by `end` or by broker shutdown. */
   readonly isOpen: boolean
-  /** Resolves when the client has taken it, or is gone. */
+  /** Resolves when the part was sent or the client has disconnected. */
   send(part: TailPart): Promise<void>
-  /** @param error null: the end was reached. */
+  /** @param error null if the tail reached its end. */
   end(error: StratalogError | null): void
 }
 
 export class TailEvents implements TailOutput {
   readonly #events: EventStream
 
-  /** @param position of the beginning: who loses the connection before the first record goes on from there. */
+  /** @param position the start position, from which a client resumes if it disconnects before the first record. */
   constructor(events: EventStream, position: string) {
     this.#events = events
     void events.write(`id: ${position}\n\n`)
@@ -78,7 +78,7 @@ export class TailLines implements TailOutput {
 }
 
 const PING_MS = 15_000
-/** Pings without an answer. It comes behind all that was sent before, which may take a while on a slow line. */
+/** Maximum unanswered pings. A ping queues behind earlier data, which can take a while on a slow link. */
 const PINGS_MAX = 6
 const GOING_AWAY = 1001
 const UNSUPPORTED_DATA = 1003
@@ -100,7 +100,7 @@ export class TailSocket implements TailOutput {
       unanswered = 0
     })
     socket.on('close', () => clearInterval(timer))
-    // The socket is closed with the reason by then.
+    // The socket has already been closed with the reason.
     socket.on('error', () => undefined)
     socket.on('message', () => socket.close(UNSUPPORTED_DATA, 'this WebSocket takes no messages'))
   }

@@ -1,9 +1,12 @@
-/** Where a reader of several partitions stands, as a text such as `0@17,1@earliest,2@2026-01-14T03:07:00.000Z`. Pure. */
+/**
+ * Parses and formats the position of a multi-partition reader, such as `0@17,1@earliest,2@2026-01-14T03:07:00.000Z`.
+ * Pure.
+ */
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { TailPosition, TailRequest } from '../../../../service/record-search/record-tail.ts'
 import { readPosition } from './read-position.ts'
 
-/** One position for all partitions is valid, too. Errors: INVALID_REQUEST. */
+/** Also accepts a single position for all partitions. Errors: INVALID_REQUEST. */
 export function readTailPositions(name: string, text: string): TailRequest['from'] {
   if (!text.includes('@')) return readPosition(name, text)
   const positions = new Map<number, TailPosition>()
@@ -25,7 +28,9 @@ export function tailPositionsText(positions: ReadonlyMap<number, TailPosition>):
   return Array.from(positions, ([partition, position]) => `${partition}@${positionText(position)}`).join()
 }
 
-/** @returns the text for each offset that the partition has come to while the others stay where they are. */
+/**
+ * @returns a function that formats the position for an offset of one partition, with the other partitions unchanged.
+ */
 export function positionWriter(
   positions: ReadonlyMap<number, TailPosition>,
   partition: number,

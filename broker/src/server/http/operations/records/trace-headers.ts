@@ -1,6 +1,6 @@
 /**
- * Hands the trace of a request on to the records that it writes, in headers of the same names (W3C Trace Context): whoever processes a record
- * then continues the trace of whoever sent it.
+ * Propagates a request's W3C Trace Context headers to the records that it writes, so that consumers continue the
+ * sender's trace.
  */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { RecordHeader } from '@stratalog/proto/records'

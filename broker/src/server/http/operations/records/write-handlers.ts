@@ -1,9 +1,9 @@
 /**
- * Writes records.
+ * Handlers that write records.
  *
- * Those of one partition are written together or not at all; other partitions may fail alone. The status is 200 only if all records were
- * written, so that a client which looks at nothing else takes no lost record for a written one. Otherwise it is that of an error, and the
- * answer has the outcome of each record beside it.
+ * The records for one partition are written atomically; partitions can fail independently. The status is 200 only if
+ * all records were written, so a client that checks only the status never mistakes a lost record for a written one.
+ * Otherwise the response has an error status and the outcome of each record.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
@@ -38,7 +38,10 @@ export function writingHandlers(
   }
 }
 
-/** One error for the whole request, or null. The same request may succeed later only if none of them would come again. */
+/**
+ * Summarizes the results as one error, or null. A retry of the request can succeed only if none of its errors would
+ * recur.
+ */
 function errorOf(results: readonly RecordResult[]): StratalogError | null {
   const errors = results.flatMap(({ error }) => error ?? [])
   const first = errors.find(({ retriable }) => !retriable) ?? errors[0]

@@ -1,10 +1,10 @@
 /**
- * Writes a record for each line of a request, however long that is: as many lines at a time as make a good batch, each behind the one before.
+ * Writes one record per line of a request body of any length, in sequential batches.
  *
  * ```
  *  body ── lines ── BATCH_LINES_MAX of them ── written ── the next ...
  * ```
- * The client is read no faster than its records are written. After an error it knows the line from which to go on.
+ * The body is read no faster than its records are written. An error response names the line from which to resume.
  */
 import { isUtf8 } from 'node:buffer'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -26,12 +26,12 @@ const NEWLINE = 0x0a
 const RETURN = 0x0d
 
 interface Line {
-  /** From 1. */
+  /** 1-based. */
   readonly number: number
   readonly bytes: Buffer
 }
 
-/** @returns null after an error, which the client has then been told. */
+/** @returns null if an error response was sent. */
 export async function writeLines(
   produce: Pick<ProduceApi, 'appendRecords'>,
   call: HttpCall,
@@ -44,7 +44,7 @@ export async function writeLines(
   let writtenCount = 0
   let nextLine = 1
   try {
-    // Who may not write should not send it all first.
+    // Check authorization before the client uploads the body.
     await write([])
     for await (const lines of batchesOf(call)) {
       nextLine = lines[0]!.number
@@ -64,7 +64,7 @@ export async function writeLines(
   }
 }
 
-/** @param results of the lines from `nextLine` on. */
+/** @param results outcomes of the lines from `nextLine` on. */
 function refuse(call: HttpCall, error: StratalogError, nextLine: number, results: readonly RecordResult[]): null {
   const hasWritten = results.some((result) => result.error === null)
   const records = hasWritten ? { records: results.map(writtenRecord) } : {}
@@ -75,7 +75,7 @@ function refuse(call: HttpCall, error: StratalogError, nextLine: number, results
 
 type Write = (records: readonly PlainRecord[]) => Promise<readonly RecordResult[]>
 
-/** What is too large as one batch is written in halves, up to the first record that is too large itself. */
+/** Splits an oversized batch in halves, stopping at the first record that is too large by itself. */
 async function append(write: Write, records: readonly PlainRecord[]): Promise<readonly RecordResult[]> {
   const results = [...(await write(records))]
   const large = results.flatMap(({ error }, place) => (error?.code === 'MESSAGE_TOO_LARGE' ? place : []))
@@ -90,7 +90,7 @@ async function append(write: Write, records: readonly PlainRecord[]): Promise<re
   return results
 }
 
-/** @returns the records up to the first line that has none, and what is wrong with that one. */
+/** @returns the records before the first invalid line, and that line's error. */
 function recordsOf(lines: readonly Line[]): { readonly records: readonly PlainRecord[]; readonly fault: unknown } {
   const records: PlainRecord[] = []
   try {
@@ -110,7 +110,7 @@ function recordOf({ number, bytes }: Line): PlainRecord {
   return readExportedRecord(text, place)
 }
 
-/** Lines that are not empty. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
+/** Yields batches of non-empty lines. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
 async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void, undefined> {
   const { produceBudget } = call.connection
   let lines: Line[] = []

@@ -1,4 +1,4 @@
-/** Writes the body of a request as one record: a file, or what another system posts and nobody can change, such as a webhook. */
+/** Writes a request body as one record, for files and for senders with a fixed format, such as webhooks. */
 import type { IncomingMessage } from 'node:http'
 import type { WriteValueParameters, WrittenRecord } from '@stratalog/proto/http-api'
 import { invalidField } from '../../../../service/invalid-field.ts'
@@ -10,9 +10,9 @@ import { decodedBase64 } from './new-records.ts'
 import { writtenRecord } from './record-json.ts'
 import { withTrace } from './trace-headers.ts'
 
-/** They let the client in, and are nobody else's business. */
+/** Headers with credentials, which are never copied into a record. */
 const SECRET_HEADERS = new Set(['authorization', 'cookie'])
-/** In place of bytes that are not UTF-8. */
+/** Substituted for bytes that are not valid UTF-8. */
 const REPLACEMENT = '\ufffd'
 
 /** Errors: INVALID_REQUEST, and those of the record. */
@@ -47,14 +47,17 @@ function keyOf({ key, keyBase64 }: Readonly<WriteValueParameters>): Buffer | nul
   return key === undefined ? null : Buffer.from(key)
 }
 
-/** @param names of headers, as the record is to have them. One that did not come is left out, and one that came twice is there twice. */
+/**
+ * @param names the headers to copy, spelled as the record should have them. Missing headers are omitted and repeated
+ * ones are repeated.
+ */
 function headersOf({ rawHeaders }: IncomingMessage, names: string): NonNullable<PlainRecord['headers']> {
   const headers: { key: string; value: Buffer }[] = []
   for (const name of names.split(',').filter((each) => each !== '')) {
     const wanted = name.toLowerCase()
-    if (SECRET_HEADERS.has(wanted)) throw invalidField('headers', `headers names ${name}, which no record gets`)
+    if (SECRET_HEADERS.has(wanted)) throw invalidField('headers', `headers names ${name}, which is never stored`)
     for (let i = 0; i < rawHeaders.length; i += 2) {
-      // Node has a character for each byte.
+      // Node decodes header values as one character per byte.
       if (rawHeaders[i]!.toLowerCase() === wanted)
         headers.push({ key: name, value: Buffer.from(rawHeaders[i + 1]!, 'latin1') })
     }
