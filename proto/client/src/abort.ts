@@ -1,4 +1,4 @@
-/** Waiting that an AbortSignal ends early, with a StratalogError. */
+/** Helpers for waits that an AbortSignal cancels with a StratalogError. */
 import { StratalogError } from '@stratalog/proto'
 
 /** The error for an aborted signal: its reason if that is a StratalogError, otherwise CANCELLED. */
@@ -23,7 +23,10 @@ export function onAbort(signal: AbortSignal | undefined, listener: (error: Strat
   return () => signal.removeEventListener('abort', onEvent)
 }
 
-/** The promise's outcome, or a rejection with {@link abortError} if the signal comes first. The work goes on. */
+/**
+ * Settles like the promise, or rejects with {@link abortError} if the signal aborts first. The underlying work
+ * continues.
+ */
 export function withAbort<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise
   return new Promise<T>((resolve, reject) => {
@@ -32,7 +35,7 @@ export function withAbort<T>(promise: Promise<T>, signal: AbortSignal | undefine
   })
 }
 
-/** Resolves after `ms`; rejects with {@link abortError} when the signal comes first. Holds the process open. */
+/** Resolves after `ms`, or rejects with {@link abortError} if the signal aborts first. Keeps the process alive. */
 export function delay(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise<void>((resolve, reject) => {
     const timer = setTimeout(() => {

@@ -1,8 +1,9 @@
 /**
- * Tells which clients of this process brokers cannot tell apart: clients with the same key may speak for each other.
+ * Identifies the clients of this process that are indistinguishable to brokers. Clients with the same key may send each
+ * other's requests.
  *
- * They have the same name, login, certificate and authorities. A function that gives credentials may give others each time, and a broker
- * in this process has channels of its own: such clients share with nobody.
+ * Such clients have the same client id, credentials, certificate and CAs. A client with a credentials provider, whose
+ * result may vary, or with an in-process broker, which has its own channels, gets a unique key.
  */
 import { createHash, type Hash } from 'node:crypto'
 import type { ResolvedClientOptions } from './options.ts'
@@ -10,7 +11,7 @@ import type { Pem } from './tls.ts'
 
 let nextUnshared = 0
 
-/** A text without secrets. */
+/** Returns the client's key, which contains no secrets. */
 export function accessKeyOf(options: ResolvedClientOptions): string {
   const { clientId, connectTimeoutMs, silenceTimeoutMs, receiveMessageBytesMax, login, tls, transport } = options
   const credentials = login === null ? null : login.fixedCredentials
@@ -31,7 +32,7 @@ function addPem(hash: Hash, pem: Pem | undefined): void {
   for (const part of parts) addText(hash, part)
 }
 
-/** With its length, so that other texts cannot come to the same. */
+/** Includes the length, so that different sequences of strings cannot hash alike. */
 function addText(hash: Hash, text: string | Uint8Array): void {
   const bytes = Buffer.from(text as string)
   hash.update(`${bytes.length} `).update(bytes)

@@ -4,7 +4,7 @@ import { type LeaderHint, StratalogError, type stratalog } from '@stratalog/prot
 export const DEFAULT_PORT = 9400
 
 export interface BrokerAddress {
-  /** `null` for a bootstrap address, whose broker is unknown until it answers. */
+  /** `null` for a bootstrap address, whose broker id is unknown until it responds. */
   readonly brokerId: number | null
   readonly host: string
   /** 1..65535. */
@@ -42,7 +42,7 @@ export function fromLeaderHint(hint: LeaderHint | null): BrokerAddress | null {
   return { brokerId: hint.leaderId, host: hint.host, port: hint.port }
 }
 
-/** A number of a message, in which -1 stands for none. */
+/** Converts a protocol number in which -1 means none. */
 export function nullIfNegative(value: number | null | undefined): number | null {
   return value === null || value === undefined || value < 0 ? null : value
 }

@@ -1,9 +1,8 @@
 /**
- * Administrative calls: topics, configuration, offsets, partitions, brokers, groups, a few plain records.
+ * The admin API: topics, configuration, offsets, partitions, brokers, groups, and small amounts of plain records.
  *
- * Each is one request with one answer and a deadline. Any broker takes it, or the group's coordinator, which is
- * looked up. Changes are durable when answered; if an answer is lost, the change is sent again and made once
- * (send-change.ts).
+ * Each method is a unary call with a deadline, to any broker or to the group's coordinator. A change is durable when
+ * the call resolves. If its response is lost, the change is retried and applied only once (send-change.ts).
  */
 
 import {
@@ -107,7 +106,7 @@ export class AdminClient {
     this.transactions = new TransactionAdmin(client)
   }
 
-  /** Errors: TOPIC_ALREADY_EXISTS, INVALID_TOPIC, INVALID_PARTITIONS, INVALID_CONFIG, ... */
+  /** Creates a topic. Errors: TOPIC_ALREADY_EXISTS, INVALID_TOPIC, INVALID_PARTITIONS, INVALID_CONFIG, ... */
   async createTopic(topic: NewTopic, options: CallOptions = {}): Promise<TopicMetadata> {
     checkRequest('createTopic', topic)
     const { name, partitionCount = 0, replicationFactor = 0, configs = {}, validateOnly = false } = topic
@@ -120,7 +119,7 @@ export class AdminClient {
     await sendChangeOnce(this.#client, AdminService.deleteTopic, { name: checkedText('name', name) }, options)
   }
 
-  /** Sorted by name; internal topics only when asked for. */
+  /** Lists topics, sorted by name. Internal topics are included only with `includeInternal`. */
   async listTopics(options: CallOptions & { readonly includeInternal?: boolean } = {}): Promise<TopicMetadata[]> {
     const { includeInternal = false, ...call } = options
     const response = await this.#client.call(MetadataService.describeTopics, { includeInternal }, call)
@@ -129,7 +128,7 @@ export class AdminClient {
     return topics.sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** In the order of the names. Errors: that of the first topic that cannot be described. */
+  /** Describes topics, in the order of `names`. Errors: that of the first topic that cannot be described. */
   async describeTopics(names: readonly string[], options: CallOptions = {}): Promise<TopicMetadata[]> {
     checkOptions('describeTopics', { names }, { names: 'list' })
     if (names.length === 0) return []
@@ -137,7 +136,7 @@ export class AdminClient {
     return names.map((name) => expectTopic(response.topics.find((topic) => topic.name === name)))
   }
 
-  /** Errors: INVALID_CONFIG naming key, value and what is allowed. */
+  /** Changes a topic's configuration. Errors: INVALID_CONFIG naming the key, its value and what is allowed. */
   async alterTopicConfig(name: string, change: TopicConfigChange, options: CallOptions = {}): Promise<TopicMetadata> {
     checkRequest('alterTopicConfig', change)
     const { set = {}, unset = [], validateOnly = false } = change
@@ -150,8 +149,8 @@ export class AdminClient {
   }
 
   /**
-   * Settings by key. Errors: BROKER_ID_NOT_REGISTERED, BROKER_NOT_AVAILABLE.
-   * @param brokerId `null` = only what was set for all brokers.
+   * Lists a broker's settings by key. Errors: BROKER_ID_NOT_REGISTERED, BROKER_NOT_AVAILABLE.
+   * @param brokerId `null` = only the settings that were set cluster-wide.
    */
   async describeBrokerConfig(brokerId: number | null, options: CallOptions = {}): Promise<BrokerConfigEntry[]> {
     const request = brokerId === null ? {} : { brokerId }
@@ -159,8 +158,8 @@ export class AdminClient {
   }
 
   /**
-   * Changes settings while brokers run. Errors: INVALID_CONFIG naming key, value and what is allowed.
-   * @param brokerId `null` = all brokers, also those that join later.
+   * Changes broker settings at run time. Errors: INVALID_CONFIG naming the key, its value and what is allowed.
+   * @param brokerId `null` = all brokers, including those that join later.
    */
   async alterBrokerConfig(
     brokerId: number | null,
@@ -197,7 +196,7 @@ export class AdminClient {
     }))
   }
 
-  /** Offsets by position or time, one answer per query in order, each from the partition's leader. */
+  /** Looks up offsets by position or time at each partition's leader. Returns one result per query, in order. */
   async listOffsets(queries: readonly OffsetQuery[], options: CallOptions = {}): Promise<OffsetAnswer[]> {
     checkRequests('listOffsets', queries)
     for (const { position } of queries) {
@@ -214,8 +213,8 @@ export class AdminClient {
   }
 
   /**
-   * Cuts ranges of partitions into splits for parallel readers; one answer per query, in order.
-   * Errors, in the answers: OFFSET_OUT_OF_RANGE, whose metadata has the readable range; UNKNOWN_TOPIC_ID.
+   * Divides partition ranges into splits for parallel readers. Returns one result per query, in order.
+   * Errors, per result: OFFSET_OUT_OF_RANGE, whose metadata has the readable range; UNKNOWN_TOPIC_ID.
    */
   async planSplits(queries: readonly SplitQuery[], options: CallOptions = {}): Promise<SplitAnswer[]> {
     checkRequests('planSplits', queries)
@@ -265,7 +264,10 @@ export class AdminClient {
     }
   }
 
-  /** What brokers run on. Errors: INVALID_REQUEST if a broker of release 0.1.0 answers. */
+  /**
+   * Describes the hosts that the brokers run on. Errors: INVALID_REQUEST if a broker of release 0.1.0 handles the
+   * request.
+   */
   async describeHosts(options: CallOptions = {}): Promise<HostsDescription> {
     return toHosts(await this.#client.call(MetadataService.describeHosts, {}, options))
   }
@@ -282,7 +284,10 @@ export class AdminClient {
     return response.partitions.map(toPartition)
   }
 
-  /** `describePartitions` shows the progress. Errors: INVALID_REPLICA_ASSIGNMENT, REASSIGNMENT_IN_PROGRESS. */
+  /**
+   * Starts a partition reassignment; `describePartitions` shows its progress. Errors: INVALID_REPLICA_ASSIGNMENT,
+   * REASSIGNMENT_IN_PROGRESS.
+   */
   async movePartition(move: PartitionMove, options: CallOptions = {}): Promise<PartitionPlacement> {
     checkRequest('movePartition', move)
     const { topic, partition, replicas, validateOnly = false } = move
@@ -291,14 +296,15 @@ export class AdminClient {
     return { replicas: [...response.replicas], targetReplicas: [...response.targetReplicas] }
   }
 
-  /** Leaves the partition where it was. Errors: NO_REASSIGNMENT_IN_PROGRESS. */
+  /** Cancels a reassignment, leaving the partition on its original replicas. Errors: NO_REASSIGNMENT_IN_PROGRESS. */
   async cancelMove(topic: string, partition: number, options: CallOptions = {}): Promise<PartitionPlacement> {
     const response = await sendChangeOnce(this.#client, AdminService.cancelMove, { topic, partition }, options)
     return { replicas: [...response.replicas], targetReplicas: [] }
   }
 
   /**
-   * @param brokerId default: the preferred leader, or any eligible one.
+   * Transfers a partition's leadership.
+   * @param brokerId default: the preferred leader, or any eligible replica.
    * Errors: INELIGIBLE_REPLICA, ELIGIBLE_LEADERS_NOT_AVAILABLE, LEADER_NOT_AVAILABLE.
    */
   async transferLeader(
@@ -311,7 +317,10 @@ export class AdminClient {
     return toLeader((await this.#client.call(AdminService.transferLeader, request, options)).leader)
   }
 
-  /** Starts or ends a maintenance: see DrainBroker in admin.proto. `null` when the broker has left the cluster. */
+  /**
+   * Starts or ends maintenance of a broker; see DrainBroker in admin.proto. Returns `null` if the broker has left the
+   * cluster.
+   */
   async drainBroker(
     brokerId: number,
     how: DrainOptions = {},
@@ -324,7 +333,9 @@ export class AdminClient {
     return broker ? toBroker(broker) : null
   }
 
-  /** Moves all replicas off a broker, which then leaves the cluster, or cancels that. `null` as above. */
+  /**
+   * Starts or cancels moving all replicas off a broker, which then leaves the cluster. Returns `null` if it has left.
+   */
   async decommissionBroker(
     brokerId: number,
     how: DecommissionOptions = {},
@@ -337,7 +348,7 @@ export class AdminClient {
     return broker ? toBroker(broker) : null
   }
 
-  /** Raises the feature level for good: see UpgradeCluster in admin.proto. Errors: FEATURE_UPDATE_FAILED. */
+  /** Raises the feature level permanently; see UpgradeCluster in admin.proto. Errors: FEATURE_UPDATE_FAILED. */
   async upgradeCluster(how: UpgradeOptions = {}, options: CallOptions = {}): Promise<FeatureLevelChange> {
     checkRequest('upgradeCluster', how)
     const { featureLevel = 0, validateOnly = false } = how
@@ -370,9 +381,12 @@ export class AdminClient {
     }
   }
 
-  /** A group's members, partitions and lag, and why it makes no progress if so. Errors: GROUP_ID_NOT_FOUND. */
+  /**
+   * Describes a group's members, partitions and lag, and any reasons why it makes no progress. Errors:
+   * GROUP_ID_NOT_FOUND.
+   */
   async describeGroup(groupId: string, options: CallOptions = {}): Promise<GroupDescription> {
-    // Any broker could answer. The coordinator is asked so that the call waits while another broker takes the group over.
+    // Any broker could respond, but calling the coordinator makes the call wait during a coordinator failover.
     return toDescription(await this.#client.groups.call(groupId, GroupsService.describeGroup, { groupId }, options))
   }
 
@@ -381,7 +395,9 @@ export class AdminClient {
     await this.#client.groups.call(groupId, GroupsService.deleteGroup, { groupId }, options)
   }
 
-  /** Committed offsets of these partitions, in any order; when none is given, of all that have one. */
+  /**
+   * Returns the committed offsets of these partitions, in any order; with no partitions, all of the group's offsets.
+   */
   async fetchOffsets(
     groupId: string,
     partitions: readonly TopicPartitionsSelection[] = [],
@@ -391,7 +407,10 @@ export class AdminClient {
     return await this.#client.groups.fetchOffsets(groupId, partitions, null, options)
   }
 
-  /** From outside the group; one outcome for each, in order. Errors: UNKNOWN_MEMBER_ID while it has members. */
+  /**
+   * Commits offsets from outside the group. Returns one result per offset, in order. Errors: UNKNOWN_MEMBER_ID while
+   * the group has members.
+   */
   async commitOffsets(
     groupId: string,
     offsets: readonly OffsetToCommit[],
@@ -401,7 +420,7 @@ export class AdminClient {
     return await this.#client.groups.commitOffsets(groupId, offsets, null, options)
   }
 
-  /** Changes committed offsets of a group without members, or shows what would change. Errors: GROUP_NOT_EMPTY. */
+  /** Resets the committed offsets of a group without members, or previews the reset. Errors: GROUP_NOT_EMPTY. */
   async resetOffsets(groupId: string, reset: OffsetReset, options: CallOptions = {}): Promise<OffsetResetResult[]> {
     checkRequest('resetOffsets', reset)
     const { to, partitions = [], dryRun = false } = reset
@@ -412,7 +431,10 @@ export class AdminClient {
     return response.resets.map(toReset)
   }
 
-  /** Deletes committed offsets; one outcome for each: GROUP_SUBSCRIBED_TO_TOPIC where a member subscribes. */
+  /**
+   * Deletes committed offsets. Returns one result per partition, with GROUP_SUBSCRIBED_TO_TOPIC if a member subscribes
+   * to its topic.
+   */
   async deleteOffsets(
     groupId: string,
     partitions: readonly TopicPartitionsSelection[],

@@ -1,4 +1,4 @@
-/** The field names of AdminClient's requests: an unknown one is refused, as it may be misspelt. */
+/** The field names of AdminClient's requests. Unknown fields are rejected, because they are probably misspelled. */
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import type * as admin from './admin-types.ts'
 import type * as groups from './group-types.ts'
@@ -19,7 +19,7 @@ interface Requests {
   readonly produceRecords: admin.PlainProduce
   readonly 'a record of produceRecords': admin.PlainRecord
   readonly 'a header of produceRecords': NonNullable<admin.PlainRecord['headers']>[number]
-  /** What fetchOffsets gave can be committed as it is. */
+  /** The result of fetchOffsets can be committed unchanged. */
   readonly commitOffsets: groups.OffsetToCommit | groups.CommittedOffset
   readonly resetOffsets: groups.OffsetReset
   readonly 'to of resetOffsets': groups.ResetTarget

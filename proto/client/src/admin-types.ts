@@ -5,12 +5,15 @@ import type { ClusterProblem } from './cluster-problem.ts'
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined
-  /** Limit of the whole call, connecting and further brokers included, ms; default: the client's `requestTimeoutMs`. */
+  /**
+   * Timeout of the whole call, including connecting and trying other brokers, in ms. Default: the client's
+   * `requestTimeoutMs`.
+   */
   readonly timeoutMs?: number | undefined
 }
 
 interface ChangeRequest {
-  /** Check the change without making it. */
+  /** Validates the change without applying it. */
   readonly validateOnly?: boolean | undefined
 }
 
@@ -27,7 +30,7 @@ export interface NewTopic extends ChangeRequest {
   readonly configs?: ConfigValues | undefined
 }
 
-/** Changes to a topic's configuration, made together or not at all. */
+/** Changes to a topic's configuration, applied atomically. */
 export interface TopicConfigChange extends ChangeRequest {
   readonly set?: ConfigValues | undefined
   /** Keys to reset to the broker's default. */
@@ -43,10 +46,10 @@ export interface ConfigEntry {
   readonly note?: string
 }
 
-/** Changes to settings of brokers while they run, made together or not at all. */
+/** Run-time changes to broker settings, applied atomically. */
 export interface BrokerConfigChange extends ChangeRequest {
   readonly set?: ConfigValues | undefined
-  /** Keys whose change is taken back: the broker's own flag, variable or file counts again. */
+  /** Keys whose override is removed, so that the broker's own flag, environment variable or file applies again. */
   readonly unset?: readonly string[] | undefined
 }
 
@@ -54,7 +57,9 @@ export interface BrokerConfigEntry {
   readonly key: string
   /** `null` for a secret. */
   readonly value: string | null
-  /** Set for this broker, for all brokers, when it was started, or nowhere. */
+  /**
+   * The origin of the value: an override for this broker or for all brokers, the startup configuration, or the default.
+   */
   readonly source: 'broker' | 'all-brokers' | 'start' | 'default'
   /** Whether it can be changed while the broker runs. */
   readonly changeable: boolean
@@ -68,7 +73,7 @@ export interface OffsetQuery extends TopicPartition {
   readonly position: OffsetPosition
 }
 
-/** An answer of a partition's leader. Where `error` is set, the rest has no meaning. */
+/** A result from a partition's leader. If `error` is set, the other fields are meaningless. */
 interface LeaderAnswer extends TopicPartition {
   readonly error: StratalogError | null
   readonly leaderEpoch: number
@@ -80,7 +85,7 @@ interface LeaderAnswer extends TopicPartition {
 }
 
 export interface OffsetAnswer extends LeaderAnswer {
-  /** `null` when no record is that late. */
+  /** `null` if there is no record at or after the requested time. */
   readonly offset: number | null
   /** Timestamp of that record, ms since 1970, or `null`. */
   readonly timestamp: number | null
@@ -149,25 +154,29 @@ export interface BrokerDescription {
   readonly startedAtMs: number
   /** Release; empty when the broker is unreachable. */
   readonly version: string
-  /** Sentences about what is wrong with the broker. */
+  /** Descriptions of the broker's problems. */
   readonly problems: readonly string[]
-  /** Free space on the disk with the data folder; 0 when unknown, as is `diskBytes`. */
+  /** Free space on the disk with the data directory; 0 when unknown, as is `diskBytes`. */
   readonly diskFreeBytes: number
   readonly diskBytes: number
   /** The highest feature level that the broker supports; 0 when unknown. */
   readonly featureLevelMax: number
-  /** Since when the cluster cannot reach it, ms since 1970; `null` while it can, and when unknown. */
+  /**
+   * The time when the broker became unreachable, in ms since 1970; `null` if it is reachable or the time is unknown.
+   */
   readonly unreachableSinceAtMs: number | null
 }
 
 export interface PartitionCounts {
   readonly total: number
-  /** Without a leader they take and serve no records. */
+  /** Partitions without a leader, which can be neither written nor read. */
   readonly leaderless: number
-  /** With fewer live, caught-up replicas than they should have. */
+  /** Partitions with fewer live, caught-up replicas than they should have. */
   readonly underReplicated: number
   readonly moving: number
-  /** Would lose their majority if one more broker failed, the one that most depend on. */
+  /**
+   * Partitions that would lose their majority if one more broker failed, counted for the broker that affects the most.
+   */
   readonly fragile: number
 }
 
@@ -175,23 +184,23 @@ export interface PartitionCounts {
 export interface ClusterDescription {
   readonly clusterId: string
   /**
-   * The random identity of this founding of the cluster. It never changes, and tells apart clusters that have the same `cluster.id`.
-   * Absent if the broker that responded runs a release before 0.3.0.
+   * A random id assigned when the cluster was founded. It never changes, and distinguishes clusters that have the same
+   * `cluster.id`. Absent if the responding broker runs a release before 0.3.0.
    */
   readonly foundingId?: string
   /** The active controller; `null` when unknown. */
   readonly controllerId: number | null
-  /** The broker that answered. */
+  /** The broker that responded. */
   readonly brokerId: number
   readonly version: string
   readonly brokers: readonly BrokerDescription[]
-  /** What is wrong, one for each cause, the most urgent first; empty from brokers of release 0.1.0. */
+  /** The cluster's problems, one per cause, most urgent first. Empty from brokers of release 0.1.0. */
   readonly causes: readonly ClusterProblem[]
-  /** Sentences about the symptoms; empty when the cluster is healthy. */
+  /** Descriptions of the symptoms; empty when the cluster is healthy. */
   readonly problems: readonly string[]
-  /** Partitions with problems for which `problems` has no sentence of their own. */
+  /** The number of further partitions with problems that `problems` does not list. */
   readonly untoldProblemCount: number
-  /** Sentences about what should be known and is no problem, such as ACLs that are not enforced yet. */
+  /** Informational messages that are not problems, such as ACLs that are not enforced yet. */
   readonly notices: readonly string[]
   readonly metadataOffset: number
   readonly partitions: PartitionCounts
@@ -214,7 +223,7 @@ export interface ReplicaDescription {
   readonly brokerId: number
   /** 0 for the broker's first replica of the partition; one more for each that was lost and rebuilt. */
   readonly generation: number
-  /** A learner is being filled and does not count yet; a missing replica should exist and does not. */
+  /** A learner is still catching up and does not vote yet. A missing replica should exist but does not. */
   readonly role: 'leader' | 'voter' | 'learner' | 'missing'
   /** `null` when unknown. */
   readonly logEndOffset: number | null
@@ -228,18 +237,21 @@ export interface LeaderDescription {
   /** `null` when there is no leader. */
   readonly leaderId: number | null
   readonly leader: BrokerAddress | null
-  /** 0 = there was no leader ever. */
+  /** 0 if the partition has never had a leader. */
   readonly leaderEpoch: number
 }
 
 export type PartitionProblem = 'leaderless' | 'under-replicated' | 'damaged' | 'disk-full'
 
-/** A partition as the answering broker knows it. */
+/** A partition as the responding broker knows it. */
 export interface PartitionState extends LeaderDescription {
   readonly partition: number
   /** Brokers that will hold the partition once the current move is done; empty when there is none. */
   readonly targetReplicas: readonly number[]
-  /** `null` when the broker holds no replica, or for `describePartitions` no leader answers; as are the two ends. */
+  /**
+   * `null` if the broker has no replica or, for `describePartitions`, no leader responds. The same applies to the two
+   * end offsets.
+   */
   readonly logStartOffset: number | null
   /** End of the committed log. */
   readonly highWatermark: number | null
@@ -277,7 +289,7 @@ export interface PartitionPlacement {
 
 export interface DrainOptions extends ChangeRequest {
   readonly undo?: boolean | undefined
-  /** Even if a partition loses its quorum. */
+  /** Proceeds even if a partition loses its quorum. */
   readonly force?: boolean | undefined
 }
 
@@ -303,7 +315,9 @@ export interface PlainRecord {
   readonly timestamp?: number | undefined
 }
 
-/** Records for `produceRecords`: for more than a handful use a producer. Not idempotent, so nothing is retried. */
+/**
+ * Records for `produceRecords`, which is not idempotent and never retries. Use a producer for more than a few records.
+ */
 export interface PlainProduce {
   readonly topic: string
   /** Default: by key; one random partition for all records without a key. */
@@ -312,7 +326,10 @@ export interface PlainProduce {
   readonly acks?: 'all' | 'leader' | undefined
 }
 
-/** Where a record is when it is acknowledged: page cache of the leader, of a majority, disks of a majority. */
+/**
+ * A record's durability when it is acknowledged: in the leader's page cache, in that of a majority, or on the disks of
+ * a majority.
+ */
 export type Durability = 'memory' | 'replicated' | 'fsynced'
 
 export interface PlainAck {

@@ -1,9 +1,9 @@
 /**
- * A call that any broker can answer. The brokers are tried in turn, the next one as soon as one fails or has not
- * answered for a moment, and the first answer counts.
+ * Sends a call that any broker can handle. Brokers are tried in turn: the next starts as soon as one fails or is slow
+ * to respond, and the first response wins.
  *
- * Invariant: a call that changes something runs at one broker at most; connecting may go on at several. Another one
- * is asked after an answer only if that broker certainly did nothing.
+ * Invariant: a mutating call runs on at most one broker, although several may be connecting. It moves to another broker
+ * after a response only if the first broker certainly did nothing.
  */
 import { StratalogError } from '@stratalog/proto'
 import { onAbort } from './abort.ts'
@@ -13,7 +13,10 @@ import type { CallFailure } from './unary-call.ts'
 
 export type CallOutcome<T> = { readonly response: T } | CallFailure
 
-/** Never rejects. @param mayBegin asked once when connected; if false the attempt ends without sending anything. */
+/**
+ * Never rejects. @param mayBegin called once when connected; if it returns false, the attempt ends without sending
+ * anything.
+ */
 export type Attempt<T> = (
   broker: BrokerAddress,
   signal: AbortSignal,
@@ -27,10 +30,10 @@ export interface AnyBrokerOptions {
   readonly signal: AbortSignal
 }
 
-/** Time without an answer after which the next broker is asked as well. */
+/** Time without a response after which the next broker is tried in parallel. */
 const SILENCE_MS = 400
 
-/** @param brokers in the order in which they are asked; each once, at least one. */
+/** @param brokers in the order to try them; not empty, and without duplicates. */
 export function callAnyBroker<T>(
   brokers: readonly BrokerAddress[],
   attempt: Attempt<T>,
@@ -51,8 +54,8 @@ export function callAnyBroker<T>(
       isDone = true
       clearTimeout(timer)
       stopListening()
-      // Only if needed: making an error costs more than the rest, and most calls ask one broker.
-      if (runningCount > 0) losing.abort(new StratalogError('CANCELLED', 'another broker has answered'))
+      // Only if needed, because creating an error costs more than the rest, and most calls use one broker.
+      if (runningCount > 0) losing.abort(new StratalogError('CANCELLED', 'another broker has responded'))
       resolve(broker === undefined ? outcome : { ...outcome, broker })
     }
     const mayBegin = (): boolean => {
@@ -104,7 +107,7 @@ function noneReached(errors: ReadonlyMap<BrokerAddress, StratalogError>, last: C
     return `${formatAddress(broker)} (${why})`
   })
   const text = `none of ${errors.size} brokers can be reached: ${reasons.join(', ')}`
-  // If one of them may only be down, trying again makes sense.
+  // A retry is worthwhile if any of the brokers may merely be down.
   const isTrustMissing = [...errors.values()].every(({ code }) => code === 'BROKER_NOT_TRUSTED')
   const hint = unreachableHint(Array.from(errors.values(), ({ cause }) => cause))
   const error = isTrustMissing

@@ -1,4 +1,6 @@
-/** Waiting times between attempts. They are jittered, so that the clients of a restarted broker do not come at once. */
+/**
+ * Retry backoff. Delays are jittered, so that the clients of a restarted broker do not all reconnect simultaneously.
+ */
 
 export interface BackoffOptions {
   /** Longest wait after the first failure, ms > 0. */
@@ -7,7 +9,9 @@ export interface BackoffOptions {
   readonly maxMs: number
 }
 
-/** Between attempts at a broker or partition: 25 ms first, so that a change of leaders is a short gap. */
+/**
+ * Backoff for retries to a broker or partition. It starts at 25 ms, so that a leader change causes only a short gap.
+ */
 export const RETRY_BACKOFF: BackoffOptions = { initialMs: 25, maxMs: 1_000 }
 
 /**
@@ -25,16 +29,16 @@ export function backoffDelayMs(failureCount: number, options: BackoffOptions, ra
 
 /** During an election. */
 const ELECTION_BACKOFF: BackoffOptions = { initialMs: 25, maxMs: 250 }
-/** Attempts at that pace, which last a few seconds. */
+/** Number of attempts with the election backoff; they take a few seconds. */
 const ELECTION_ATTEMPTS = 20
-/** Later: the broker probably has to be restarted by someone. */
+/** After those attempts, when the broker probably needs a manual restart. */
 const OUTAGE_BACKOFF: BackoffOptions = { initialMs: 500, maxMs: 1_000 }
 
 /**
- * The wait before the next attempt to reach a partition's leader, in ms: short for as long as an election may take,
- * about a second later on.
+ * Returns the delay before the next attempt to reach a partition's leader, in ms: short while an election may be in
+ * progress, and about a second after that.
  *
- * @param failureCount failures in a row, 0 = none yet (no wait).
+ * @param failureCount consecutive failures; 0 = no delay.
  * @param random uniform in [0, 1).
  */
 export function leaderBackoffDelayMs(failureCount: number, random: () => number): number {

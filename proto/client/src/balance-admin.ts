@@ -1,4 +1,6 @@
-/** Balancing of the cluster: how evenly brokers are loaded, what a round would move, and whether one is to begin. */
+/**
+ * Cluster balancing: reports how evenly brokers are loaded and what a round would move, and starts or pauses rounds.
+ */
 import { AdminService, checkOptions, type OptionNames, stratalog } from '@stratalog/proto'
 import type { CallOptions } from './admin-types.ts'
 import type { RpcCaller } from './rpc-caller.ts'
@@ -7,22 +9,22 @@ import { sendChange } from './send-change.ts'
 const { BalanceAction, BalanceState: State } = stratalog.v1
 
 /**
- * - `idle`: nothing is moved until a broker joins or leaves, or somebody asks for it.
- * - `balancing`: partitions are moved, a few at a time.
- * - `waiting`: the same, once the obstacle is gone.
- * - `paused`: until it is resumed.
+ * - `idle`: nothing moves until a broker joins or leaves, or an operator starts a round.
+ * - `balancing`: partitions are being moved, a few at a time.
+ * - `waiting`: balancing continues once the obstacle is gone.
+ * - `paused`: nothing moves until balancing is resumed.
  */
 export type BalanceState = 'idle' | 'balancing' | 'waiting' | 'paused'
 
 export interface BalanceDescription {
   readonly state: BalanceState
-  /** What is in the way, for people; `null` for nothing. */
+  /** A human-readable description of what blocks balancing; `null` if nothing does. */
   readonly obstacle: string | null
-  /** As they are once all moves under way are done. */
+  /** The brokers as they will be once all moves in progress have finished. */
   readonly brokers: readonly BrokerBalance[]
-  /** Partitions that are being moved, by hand or not. */
+  /** Partitions that are being moved, manually or by the balancer. */
   readonly movingCount: number
-  /** `null` unless it was asked for. */
+  /** `null` unless `withPlan` was set. */
   readonly plan: BalancePlan | null
 }
 
@@ -34,7 +36,7 @@ export interface BrokerBalance {
   /** Partitions of which it is the preferred leader. */
   readonly leaderCount: number
   readonly logBytes: number
-  /** By producers, in the partitions that it holds. */
+  /** The rate at which producers write to the partitions that it hosts. */
   readonly writtenBytesPerSecond: number
   /** `null` when unknown. */
   readonly diskBytes: number | null
@@ -45,22 +47,22 @@ export interface BalancePlan {
   /** The first 1,000, in their order. */
   readonly steps: readonly BalanceStep[]
   readonly stepCount: number
-  /** To be copied from broker to broker. */
+  /** Total bytes to copy between brokers. */
   readonly bytes: number
 }
 
 export interface BalanceStep {
   readonly topic: string
   readonly partition: number
-  /** Brokers before and after it, the preferred leader first. */
+  /** The replicas' brokers before and after the step, the preferred leader first. */
   readonly from: readonly number[]
   readonly to: readonly number[]
-  /** To be copied; none when only the preferred leader changes. */
+  /** Bytes to copy; 0 if only the preferred leader changes. */
   readonly bytes: number
 }
 
 export interface BalanceOptions {
-  /** Also what would be moved if a round began now; default false. */
+  /** Whether to include the moves that a round would make now; default false. */
   readonly withPlan?: boolean | undefined
 }
 
@@ -94,12 +96,12 @@ export class BalanceAdmin {
     }
   }
 
-  /** Begins a round although no broker has joined or left. Errors: INVALID_REQUEST while balancing is paused. */
+  /** Starts a round even though no broker has joined or left. Errors: INVALID_REQUEST while balancing is paused. */
   async start(options: CallOptions = {}): Promise<void> {
     await this.#change(BalanceAction.BALANCE_ACTION_START, options)
   }
 
-  /** Begins no further move. Those under way end. */
+  /** Stops starting new moves. Moves in progress run to completion. */
   async pause(options: CallOptions = {}): Promise<void> {
     await this.#change(BalanceAction.BALANCE_ACTION_PAUSE, options)
   }

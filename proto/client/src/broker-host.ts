@@ -1,11 +1,11 @@
-/** What brokers run on, as `describeHosts` tells it. */
+/** The brokers' hosts, as `describeHosts` reports them. */
 import { fromErrorDetail, type StratalogError, type stratalog } from '@stratalog/proto'
 
 export interface BrokerHost {
   readonly brokerId: number
-  /** Why nothing else is known: the code is INVALID_REQUEST from release 0.1.0. */
+  /** The reason why the other fields are unknown. The code is INVALID_REQUEST for a broker of release 0.1.0. */
   readonly error: StratalogError | null
-  /** Compared with the clock of the broker that answered; may be wrong by half of the round trip. */
+  /** Clock skew relative to the responding broker; accurate to half the round-trip time. */
   readonly clockAheadMs: number
   readonly roundTripMs: number
   /** 0 when unknown, as are the numbers that follow. */
@@ -18,12 +18,12 @@ export interface BrokerHost {
   readonly processMemoryBytes: number
   readonly hostMemoryBytes: number
   readonly certificates: ReadonlyArray<{ readonly setting: string; readonly expiresAtMs: number }>
-  /** Those that are set; the values of secrets are `(hidden)`. */
+  /** The settings that are set explicitly. Secret values appear as `(hidden)`. */
   readonly settings: Readonly<Record<string, string>>
 }
 
 export interface HostsDescription {
-  /** The broker that answered, and its clock: ms since 1970. */
+  /** The responding broker, and its clock in ms since 1970. */
   readonly brokerId: number
   readonly nowMs: number
   readonly hosts: readonly BrokerHost[]

@@ -18,7 +18,7 @@ test('brokers are asked for soon, again after a failure, then rarely, and never 
     await new Promise((resolve) => setImmediate(resolve))
     return askedCount
   }
-  assert.equal(await after(1000), 0, 'nobody wants them')
+  assert.equal(await after(1000), 0, 'they are not needed')
   list.keep('t')
   list.keep('t')
   assert.equal(await after(1000), 1)

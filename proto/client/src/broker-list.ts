@@ -1,10 +1,10 @@
 /**
- * Keeps the client's list of brokers up to date, also while nobody asks for a topic: those at `bootstrap` may all be gone one day, and the
- * client is to find the others then.
+ * Refreshes the client's broker list even when it requests no topic metadata, so that it can still reach the cluster
+ * after all `bootstrap` brokers are gone.
  */
 import type { MetadataCache } from './metadata-cache.ts'
 
-/** Clients that end sooner need no list. */
+/** A client that closes sooner than this needs no list. */
 const SOON_MS = 200
 const EVERY_MS = 5 * 60_000
 
@@ -17,7 +17,9 @@ export class BrokerList {
     this.#metadata = metadata
   }
 
-  /** @param topic to ask for, as answers about topics name the brokers; the first one counts. */
+  /**
+   * @param topic the topic to describe, because topic metadata lists the brokers. Only the first call's topic is used.
+   */
   keep(topic: string): void {
     if (this.#timer === null) this.#renewAfter(SOON_MS, topic, () => this.#metadata.brokers.length === 0)
   }

@@ -1,10 +1,10 @@
 /**
  * Checks within a deadline that a peer speaks HTTP/2.
  *
- * grpc-js 1.14.7 has no connect timeout: towards a host that drops packets, or accepts and never answers, its socket
- * can neither be closed nor kept from holding the process open, and it outlives the channel (grpc-node #2785; a test
- * shows it). So each new channel is preceded by this probe, whose socket can be destroyed. It costs two round trips per
- * channel, and with TLS a handshake.
+ * grpc-js 1.14.7 has no connect timeout. If a host drops packets, or accepts and never responds, the socket can be
+ * neither closed nor unreferenced, and it outlives the channel (grpc-node #2785; a test demonstrates it). Each new
+ * channel is therefore preceded by this probe, whose socket can be destroyed. It costs two round trips per channel,
+ * plus a handshake with TLS.
  */
 import { connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp } from 'node:net'
@@ -33,7 +33,7 @@ export function probeBroker(
     }
     const cancelDeadline = startDeadline(timeoutMs, () => {
       const reason =
-        opened.length > 1 ? 'it accepts connections but does not speak HTTP/2' : 'no answer to the connection attempt'
+        opened.length > 1 ? 'it accepts connections but does not speak HTTP/2' : 'no response to the connection attempt'
       finish(new Error(`${reason} within ${timeoutMs} ms`))
     })
     const stop = onAbort(signal, finish)

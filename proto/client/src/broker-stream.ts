@@ -1,10 +1,10 @@
 /**
- * One long-lived stream to one broker, with writes bounded in bytes.
+ * One long-lived stream to one broker, with byte-based write backpressure.
  *
  * Invariant: `onEnd` is called exactly once, after the last `onMessage`; after `close()` no handler is called.
- * Invariant: `unwrittenBytes` is what was given to `write` and is not yet handed to the socket. grpc-js itself would
- * count messages and accept any number of bytes.
- * A stream does not reconnect: only its owner knows what must be sent again.
+ * Invariant: `unwrittenBytes` counts bytes passed to `write` but not yet to the socket. grpc-js itself counts only
+ * messages and would accept any number of bytes.
+ * A stream does not reconnect, because only its owner knows what to resend.
  */
 
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
@@ -27,7 +27,7 @@ export interface StreamHandlers<Out> {
   readonly onMessage: (message: Out) => void
   /** `null` when the broker ended the stream without an error. */
   readonly onEnd: (error: StratalogError | null) => void
-  /** Connected; messages written before are on their way. */
+  /** Called when connected. Messages written earlier have been passed to the connection. */
   readonly onOpen?: () => void
   readonly onDrain?: () => void
 }
@@ -42,7 +42,7 @@ export interface StreamOptions {
 }
 
 export interface WriteListeners {
-  /** Handed to the socket. Not called if the stream ends first. */
+  /** Called when the message is passed to the socket; not called if the stream ends first. */
   readonly onWritten?: () => void
   /** Gets the buffer that the message was copied into, which `freeFrame` may free later. */
   readonly onFramed?: (frame: Uint8Array) => void
@@ -99,7 +99,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
     return this.#unwrittenBytes
   }
 
-  /** Bytes received on the connection, whole messages or not: on a slow line one takes long. */
+  /** Bytes received on the connection, including partial messages, which take long on a slow link. */
   get receivedBytes(): number {
     return this.#connection.receivedBytes
   }
@@ -109,10 +109,11 @@ export class BrokerStream<RequestIn, ResponseOut> {
   }
 
   /**
-   * Sends a message, at once or when connected; in order. Ignored after the end of the stream.
+   * Sends a message in order, immediately or once connected. Ignored after the stream has ended.
    *
-   * @param bytes about its size on the wire, for backpressure.
-   * @returns false when no more should be written before `onDrain` or `drained()`. This message is sent nevertheless.
+   * @param bytes its approximate size on the wire, for backpressure.
+   * @returns false if the caller should wait for `onDrain` or `drained()` before writing more. This message is sent
+   * regardless.
    */
   write(message: RequestIn, bytes: number, listeners: WriteListeners = NO_LISTENERS): boolean {
     if (this.#over || this.#halfClosed) return false
@@ -124,13 +125,13 @@ export class BrokerStream<RequestIn, ResponseOut> {
     return !this.#full
   }
 
-  /** Resolves when there is room to write, or when the stream has ended. */
+  /** Resolves when the write buffer has space, or when the stream has ended. */
   drained(): Promise<void> {
     if (!this.#full || this.#over) return Promise.resolve()
     return new Promise((resolve) => this.#drainWaiters.push(resolve))
   }
 
-  /** Ends the writing side; the broker may still answer. */
+  /** Half-closes the stream; the broker may still respond. */
   end(): void {
     this.#halfClosed = true
     this.#call?.end()
@@ -148,10 +149,10 @@ export class BrokerStream<RequestIn, ResponseOut> {
   }
 
   /**
-   * Ends the stream at once; no handler is called any more.
+   * Closes the stream immediately; no further handler is called.
    *
-   * @param options `discardConnection` also closes the connection and drops what waits on it, for a broker that has
-   * gone silent.
+   * @param options `discardConnection` also closes the connection and drops its unsent data, for an unresponsive
+   * broker.
    */
   close(options: { readonly discardConnection?: boolean } = {}): void {
     const { discardConnection = false } = options
@@ -161,7 +162,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
     if (discardConnection && this.#channel !== null) this.#connection.cut(this.#channel)
   }
 
-  /** Ends the stream at once with `onEnd(error)`. For the client, when it closes. */
+  /** Ends the stream immediately with `onEnd(error)`. Used when the client closes. */
   fail(error: StratalogError): void {
     const wasOver = this.#over
     this.#end()

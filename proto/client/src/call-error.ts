@@ -11,7 +11,7 @@ export function fromCallError(error: ServiceError, address: BrokerAddress): Stra
   const what = error.details || error.message
   switch (error.code) {
     case status.DEADLINE_EXCEEDED:
-      return new StratalogError('REQUEST_TIMED_OUT', `broker ${name} did not answer in time`, { cause: error })
+      return new StratalogError('REQUEST_TIMED_OUT', `broker ${name} did not respond in time`, { cause: error })
     case status.CANCELLED:
     case status.UNAVAILABLE:
     case status.INTERNAL:
@@ -21,7 +21,7 @@ export function fromCallError(error: ServiceError, address: BrokerAddress): Stra
     case status.RESOURCE_EXHAUSTED:
       return new StratalogError('MESSAGE_TOO_LARGE', `a message from or to broker ${name} is too large: ${what}`, {
         cause: error,
-        hint: 'Ask for less, or send less, at a time; an answer may be as large as receiveMessageBytesMax of the client.',
+        hint: 'Request or send less at a time. Responses are limited by the client option receiveMessageBytesMax.',
       })
     case status.UNIMPLEMENTED:
       return new StratalogError('INVALID_REQUEST', `broker ${name} does not offer this call: ${what}`, {
@@ -36,7 +36,7 @@ export function fromCallError(error: ServiceError, address: BrokerAddress): Stra
 const CLOSED_AFTER_HANDSHAKE_HINT =
   "The broker may have rejected the client certificate, for example because it is revoked. See the broker's log."
 const UNREACHABLE_HINT =
-  'Check that brokers run, that the addresses are right (option bootstrap, or STRATALOG_BOOTSTRAP), and whether they want TLS (option tls).'
+  'Check that the brokers are running, that the addresses are correct (option bootstrap, or STRATALOG_BOOTSTRAP), and whether they require TLS (option tls).'
 
 /** A broker gives no reason when it refuses a client certificate that TLS itself has accepted. */
 export class ClosedAfterHandshakeError extends Error {

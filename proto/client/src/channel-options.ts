@@ -1,20 +1,20 @@
 /**
- * Options of a gRPC channel, for few, large messages on long-lived streams.
+ * gRPC channel options, tuned for few, large messages on long-lived streams.
  *
- * The reasons are those of grpc-js 1.14.7, which is pinned: windows of 64 KiB would move 64 KiB per round trip; the
- * retry layer acknowledges writes before they are written and keeps a copy; channels to one address would share a
- * connection; channelz costs without a reader.
+ * They override defaults of grpc-js 1.14.7, which is pinned: 64 KiB windows would move only 64 KiB per round trip; the
+ * retry layer acknowledges writes early and keeps a copy; channels to one address would share a connection; channelz
+ * has a cost even when unused.
  *
- * grpc-js sends pings but never judges by them: its timer counts from the ping to the answer whatever else arrives,
- * and the ping waits in the socket behind all that was written before, so on a slow line it would cut a connection that
- * works. A ping a second gives every connection something to receive, which connection-watch.ts counts.
+ * grpc-js sends pings, but its ping timeout is disabled. That timeout ignores other incoming data, and a ping queues
+ * behind earlier writes, so it would cut working connections on a slow link. One ping per second ensures that every
+ * connection receives data, which connection-watch.ts monitors.
  */
 import type { ChannelOptions } from '@grpc/grpc-js'
 
 const FLOW_CONTROL_WINDOW_BYTES = 16 * 1024 * 1024
-/** From the answer to a ping to the next one. */
+/** Time from a ping's response to the next ping. */
 const PING_INTERVAL_MS = 1_000
-/** The maximum of a timer. */
+/** The longest delay that a timer supports. */
 const NEVER_MS = 2 ** 31 - 1
 
 /** @param receiveMessageBytesMax largest message from the broker. */

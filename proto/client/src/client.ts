@@ -1,4 +1,7 @@
-/** A connection to a cluster, made when first used. The producers and consumers of a process should share one. */
+/**
+ * The client: a connection to a cluster, established on first use. The producers and consumers of a process should
+ * share one.
+ */
 
 import { tracingChannel } from 'node:diagnostics_channel'
 import type { Socket } from 'node:net'
@@ -47,7 +50,7 @@ const CALL_TRACING = tracingChannel<'stratalog:client:call', { path: string; req
 )
 const CALL_OPTIONS: OptionNames<ClientCallOptions> = { signal: true, timeoutMs: true, broker: true }
 
-/** Calls that may be repeated at another broker: they change nothing but the next of 2^53 producer ids, or nothing when they are repeated. */
+/** Calls that are safe to retry on another broker: they are idempotent, or only consume one of 2^53 producer ids. */
 const REPEATABLE_CALLS: ReadonlySet<string> = new Set([
   AdminService.describeBalance.path,
   AdminService.describeBrokerConfig.path,
@@ -91,7 +94,9 @@ export function createClient(options: ClientOptions = {}): Client {
   return new Client(resolveClientOptions(options))
 }
 
-/** Made by {@link createClient}. `instanceof` also holds for clients of another copy of the same release. */
+/**
+ * Created by {@link createClient}. `instanceof` also holds for clients from another installed copy of the same release.
+ */
 export class Client implements AsyncDisposable, RpcCaller {
   readonly options: ResolvedClientOptions
   readonly metadata: MetadataCache
@@ -106,13 +111,15 @@ export class Client implements AsyncDisposable, RpcCaller {
   /** Closes the producers that share this client. */
   readonly #closeFirst = new Set<(options: CloseOptions) => Promise<void>>()
   readonly #streams = new Set<Pick<BrokerStream<unknown, unknown>, 'fail'>>()
-  /** The broker in this process closes this client first; to be called once that is done. */
+  /**
+   * Unregisters from the in-process broker, which closes its clients before itself. Called once this client is closed.
+   */
   readonly #leaveTransport: () => void
-  /** The broker that answered last, which is asked first. */
+  /** The broker that responded last, which is tried first. */
   #preferred: BrokerAddress | null = null
-  /** Brokers (`host:port`) whose last answer about topics lacked a leader; the one asked longest ago is first. */
+  /** Brokers (`host:port`) whose last metadata response lacked a leader, least recently queried first. */
   readonly #lackingLeaders = new Set<string>()
-  /** Brokers that owe answers. */
+  /** Brokers with overdue responses. */
   readonly #silent = new Set<string>()
 
   constructor(options: ResolvedClientOptions) {
@@ -147,11 +154,11 @@ export class Client implements AsyncDisposable, RpcCaller {
   }
 
   /**
-   * Calls a method that has one answer.
+   * Calls a unary method.
    *
-   * Without `broker` the known brokers are tried in turn: the next one when a broker cannot be reached or is not even
-   * connected after a moment; for calls that change nothing also when the connection broke, or the broker is stopping
-   * or does not answer for a moment.
+   * Without `broker`, the known brokers are tried in turn. The next one is tried when a broker is unreachable or slow
+   * to connect. For calls that are safe to repeat, it is also tried when the connection breaks, or the broker is
+   * shutting down or slow to respond.
    * Errors: the broker's own; BROKER_NOT_AVAILABLE, NETWORK_EXCEPTION, REQUEST_TIMED_OUT, CANCELLED, CLIENT_CLOSED.
    */
   call<RequestIn, RequestOut, ResponseIn, ResponseOut>(
@@ -207,8 +214,9 @@ export class Client implements AsyncDisposable, RpcCaller {
   }
 
   /**
-   * Has this client know the brokers of the cluster, although it reads and writes no topic: those at `bootstrap` may be gone one day.
-   * @param topic that the user of this client may describe.
+   * Keeps the broker list current even if this client reads and writes no topic, in case the `bootstrap` brokers go
+   * away.
+   * @param topic any topic that this client's user may describe.
    */
   followBrokers(topic: string): void {
     if (this.options.transport === null) this.#brokerList.keep(topic)
@@ -219,7 +227,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     if (!this.closed) this.#pool.connect(broker, purpose)
   }
 
-  /** The broker owes answers: others are asked first, until it has answered something. */
+  /** Marks a broker with overdue responses. Other brokers are tried first until it responds again. */
   doubt(broker: BrokerAddress): void {
     this.#silent.add(formatAddress(broker))
   }
@@ -229,11 +237,13 @@ export class Client implements AsyncDisposable, RpcCaller {
   }
 
   /**
-   * Closes the producers that share this client, which deliver their records or fail them (see Producer.close). Then
-   * ends all other calls and streams with CLIENT_CLOSED and closes every channel. Nothing is left that holds the process.
+   * Closes the producers that share this client, which deliver or fail their records (see Producer.close). Then fails
+   * all other calls and streams with CLIENT_CLOSED and closes every channel. Nothing remains that keeps the process
+   * alive.
    *
-   * Close consumers first: they are ended without leaving their group, which then waits until their session times out.
-   * @param options for the producers; a later call may shorten the time.
+   * Close consumers first. Otherwise they stop without leaving their group, which then waits for their sessions to time
+   * out.
+   * @param options applies to the producers; a later call may shorten the timeout.
    */
   async close(options: CloseOptions = {}): Promise<void> {
     const timeoutMs = closeTimeoutOf(options)
@@ -247,7 +257,10 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.#leaveTransport()
   }
 
-  /** Has a user of this client closed before it; `close` must not reject. Returns a function to call once it is closed. */
+  /**
+   * Registers an object to be closed before this client; `close` must not reject. Returns a function that unregisters
+   * it.
+   */
   closeFirst(close: (options: CloseOptions) => Promise<void>): () => void {
     this.#closeFirst.add(close)
     return () => this.#closeFirst.delete(close)
@@ -285,7 +298,7 @@ export class Client implements AsyncDisposable, RpcCaller {
           },
         )
       let outcome = await ask()
-      // The next call has a new token. One that was in flight may have taken effect.
+      // A retry gets a new token. A call that was in flight may have taken effect, so it is not retried.
       const hasExpired =
         'error' in outcome && outcome.error.code === 'SESSION_ENDED' && !outcome.error.metadata['inFlight']
       if (hasExpired) outcome = await ask()
@@ -307,7 +320,10 @@ export class Client implements AsyncDisposable, RpcCaller {
     else if (CONNECT_ERRORS.has(outcome.error.code)) this.#outages.unreachable(outcome.error, startedMs)
   }
 
-  /** The broker that answered last, the bootstrap addresses, the cluster's brokers. Those that lack leaders come last, after them the silent ones. */
+  /**
+   * The brokers in the order to try them: the last responder, the bootstrap addresses, the cluster's brokers. Those
+   * that lack leaders go to the end, followed by the silent ones.
+   */
   #candidates(): readonly BrokerAddress[] {
     const preferred = this.#preferred === null ? [] : [this.#preferred]
     const byName = new Map<string, BrokerAddress>()
@@ -340,7 +356,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     }
   }
 
-  /** A broker that is cut off from the others answers, but without leaders. Then another one is asked next time. */
+  /** A broker that is partitioned from the cluster responds without leaders, so another one is preferred next time. */
   #noteLeaders(topics: readonly TopicMetadata[]): void {
     if (this.#preferred === null) return
     const name = formatAddress(this.#preferred)
@@ -354,6 +370,6 @@ function mayTryAnother({ error: { code, metadata }, sent }: CallFailure, isRepea
   if (!sent) return CONNECT_ERRORS.has(code) || code === 'BROKER_NOT_TRUSTED'
   // A broker with stale metadata has refused the call before it began.
   if (code === 'BROKER_NOT_AVAILABLE' && metadata['reason'] === 'METADATA_STALE') return true
-  // NOT_CONTROLLER: the broker did nothing, as another one decides.
+  // NOT_CONTROLLER: the broker did nothing, because it is not the controller.
   return code === 'NOT_CONTROLLER' || (isRepeatable && (code === 'NETWORK_EXCEPTION' || code === 'SHUTTING_DOWN'))
 }

@@ -1,9 +1,9 @@
 /**
- * How long a `close` may take, for producers, consumers and clients alike.
+ * The time limit of `close`, shared by producers, consumers and clients.
  *
- * With a `timeoutMs`, of the call or set at construction, that long. Without one 30 s while brokers answer; if none
- * answers it ends after 3 s of that, but not within the first second. An election is over by then, and a process that
- * is being stopped has little time.
+ * An explicit `timeoutMs`, from the call or the constructor, applies as given. Otherwise the limit is 30 s, but closing
+ * ends early once no broker has responded for 3 s, though not within the first second. An election takes less than
+ * that, and a process that is being stopped has little time.
  */
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import { afterReading } from './deadline.ts'
@@ -17,7 +17,7 @@ export interface CloseOptions {
 const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true }
 
 export interface ClosingTimeParts {
-  /** Time for which brokers have not answered, ms; 0 while they answer. */
+  /** Time since a broker last responded, in ms; 0 while they respond. */
   readonly silentMs: () => number
   /** Called once when the time is up, unless `end` came first. */
   readonly onOver: () => void
@@ -36,10 +36,10 @@ export function checkCloseTimeout(timeoutMs: number | undefined, name = 'timeout
 }
 
 /**
- * The time that a call of `close` asks for; undefined = the default.
+ * Returns the timeout that a call of `close` specifies; undefined = the default.
  *
- * Only plain objects are checked: `close` is often passed as a callback, and is then called with null, an error, an
- * event or the name of a signal. Errors: INVALID_CONFIG for another time or name.
+ * Only plain objects are validated, because `close` is often passed as a callback and then receives null, an error, an
+ * event or a signal name. Errors: INVALID_CONFIG for an invalid timeout or an unknown option.
  */
 export function closeTimeoutOf(options: CloseOptions): number | undefined {
   if (typeof options !== 'object' || options === null) return undefined
@@ -64,7 +64,7 @@ export class ClosingTime {
     if (timeoutMs === 0) queueMicrotask(() => this.#check())
   }
 
-  /** Ends the time sooner, never later. */
+  /** Shortens the time limit; never extends it. */
   shorten(timeoutMs: number | undefined): void {
     if (timeoutMs === undefined) return
     this.#endMs = Math.min(this.#endMs, performance.now() + timeoutMs)

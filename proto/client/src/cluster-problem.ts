@@ -1,4 +1,4 @@
-/** Problems of a cluster as `describeCluster` tells them: one for each cause. */
+/** The problems of a cluster as `describeCluster` reports them, one per cause. */
 import { stratalog } from '@stratalog/proto'
 
 export interface ProblemPlace {
@@ -16,13 +16,13 @@ export interface ClusterProblem {
   readonly severity: 'urgent' | 'warning'
   /** A sentence without a full stop. */
   readonly title: string
-  /** What it means and what still works. */
+  /** The impact of the problem, and what still works. */
   readonly text: string
   /** ms since 1970; `null` when unknown. */
   readonly sinceAtMs: number | null
-  /** What it is about: only the fields that apply. */
+  /** The affected resource. Only the applicable fields are set. */
   readonly place: ProblemPlace
-  /** A command that shows or mends it. */
+  /** A CLI command that diagnoses or fixes it. */
   readonly command: string | null
 }
 

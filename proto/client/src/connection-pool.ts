@@ -17,7 +17,7 @@ export class ConnectionPool {
   readonly #options: ResolvedClientOptions
   readonly #connections = new Map<string, ConnectionSet>()
   readonly #watch: ConnectionWatch
-  /** Those over which this client is logging in, although it has nothing to ask yet. */
+  /** Connections that are authenticating in advance, before their first request. */
   readonly #loggingIn = new Set<BrokerConnection>()
   readonly #closing = new AbortController()
 
@@ -59,7 +59,7 @@ export class ConnectionPool {
     return new ConnectionSet(() => new BrokerConnection(address, purpose, this.#options, this.#watch), onFull)
   }
 
-  /** Brokers soon close connections over which nobody has logged in. Never rejects. */
+  /** Authenticates in advance, because brokers soon close unauthenticated connections. Never rejects. */
   async #logIn(connections: ConnectionSet): Promise<void> {
     const connection = connections.first
     if (connection.isConnected || this.#loggingIn.has(connection)) return

@@ -1,8 +1,8 @@
 /**
- * Watches the sockets of a client's connections and resets those of brokers from which nothing arrives any more.
+ * Monitors the sockets of a client's connections and resets those of brokers that have gone silent.
  *
- * A reset drops what waits in the socket. Otherwise that would still be sent, in competition with the same bytes on the
- * next connection. Holds no process open.
+ * A reset drops the socket's unsent data, which would otherwise compete with its own retransmission on the next
+ * connection. Does not keep the process alive.
  */
 import type { Socket } from 'node:net'
 import { type BrokerAddress, formatAddress } from './address.ts'
@@ -21,7 +21,10 @@ export class ConnectionWatch {
   readonly #lines: SilenceDetector<WatchedSocket>
   #timer: NodeJS.Timeout | null = null
 
-  /** @param onDoubt called when a broker is silent and has no small connection that could tell whether it is alive. */
+  /**
+   * @param onDoubt called when a broker is silent and has no small-message connection that could show whether it is
+   * alive.
+   */
   constructor(options: ResolvedClientOptions, onDoubt: (broker: BrokerAddress) => void) {
     this.#options = options
     this.#onDoubt = onDoubt
@@ -46,7 +49,7 @@ export class ConnectionWatch {
     this.#timer ??= setInterval(() => afterReading(() => this.#tick()), WATCH_TICK_MS).unref()
   }
 
-  /** The broker has answered on a socket that is not watched. */
+  /** Records that the broker has responded on an unmonitored socket. */
   heard(address: BrokerAddress): void {
     this.#lines.heard(formatAddress(address))
   }
@@ -59,7 +62,7 @@ export class ConnectionWatch {
     const { dead, doubtful } = this.#lines.tick(performance.now())
     for (const { broker, socket } of dead) {
       const silentMs = this.#lines.silentMs(broker)
-      this.#options.logger.warn({ broker, silentMs }, 'a connection has gone silent and is given up')
+      this.#options.logger.warn({ broker, silentMs }, 'closing a connection that has gone silent')
       socket.resetAndDestroy()
     }
     for (const { address } of doubtful) this.#onDoubt(address)

@@ -1,10 +1,10 @@
 /**
- * One gRPC channel, or one within this process, to one broker for one purpose: connected on demand, replaced when it breaks.
+ * One channel (gRPC or in-process) to one broker for one purpose. It connects on demand and is replaced when it breaks.
  *
  * Invariant: at most one connection attempt runs; all callers of `ready` share its outcome.
- * Invariant: a channel that has left READY is never used again. grpc-js would reconnect it, but without a connect
- * timeout (broker-probe.ts).
- * There is no backoff here: callers that try again have their own.
+ * Invariant: a channel that has left READY is never reused. grpc-js would reconnect it, but without a connect timeout
+ * (broker-probe.ts).
+ * There is no backoff here; callers that retry have their own.
  */
 import type { Socket } from 'node:net'
 import { connectivityState, Client as GrpcClient, Metadata } from '@grpc/grpc-js'
@@ -86,12 +86,12 @@ export class BrokerConnection {
     return this.#socket?.bytesRead ?? 0
   }
 
-  /** For a call whose broker has answered with an error. */
+  /** Classifies a broker's error for a call; see ClientLogin.judge. */
   judge(metadata: Metadata, error: StratalogError): StratalogError {
     return this.#options.login?.judge(metadata, error) ?? error
   }
 
-  /** For a call that the broker has taken. */
+  /** Records that the broker has accepted a call's credentials. */
   accepted(metadata: Metadata): void {
     this.#options.login?.accepted(metadata)
   }

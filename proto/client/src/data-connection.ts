@@ -1,7 +1,9 @@
 /**
- * Data connections, and that of one fetch stream, which takes over its responses and its credit; see `wants_data_connection` in fetch.proto.
+ * Data connections. The data connection of a fetch stream takes over its responses and credit; see
+ * `wants_data_connection` in fetch.proto.
  *
- * Invariant: what comes before {@link DataConnection.begin} waits for it, as the stream may still bring earlier responses.
+ * Invariant: responses that arrive before {@link DataConnection.begin} are buffered, because the stream may still
+ * deliver earlier ones.
  */
 import { connect, type OnReadOpts, type Socket } from 'node:net'
 import {
@@ -20,11 +22,11 @@ type FetchResponse = stratalog.v1.FetchResponse.$Properties
 
 export interface DataHandlers {
   readonly onResponse: (response: FetchResponse) => void
-  /** Called once, unless the connection is closed from here. Null: the broker has ended it in order. */
+  /** Called once, unless the connection is closed locally. Null means that the broker closed it cleanly. */
   readonly onEnd: (error: StratalogError | null) => void
 }
 
-/** Connects and shows the ticket. The socket closes after an error. */
+/** Connects and presents the ticket. The socket closes after an error. */
 export function connectData(
   { host, port }: BrokerAddress,
   ticket: Uint8Array,
@@ -45,7 +47,7 @@ export function connectData(
 export class DataConnection {
   readonly #socket: Socket
   readonly #handlers: DataHandlers
-  /** Null once they are passed on as they come. */
+  /** Responses buffered before `begin`; null afterwards. */
   #early: FetchResponse[] | null = []
   #isOver = false
 
@@ -88,7 +90,10 @@ export class DataConnection {
     for (const response of early) this.#onResponse(response)
   }
 
-  /** Only after {@link begin}. What waits to be sent stays small: more credit follows only on data that earlier credit has allowed. */
+  /**
+   * Grants credit; allowed only after {@link begin}. The write buffer stays small, because new credit only follows data
+   * that earlier credit allowed.
+   */
   grant(credits: stratalog.v1.FetchCredit.$Properties[]): void {
     this.#socket.write(creditFrame(credits))
   }

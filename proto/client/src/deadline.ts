@@ -1,12 +1,12 @@
 /**
- * Timers after which something counts as dead: a call, a connection, a broker.
+ * Timeouts for calls, connections and brokers that tolerate process pauses.
  *
- * Node runs due timers before it reads its sockets. After a pause of the process (a long garbage collection, a
- * blocked event loop, a laptop that slept) plain timers would end calls whose answers have already arrived. These
- * timers have the sockets read first; and if they run late, what is on its way gets a little more time.
+ * Node runs due timers before it reads sockets. After a pause (a long garbage collection, a blocked event loop, a
+ * suspended laptop), plain timers would fail calls whose responses have already arrived. These timers let the sockets
+ * be read first, and if they fire late, they allow a little more time for data in flight.
  */
 
-/** Turns of the event loop until a socket's bytes have become an answer. */
+/** Event loop turns needed to turn a socket's bytes into a response. */
 const READING_TURNS = 3
 /** A timer that is this late shows that the process was paused. */
 const PAUSE_MS = 100

@@ -1,6 +1,6 @@
 /**
- * Environment variables that say how to reach a cluster. They belong together: a client that is given other brokers does not
- * send them the login of this one.
+ * The environment variables that configure access to a cluster. They apply as a set, so a client with explicit
+ * `bootstrap` addresses never sends this cluster's credentials to them.
  */
 import { readFileSync } from 'node:fs'
 import { messageOf, StratalogError } from '@stratalog/proto'
@@ -15,10 +15,13 @@ export interface ClusterAccess {
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** Value of STRATALOG_TLS_CA for the authorities that Node trusts. */
+/** The value of STRATALOG_TLS_CA that selects Node's default CAs. */
 const SYSTEM = 'system'
 
-/** Files are read at once, and that of a token again whenever it ends. Errors: INVALID_CONFIG naming the variable. */
+/**
+ * Reads the files immediately, and the token file again whenever the token expires. Errors: INVALID_CONFIG naming the
+ * variable.
+ */
 export function accessFromEnvironment(environment: Environment): ClusterAccess {
   const { STRATALOG_BOOTSTRAP: bootstrap, STRATALOG_TLS_SERVER_NAME: serverName } = environment
   const [ca, cert, key] = ['CA', 'CERT', 'KEY'].map((name) => pemOf(`STRATALOG_TLS_${name}`, environment))

@@ -23,7 +23,10 @@ export function observeFrame(serialised: Buffer, onFramed: (frame: Uint8Array) =
   return { length, byteLength: length, copy } as unknown as Buffer
 }
 
-/** Only for a message that was written and answered: before that the socket may read it, even after the stream's end. */
+/**
+ * Frees a frame. The message must be written and have a response; until then the socket may read it, even after the
+ * stream ends.
+ */
 export function freeFrame(frame: Uint8Array): void {
   const { buffer } = frame
   if (frame.length >= FREED_BYTES_MIN && frame.length === buffer.byteLength) freeMemory(buffer)

@@ -1,9 +1,9 @@
 /**
- * Calls to a group's coordinator. It is looked up when first needed and again when it says that another broker
- * coordinates the group, cannot be reached, or is silent while another one has taken over.
+ * Calls to a group's coordinator. The coordinator is looked up on first use, and again when it redirects the call, is
+ * unreachable, or is silent while another broker has taken over.
  *
- * Attempts are spaced by a capped, jittered backoff until the call's deadline. A call whose outcome is unknown,
- * because the connection broke after it was sent, is repeated only where a repetition changes nothing.
+ * Retries use a capped, jittered backoff until the call's deadline. A call whose outcome is unknown, because the
+ * connection broke after it was sent, is retried only if it is idempotent.
  */
 import { type ErrorName, GroupsService, isStratalogError, type RpcMethod, StratalogError } from '@stratalog/proto'
 import { delay } from './abort.ts'
@@ -32,12 +32,12 @@ const ELSEWHERE: ReadonlySet<ErrorName> = new Set([
   'COORDINATOR_NOT_AVAILABLE',
   'NOT_COORDINATOR',
 ] as const)
-/** Errors after which the same broker may answer in a moment; the call did nothing. */
+/** Errors after which the same broker may succeed shortly; the call did nothing. */
 const LATER: ReadonlySet<ErrorName> = new Set(['COORDINATOR_LOAD_IN_PROGRESS', 'OVERLOADED'] as const)
 /** Errors after which the broker may have acted on the call. */
 const UNCERTAIN: ReadonlySet<ErrorName> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'] as const)
 
-/** Calls that may be repeated: the same heartbeat or offsets again change nothing. */
+/** Idempotent calls: repeating a heartbeat or an offset commit changes nothing. */
 const REPEATABLE: ReadonlySet<string> = new Set([
   GroupsService.heartbeat.path,
   GroupsService.commitOffsets.path,
@@ -46,7 +46,7 @@ const REPEATABLE: ReadonlySet<string> = new Set([
 ])
 
 export interface GroupCallOptions<Response> extends CallOptions {
-  /** The error that an answer carries for the whole call, `null` for none. */
+  /** Extracts a call-level error from a response; `null` if there is none. */
   readonly errorOf?: (response: Response) => StratalogError | null
   /** Called with each error after which the call is repeated. */
   readonly onRetry?: (error: StratalogError) => void
@@ -57,7 +57,7 @@ export interface CommitCallOptions extends CallOptions {
   readonly transaction?: TransactionId | undefined
 }
 
-/** Of all clients of this process. */
+/** Shared by all clients of this process. */
 const COMMITS = new GroupCommitCalls()
 
 export class GroupCaller {
@@ -109,7 +109,7 @@ export class GroupCaller {
     })
   }
 
-  /** @param isRepeatable also when the broker may have acted on a call that failed. */
+  /** @param isRepeatable whether to retry even if the broker may have acted on the failed call. */
   async #repeat<Answer>(
     groupId: string,
     isRepeatable: boolean,
@@ -127,7 +127,7 @@ export class GroupCaller {
         const isUncertain = UNCERTAIN.has(error.code)
         const next = isUncertain || ELSEWHERE.has(error.code) ? this.#forget(groupId, error) : null
         const mayRepeat = isUncertain ? isRepeatable : ELSEWHERE.has(error.code) || LATER.has(error.code)
-        // The first time that the error names a coordinator, it is asked at once; later the coordinators may be changing.
+        // Follow the first redirect immediately. Later ones back off, because the coordinator may be changing.
         const waitMs = next !== null && failureCount === 1 ? 0 : leaderBackoffDelayMs(failureCount, this.#random)
         if (!mayRepeat || performance.now() + waitMs >= deadlineMs) throw error
         options.onRetry?.(error)
@@ -150,9 +150,9 @@ export class GroupCaller {
   }
 
   /**
-   * One outcome for each offset, in order. Commits of several groups at the same time share calls, also those of other clients of this
-   * process with the same options.
-   * @param member `null` to commit from outside.
+   * Commits offsets and returns one result per offset, in order. Concurrent commits of several groups share calls,
+   * including those of other clients in this process with the same options.
+   * @param member `null` to commit from outside the group.
    */
   async commitOffsets(
     groupId: string,
@@ -178,7 +178,7 @@ export class GroupCaller {
     return coordinator
   }
 
-  /** Asks any broker. Errors: COORDINATOR_NOT_AVAILABLE; those of the call. */
+  /** Looks up the coordinator at any broker. Errors: COORDINATOR_NOT_AVAILABLE; those of the call. */
   async findCoordinator(groupId: string, options: CallOptions): Promise<BrokerAddress> {
     return (await this.#find(groupId, options)).broker
   }

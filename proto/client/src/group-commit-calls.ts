@@ -1,16 +1,16 @@
 /**
- * Sends commits of offsets to coordinators: those of all groups of this process that are kept in the same partition go in one call, also
- * those of several clients that are the same to brokers (access-key.ts).
+ * Batches offset commits. The commits of all groups in this process that are stored in the same partition share one
+ * call, even across clients if brokers cannot distinguish them (access-key.ts).
  *
  * ```
- *  commits ─> lane of a coordinator and a partition of __consumer_offsets ─> CommitGroups ─> an answer to each
+ *  commits ─> lane of a coordinator and a partition of __consumer_offsets ─> CommitGroups ─> one result each
  * ```
- * What comes while a call of its lane is under way goes with the next one, so that busy groups share calls and a single one does not
- * wait. The commits of a call depend on one partition, so none waits for another group's coordinator. Brokers that do not know the
- * call get the commits one by one.
+ * Commits that arrive while their lane has a call in flight go into the next call, so busy groups share calls and a
+ * lone group does not wait. All commits of a call depend on one partition, so none waits for another group's
+ * coordinator. Brokers that lack CommitGroups receive commits individually.
  *
- * Invariant: a call goes over a client that has a commit in it, so a client is never used for others alone. If that client is closed
- * meanwhile, another one repeats the call: the same offsets again change nothing.
+ * Invariant: a call is sent through a client that has a commit in it, so no client works only for others. If that
+ * client closes meanwhile, another one retries the call, which is idempotent.
  */
 import { type ErrorName, fromErrorDetail, GroupsService, StratalogError, type stratalog } from '@stratalog/proto'
 import { onAbort } from './abort.ts'
@@ -23,14 +23,14 @@ import type { RpcCaller } from './rpc-caller.ts'
 type CommitRequest = stratalog.v1.CommitOffsetsRequest.$Properties & { readonly groupId: string }
 type Offsets = readonly stratalog.v1.CommittedOffset.$Properties[]
 
-/** The broker that coordinates a group, and where it keeps the group. */
+/** A group's coordinator, and the partition that stores the group. */
 export interface Coordinator {
   readonly broker: BrokerAddress
   /** Of `__consumer_offsets`; null = unknown. */
   readonly partition: number | null
 }
 
-/** Asks the brokers who coordinates a group. */
+/** Looks up a group's coordinator. */
 export type FindCoordinator = (groupId: string, options: CallOptions) => Promise<Coordinator>
 
 /** A client whose groups commit. */
@@ -46,11 +46,11 @@ interface PendingCommit {
   readonly request: CommitRequest
   readonly sizeBytes: number
   readonly deadlineMs: number
-  /** Does nothing the second time. */
+  /** Idempotent. */
   readonly settle: (outcome: Offsets | StratalogError) => void
-  /** Whether the caller has its answer, or waits no more. */
+  /** Whether the caller has its result or has stopped waiting. */
   isOver: boolean
-  /** Called when the caller waits no more although the call is under way. */
+  /** Called if the caller stops waiting while the call is in flight. */
   onAbandoned: (() => void) | null
 }
 
@@ -60,24 +60,24 @@ interface Lane {
   waiting: PendingCommit[]
   callCount: number
   isFlushDue: boolean
-  /** Runs while commits wait for the end of a call. */
+  /** The timer that runs while commits wait for a call in flight. */
   patience: NodeJS.Timeout | null
 }
 
 /** Estimated bytes of the commits of one call; a larger one goes alone. */
 const CALL_BYTES_MAX = 256 * 1024
-/** An offset without its texts. */
+/** Estimated size of an offset, excluding its strings. */
 const OFFSET_BYTES = 64
-/** When a call has taken so long, what waits for its end goes beside it. */
+/** If a call takes longer than this, the commits that wait for it are sent concurrently. */
 const PATIENCE_MS = 100
-/** How long a broker that refuses CommitGroups gets commits one by one: one of an older release may be upgraded. */
+/** How long a broker that rejects CommitGroups receives individual commits. It may be upgraded in the meantime. */
 const ONE_BY_ONE_MS = 60_000
-/** With which brokers refuse a call that they do not know, or that is too large. Then they have done nothing. */
+/** The errors for an unknown or oversized call. The broker has done nothing. */
 const REFUSALS: ReadonlySet<ErrorName> = new Set(['INVALID_REQUEST', 'MESSAGE_TOO_LARGE'] as const)
 
 export class GroupCommitCalls {
   readonly #lanes = new Map<string, Lane>()
-  /** Until when brokers get commits one by one, by address. */
+  /** The time until which each broker receives individual commits, by address. */
   readonly #oneByOneUntilMs = new Map<string, number>()
 
   /** Errors: the coordinator's own; those of the call; REQUEST_TIMED_OUT, CANCELLED, CLIENT_CLOSED. */
@@ -99,7 +99,7 @@ export class GroupCommitCalls {
         else resolve(outcome)
       }
       const onTimeOut = (): void => {
-        const text = `broker ${formatAddress(coordinator.broker)} did not answer in time (${Math.round(timeoutMs)} ms)`
+        const text = `broker ${formatAddress(coordinator.broker)} did not respond in time (${Math.round(timeoutMs)} ms)`
         settle(new StratalogError('REQUEST_TIMED_OUT', text))
       }
       const pending: PendingCommit = {
@@ -131,7 +131,7 @@ export class GroupCommitCalls {
     return lane
   }
 
-  /** What is committed in one turn of the event loop goes together, such as what follows on the answers of a call. */
+  /** Batches the commits of one event loop turn, such as those triggered by the results of the previous call. */
   #plan(lane: Lane): void {
     if (lane.isFlushDue) return
     if (lane.callCount > 0) {
@@ -163,7 +163,7 @@ export class GroupCommitCalls {
     else if (lane.callCount === 0) this.#lanes.delete(lane.key)
   }
 
-  /** Into calls. */
+  /** Divides the commits into calls. */
   #divide(broker: BrokerAddress, due: readonly PendingCommit[]): PendingCommit[][] {
     const isOneByOne = this.#isOneByOne(formatAddress(broker))
     const calls: PendingCommit[][] = []
@@ -187,7 +187,7 @@ export class GroupCommitCalls {
     return this.#oneByOneUntilMs.has(broker)
   }
 
-  /** Settles the commits. Throws only what is a defect. */
+  /** Sends and settles the commits. Throws only on a bug. */
   async #send(broker: BrokerAddress, commits: readonly PendingCommit[]): Promise<void> {
     const ending = new AbortController()
     let openCount = commits.length

@@ -12,11 +12,14 @@ export interface GroupListing {
   readonly memberCount: number
   /** Broker id. */
   readonly coordinatorId: number
-  /** `consumer`; `queue`, whose members are workers; or what members are that read no topics, such as Kafka's `connect`. */
+  /**
+   * `consumer`; `queue`, whose members are workers; or the type of a group that reads no topics, such as Kafka's
+   * `connect`.
+   */
   readonly protocolType: string
   /** Whether the members assign the partitions themselves, as in Kafka's classic protocol. */
   readonly isClassic: boolean
-  /** Only if `listGroups` was asked for it, and not from coordinators of release 0.1.0. */
+  /** Present only if `listGroups` was called with `withProgress`, and never from coordinators of release 0.1.0. */
   readonly progress?: GroupProgress
 }
 
@@ -24,11 +27,11 @@ export interface GroupTopicLag {
   readonly topic: string
   /** `null` when unknown, as is `lagMs`. */
   readonly lagRecords: number | null
-  /** Age of the oldest record that waits. */
+  /** Age of the oldest unconsumed record. */
   readonly lagMs: number | null
 }
 
-/** A record that a member has been processing for long. */
+/** A record that a member has been processing for a long time. */
 export interface GroupStall extends TopicPartition {
   readonly memberId: string
   readonly offset: number
@@ -41,26 +44,26 @@ export interface GroupProgress extends Omit<GroupTopicLag, 'topic'> {
   readonly topics: readonly GroupTopicLag[]
   /** The longest first. */
   readonly stalls: readonly GroupStall[]
-  /** Since when the group has had no members, ms since 1970; `null` while it has some, or never had any. */
+  /** The time when the last member left, in ms since 1970; `null` if the group has members or never had any. */
   readonly emptySinceMs: number | null
 }
 
 export interface ListGroupsOptions extends CallOptions {
   /** Only groups in these states. */
   readonly states?: readonly GroupState[]
-  /** Also ask how far each group has got, which takes longer. */
+  /** Also fetches each group's progress, which takes longer. */
   readonly withProgress?: boolean
 }
 
-/** Groups whose coordinators answered. */
+/** The groups of the coordinators that responded. */
 export interface GroupList {
   /** Sorted by group id. */
   readonly groups: readonly GroupListing[]
-  /** An error for each coordinator that did not answer; its groups are missing. */
+  /** One error for each coordinator that did not respond; its groups are missing. */
   readonly errors: readonly StratalogError[]
 }
 
-/** What a member requested when it joined. */
+/** The subscription with which a member joined. */
 export interface GroupMemberSubscription {
   readonly topics: readonly string[]
   /** Empty = none. */
@@ -105,7 +108,7 @@ export interface GroupPartitionDescription extends TopicPartition {
   readonly metadata: string
   /** ms since 1970; `null` = never. */
   readonly committedAtMs: number | null
-  /** `null` when the partition's leader does not answer, as is the end. */
+  /** `null` if the partition's leader does not respond, as is `visibleEnd`. */
   readonly logStartOffset: number | null
   /** One past the last committed record (exclusive). */
   readonly visibleEnd: number | null
@@ -122,7 +125,7 @@ export interface GroupDescription {
   readonly assignor: string
   /** As in {@link GroupListing}. */
   readonly protocolType: string
-  /** Likewise; `assignor` is what the members have agreed on then. */
+  /** As in {@link GroupListing}. In a classic group, `assignor` is the one that the members agreed on. */
   readonly isClassic: boolean
   /** `null` when unknown. */
   readonly coordinator: BrokerAddress | null
@@ -134,18 +137,18 @@ export interface GroupDescription {
   readonly workerCount?: number
   /** Every partition with an owner or a committed offset; by topic, then number. */
   readonly partitions: readonly GroupPartitionDescription[]
-  /** Sentences that say why the group makes no progress; empty when it does. */
+  /** Reasons why the group makes no progress; empty if it does. */
   readonly reasons: readonly string[]
   /** The settings that were set for the group. Absent if there are none, or without DescribeConfigs on the group. */
   readonly settings?: Readonly<Record<string, string>>
 }
 
 /**
- * Records from a committed offset on at which members ended without leaving the group: one of the records may have
- * crashed their processes, or their hosts failed.
+ * A range of records, starting at a committed offset, during which members died without leaving the group. One of the
+ * records may have crashed their processes (a poison record), or their hosts failed.
  */
 export interface Interruption {
-  /** How many members in a row; at least 1. */
+  /** The number of consecutive members that died; at least 1. */
   readonly count: number
   /** End of the records (exclusive); `null` = not known. */
   readonly endOffset: number | null
@@ -162,7 +165,7 @@ export interface OffsetToCommit extends TopicPartition {
   readonly metadata?: string | undefined
   /** 16 bytes; default: whatever topic has that name. */
   readonly topicId?: Uint8Array | undefined
-  /** Only for members, which repeat it until they are past the records: see the schema. */
+  /** For members only, which resend it until they are past the records; see the schema. */
   readonly interruption?: Interruption | undefined
 }
 

@@ -1,11 +1,11 @@
 /**
- * Memory settings for processes that move much data and keep little: bulk readers and writers.
+ * Memory settings for bulk readers and writers, which move much data and retain little.
  *
- * Payloads lie outside of V8's heap. With the defaults every 64 MiB of them start a full collection of a heap that
- * has not changed: two fifths of the CPU time of a consumer of compressed batches. If they are counted with the heap's
- * own limit, and that grows threefold, a consumer reads 620 MB/s instead of 370. With a young generation of 8 MB unused
- * payloads are found sooner: at most 450 MB are in use, not 550. Every batch that is read needs new memory, and page faults take a
- * seventh of a consumer's CPU time unless freed memory is kept.
+ * Payloads are off-heap. By default, every 64 MiB of them triggers a full collection of an unchanged heap, which takes
+ * two fifths of the CPU time of a consumer of compressed batches. Counting them toward the heap limit, and letting that
+ * limit grow threefold, raises a consumer from 370 to 620 MB/s. An 8 MB young generation frees dead payloads sooner,
+ * which lowers peak memory from 550 to 450 MB. Every fetched batch needs new memory, and page faults take a seventh of
+ * a consumer's CPU time unless the allocator retains freed memory.
  */
 
 import { keepFreedMemory } from '@stratalog/proto'
@@ -15,7 +15,7 @@ const YOUNG_GENERATION_MIB = 8
 /** After a full collection the heap may grow to what is left times (1 + percent / 100). */
 const HEAP_GROWING_PERCENT = 200
 
-/** To be called first in the process. */
+/** Must be called at process start. */
 export function tuneHeapForPayloads(): void {
   setV8Flags({
     'scavenger-max-new-space-capacity-mb': YOUNG_GENERATION_MIB,

@@ -1,4 +1,7 @@
-/** Connections, metadata, calls and streams to a Stratalog cluster: what producer, consumer and tools stand on. */
+/**
+ * Connections, metadata, calls and streams to a Stratalog cluster: the foundation of the producer, the consumer and the
+ * tools.
+ */
 export { isStratalogError, StratalogError } from '@stratalog/proto'
 export { abortError, delay, onAbort, throwIfAborted, withAbort } from './abort.ts'
 export { type BrokerAddress, DEFAULT_PORT, formatAddress, parseAddress, parseAddresses } from './address.ts'

@@ -1,4 +1,6 @@
-/** Sends each partition's part of a call to its leader and joins the answers in order. Retries while leaders change. */
+/**
+ * Sends each partition's part of a call to its leader and merges the results in order. Retries while leaders change.
+ */
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import { delay } from './abort.ts'
 import { type BrokerAddress, formatAddress } from './address.ts'
@@ -17,13 +19,13 @@ interface PartitionAnswer {
 }
 
 interface LeaderCall<Q, A> {
-  /** Asks one broker about partitions that it leads; answers in order. */
+  /** Queries one broker about partitions that it leads. Returns the results in order. */
   readonly ask: (broker: BrokerAddress, questions: readonly Q[], options: CallOptions) => Promise<A[]>
-  /** The answer to a question that could not be asked. */
+  /** Builds the result for a query that could not be sent. */
   readonly failed: (question: Q, error: StratalogError) => A
 }
 
-/** An answer, and whether the question should be asked again. */
+/** A result, and whether its query should be retried. */
 interface Reply<A> {
   readonly answer: A
   readonly mayRetry: boolean
@@ -32,7 +34,7 @@ interface Reply<A> {
 /** How long partitions are retried, unless the deadline of the call is sooner. */
 const RETRY_MS = 5_000
 
-/** Errors after which another leader, or the same one a moment later, may answer. */
+/** Errors after which a retry, at the same or a new leader, may succeed. */
 const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
   'BROKER_NOT_AVAILABLE',
   'FENCED_LEADER_EPOCH',
@@ -46,7 +48,7 @@ const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
   'UNKNOWN_LEADER_EPOCH',
 ] as const)
 
-/** Errors: CANCELLED, CLIENT_CLOSED; all others are in the answers. */
+/** Errors: CANCELLED, CLIENT_CLOSED; all others are reported in the results. */
 export async function leaderCall<Q extends PartitionQuestion, A extends PartitionAnswer>(
   client: RpcCaller,
   questions: readonly Q[],
@@ -116,7 +118,8 @@ async function askLeaders<Q extends PartitionQuestion, A extends PartitionAnswer
       indexes.forEach((index, position) => {
         const question = asked[position]!
         const answered = answers instanceof StratalogError ? failed(question, answers) : answers[position]
-        const answer = answered ?? failed(question, new StratalogError('UNKNOWN_SERVER_ERROR', 'an answer is missing'))
+        const answer =
+          answered ?? failed(question, new StratalogError('UNKNOWN_SERVER_ERROR', 'the response lacks a result'))
         const { error } = answer
         if (error !== null) metadata.applyLeaderHint(question.topic, question.partition, error.leader)
         replies[index] = { answer, mayRetry: error !== null && TRANSIENT_ERRORS.has(error.code) }

@@ -1,15 +1,15 @@
 /**
- * Reaches a broker in this process without a socket.
+ * Connects to an in-process broker without a socket.
  *
- * Its channels do what those of grpc-js do for other brokers, so calls and streams know no difference. Nobody watches them: neither
- * side can be gone without the other.
+ * Its channels behave like those of grpc-js, so calls and streams work unchanged. They are not monitored for silence,
+ * because neither side can fail without the other.
  */
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerAddress } from './address.ts'
 import type { CloseOptions } from './closing-time.ts'
 
-/** What calls need of a connection; the client of grpc-js has it. */
+/** The interface that calls need from a connection. The grpc-js client satisfies it. */
 export interface CallChannel {
   makeUnaryRequest<Request, Response>(
     path: string,
@@ -40,22 +40,22 @@ export interface CallStream<Request, Response> {
 }
 
 export interface LocalTransport {
-  /** What its clients call the broker. */
+  /** The address by which its clients refer to the broker. */
   readonly address: BrokerAddress
   /** Errors: BROKER_NOT_AVAILABLE once the broker is closed. */
   openChannel(clientId: string): CallChannel
-  /** Has a client closed before the broker. Returns a function to call once it is closed. */
+  /** Registers a client to be closed before the broker. Returns a function that unregisters it. */
   closeFirst(close: (options: CloseOptions) => Promise<void>): () => void
 }
 
-/** Errors: INVALID_CONFIG for something else, or if other options say how to reach brokers. */
+/** Errors: INVALID_CONFIG if it is not a transport, or if network options are also set. */
 export function checkLocalTransport(
   transport: LocalTransport,
   others: Readonly<Record<'bootstrap' | 'tls', unknown>>,
 ): void {
   if (typeof (transport as LocalTransport | null)?.openChannel !== 'function') {
     throw new StratalogError('INVALID_CONFIG', 'option transport is not that of a broker in this process', {
-      hint: 'Give what embed() of stratalog/embed has made, or the option bootstrap for brokers in other processes.',
+      hint: 'Pass the options from embed() of stratalog/embed, or use the option bootstrap for brokers in other processes.',
       metadata: { field: 'transport' },
     })
   }

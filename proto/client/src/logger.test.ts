@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { guardLogger, type LogMethod } from './logger.ts'
 
-test('a logger that throws disturbs nobody, and lines that it lost are told when it works again', () => {
+test('a logger that throws causes no failure, and lost lines are reported when it works again', () => {
   const lines: string[] = []
   let isFull = true
   const log: LogMethod = (_, message) => {

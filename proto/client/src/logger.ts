@@ -1,6 +1,6 @@
 /** The logger interface of the client libraries: the part of pino's that they use, so that any logger fits. */
 
-/** Writes one line: fields first, then the sentence, as pino does. */
+/** Writes one log line. As in pino, the fields come first and then the message. */
 export type LogMethod = (particulars: object, message: string) => void
 
 export interface Logger {
@@ -12,7 +12,7 @@ export interface Logger {
 
 const ignore: LogMethod = () => {}
 
-/** The default: a library does not write to its host's output unasked. */
+/** The default, because a library should not write to the application's output unless asked to. */
 export const SILENT_LOGGER: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
 
 /** Protects the libraries from a logger that throws. Lost lines are counted, and reported when it works again. */

@@ -1,8 +1,8 @@
 /**
- * How a client says who it is: a header of each call, made from a password or a token.
+ * Client authentication: every call carries a header derived from a password or token.
  *
- * A function that gives tokens is asked when the first call begins, and again once most of a token's time is over or a
- * broker refuses it. Calls that begin meanwhile share the answer.
+ * A credentials provider is called for the first call, and again when most of a token's lifetime has passed or a broker
+ * rejects it. Calls that start in the meantime share the result.
  */
 import { randomUUID } from 'node:crypto'
 import { Metadata } from '@grpc/grpc-js'
@@ -27,7 +27,7 @@ export interface TokenLogin {
 
 export type Credentials = PasswordLogin | TokenLogin
 
-/** Called whenever new credentials are needed; must retry by itself what may succeed later. */
+/** Called whenever new credentials are needed. It must retry transient failures itself. */
 export type CredentialsProvider = () => Credentials | Promise<Credentials>
 
 /** Times are by `performance.now()`. */
@@ -38,16 +38,16 @@ interface Header {
 }
 
 const OPTIONS: OptionNames<PasswordLogin & TokenLogin> = { user: true, password: true, token: true }
-/** Part of a token's time after which another is asked for, as Kafka's clients do. */
+/** The fraction of a token's lifetime after which it is renewed, as in Kafka's clients. */
 const RENEWAL_PART = 0.8
-/** Shortest time for which a token is used, whatever it says: the clocks of two hosts may differ. */
+/** Minimum time for which a token is used regardless of its expiry, to tolerate clock skew. */
 const USE_MS_MIN = 1_000
-/** After a renewal that failed while the old token is good. */
+/** Delay after a failed renewal while the old token is still valid. */
 const RENEWAL_PAUSE_MS = 1_000
 
 export class ClientLogin {
   readonly #auth: Credentials | CredentialsProvider
-  /** Metadata that a broker has taken. */
+  /** Metadata that a broker has accepted. */
   readonly #accepted = new WeakSet<Metadata>()
   readonly #sessionId: string = randomUUID()
   #header: Header | null = null
@@ -59,12 +59,15 @@ export class ClientLogin {
     if (typeof auth !== 'function') this.#header = { ...toHeader(auth, this.#sessionId), renewAtMs: Infinity }
   }
 
-  /** Undefined if a function gives them. */
+  /** Undefined if the credentials come from a provider. */
   get fixedCredentials(): Credentials | undefined {
     return typeof this.#auth === 'function' ? undefined : this.#auth
   }
 
-  /** For the threads of a replay, which log in as this client does. Errors: those of the function. */
+  /**
+   * Returns the credentials for replay worker threads, which authenticate as this client. Errors: those of the
+   * provider.
+   */
   async credentials(): Promise<Credentials> {
     return typeof this.#auth === 'function' ? await this.#auth() : this.#auth
   }
@@ -100,14 +103,14 @@ export class ClientLogin {
     return marked
   }
 
-  /** A broker has taken a call with this metadata. */
+  /** Records that a broker has accepted a call with this metadata. */
   accepted(metadata: Metadata): void {
     this.#accepted.add(metadata)
   }
 
   /**
-   * Judges the error of a call with this metadata: if a token was good before, only its time is over, and the call may be
-   * repeated with the next one.
+   * Classifies the error of a call with this metadata. A token that was accepted before has merely expired, so the call
+   * may be retried with the next token.
    */
   judge(metadata: Metadata, error: StratalogError): StratalogError {
     const isRefused = error.code === 'SASL_AUTHENTICATION_FAILED'
@@ -130,20 +133,20 @@ export class ClientLogin {
       this.#header = toHeader(await this.credentials(), this.#sessionId)
       return this.#header
     } catch (cause) {
-      const text = `option auth is a function that gave no credentials: ${messageOf(cause)}`
+      const text = `the function of option auth failed to provide credentials: ${messageOf(cause)}`
       throw new StratalogError('SASL_AUTHENTICATION_FAILED', text, { cause, hint: 'See the cause.' })
     }
   }
 }
 
 function toHeader(credentials: Credentials, sessionId: string): Header {
-  // A text could be the password.
+  // Keep a string out of error messages, because it could be the password.
   checkOptions('auth', typeof credentials === 'object' ? credentials : {}, OPTIONS)
   const { user, password, token } = (credentials ?? {}) as Partial<PasswordLogin & TokenLogin>
   const isToken = token !== undefined
   if (isToken ? !isFilled(token) || user !== undefined : !isFilled(user) || !isFilled(password) || user.includes(':')) {
     throw new StratalogError('INVALID_CONFIG', 'option auth must have a user and a password, or a token', {
-      hint: 'Give { user, password }, { token }, or a function that returns one of them. A user has no colon in its name.',
+      hint: 'Pass { user, password }, { token }, or a function that returns one of them. A user name must not contain a colon.',
       metadata: { field: 'auth' },
     })
   }
@@ -162,7 +165,7 @@ function isFilled(value: unknown): value is string {
   return typeof value === 'string' && value !== ''
 }
 
-/** What a JSON Web Token says of its end, ms from now; Infinity for other tokens. */
+/** Returns the time until a JSON Web Token expires, in ms; Infinity for other tokens. */
 function lifetimeOf(token: string): number {
   try {
     const claims: unknown = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())

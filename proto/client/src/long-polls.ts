@@ -1,7 +1,7 @@
 /** Unary calls that the broker may hold until something happens. */
 import { FetchService, GroupsService, MetadataService, QueuesService } from '@stratalog/proto'
 
-/** By path: the request field that lets the call wait; null if it always waits. */
+/** Maps each method path to the request field that enables waiting; null if the method always waits. */
 const WAIT_FIELDS: ReadonlyMap<string, string | null> = new Map([
   [FetchService.fetchRecords.path, 'maxWaitMs'],
   [GroupsService.heartbeat.path, 'maxWaitMs'],

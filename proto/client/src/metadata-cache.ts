@@ -1,10 +1,11 @@
 /**
- * Topics and partition leaders as last described, shared by all producers and consumers of one client.
+ * Cache of topics and partition leaders, shared by all producers and consumers of one client.
  *
- * Invariant: at most one describe call runs, apart from those that wait for a leader. A refresh that is requested meanwhile belongs to
- * the next call, since the answer on its way may be older than the reason for the request. So any number of requests cost two calls.
- * Invariant: after failures in a row the next call waits by a capped, jittered backoff.
- * Invariant: a leader with an epoch is never replaced by one of a lower epoch, unless the topic was created again (its
+ * Invariant: at most one describe call is in flight, apart from long polls for a leader. A refresh requested meanwhile
+ * joins the next call, because the response in flight may predate the reason for the refresh. Any number of requests
+ * therefore cost at most two calls.
+ * Invariant: after consecutive failures, the next call waits for a capped, jittered backoff.
+ * Invariant: a leader with an epoch is never replaced by one with a lower epoch, unless the topic was re-created (its
  * id has changed).
  */
 import { type LeaderHint, StratalogError } from '@stratalog/proto'
@@ -13,13 +14,13 @@ import { type BrokerAddress, fromLeaderHint } from './address.ts'
 import { backoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
 import { missingPartition, type PartitionMetadata, type TopicMetadata } from './topic-metadata.ts'
 
-/** Each topic that was asked for, or why it cannot be described. */
+/** Each requested topic, or the error that prevents describing it. */
 export interface MetadataAnswer {
   readonly topics: ReadonlyMap<string, TopicMetadata | StratalogError>
   readonly brokers: readonly BrokerAddress[]
 }
 
-/** A leader that the answer is to wait for: one with a higher epoch. */
+/** Makes the broker delay its response until the partition has a leader with a higher epoch. */
 export interface LeaderWait {
   readonly topic: string
   readonly partition: number
@@ -39,7 +40,7 @@ type DescribeTopics = (
   options?: DescribeOptions,
 ) => Promise<MetadataAnswer>
 
-/** What the next call asks for: partitions by topic; null = all of them. */
+/** The partitions to request in the next call, by topic; null = all of them. */
 type Wanted = Map<string, Set<number> | null>
 
 /** The leader of a partition, as named by the error of a broker that does not lead it. */
@@ -68,7 +69,7 @@ export class MetadataCache {
     this.#random = random
   }
 
-  /** Brokers of the cluster; empty before the first answer. */
+  /** Brokers of the cluster; empty before the first response. */
   get brokers(): readonly BrokerAddress[] {
     return this.#brokers
   }
@@ -78,7 +79,7 @@ export class MetadataCache {
     return this.#topics.get(topic)
   }
 
-  /** Why the topic could not be described last time; `null` when it could, or was never asked for. */
+  /** The error from the last attempt to describe the topic; `null` if it succeeded or there was none. */
   peekError(topic: string): StratalogError | null {
     return this.#errors.get(topic) ?? null
   }
@@ -115,7 +116,10 @@ export class MetadataCache {
     throw entry.error ?? new StratalogError('LEADER_NOT_AVAILABLE', undefined, { topic, partition })
   }
 
-  /** Resolves with an answer that was requested after this call. Topics that fail are removed. Errors: network errors. */
+  /**
+   * Resolves after a response to a request that started after this call. Topics that fail are removed. Errors: network
+   * errors.
+   */
   refresh(topics: readonly string[], options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
     if (this.#closing.signal.aborted) return Promise.reject(new StratalogError('CLIENT_CLOSED'))
     this.#next ??= this.#enqueue()
@@ -123,7 +127,10 @@ export class MetadataCache {
     return withAbort(this.#next.done, options.signal)
   }
 
-  /** As {@link refresh}, for some partitions: a topic with thousands takes brokers and clients a tenth of a second. */
+  /**
+   * Like {@link refresh}, but for some partitions only. Describing thousands takes brokers and clients a tenth of a
+   * second.
+   */
   refreshPartitions(topic: string, partitions: readonly number[]): Promise<void> {
     if (this.#closing.signal.aborted || !this.#topics.has(topic)) return this.refresh([topic])
     this.#next ??= this.#enqueue()
@@ -134,9 +141,10 @@ export class MetadataCache {
   }
 
   /**
-   * Has a broker answer when the partition has a later leader than the known one. @returns whether it has; false after `maxMs`, at once
-   * from brokers of release 0.1.0, and when none answers. Never rejects.
-   * @param partitions whose leaders are taken over as well.
+   * Long-polls until the partition has a newer leader than the known one. Never rejects.
+   * @param partitions further partitions whose leaders are updated.
+   * @returns whether there is a newer leader; false after `maxMs`, if no broker responds, and immediately with brokers
+   * of release 0.1.0.
    */
   async nextLeader(
     topic: string,
@@ -146,7 +154,7 @@ export class MetadataCache {
   ): Promise<boolean> {
     const entry = this.#topics.get(topic)?.partitions[partition]
     if (entry === undefined) return false
-    // A leader that was only out of sight comes back with its epoch.
+    // A leader that was only temporarily unreachable returns with the same epoch.
     const leaderEpoch = entry.leader === null ? entry.leaderEpoch - 1 : entry.leaderEpoch
     try {
       const wait = { topic, partition, leaderEpoch, maxMs }
@@ -164,7 +172,7 @@ export class MetadataCache {
     }
   }
 
-  /** Takes over a leader that an error named. Returns false when it is not newer than the known one. */
+  /** Adopts a leader that an error named. Returns false if it is not newer than the known one. */
   applyLeader(topic: string, partition: number, { leader, leaderEpoch }: LeaderUpdate): boolean {
     const known = this.#topics.get(topic)
     const entry = known?.partitions[partition]
@@ -182,7 +190,7 @@ export class MetadataCache {
     return leader !== null && this.applyLeader(topic, partition, { leader, leaderEpoch: hint!.leaderEpoch })
   }
 
-  /** Takes over a topic that this client has just changed, if it is known. */
+  /** Updates a cached topic that this client has just changed. */
   applyTopic(topic: TopicMetadata): void {
     const known = this.#topics.get(topic.name)
     if (known === undefined) return
@@ -243,7 +251,7 @@ export class MetadataCache {
         const known = this.#topics.get(name)
         if (!isPartial) this.#topics.set(name, newerLeaders(known, topic))
         else if (known?.topicId.equals(topic.topicId)) this.#topics.set(name, withPartitions(known, topic))
-        // It was created again: the next refresh asks for all of it.
+        // The topic was re-created, so the next refresh requests all of it.
         else this.#topics.delete(name)
       }
       this.#notify(name)
@@ -255,7 +263,7 @@ export class MetadataCache {
   }
 }
 
-/** What is known, with the leaders of another answer where those came later. */
+/** Returns the known metadata, updated with any newer leaders from the response. */
 function withLaterLeaders(known: TopicMetadata, answer: TopicMetadata): TopicMetadata {
   if (!known.topicId.equals(answer.topicId)) return known
   const found = byNumber(answer)
@@ -274,7 +282,7 @@ function newerLeaders(known: TopicMetadata | undefined, fresh: TopicMetadata): T
   return { ...fresh, partitions: [...described, ...known.partitions.slice(described.length)] }
 }
 
-/** What is known, with the partitions of an answer that has only some. */
+/** Returns the known metadata, updated with the partitions of a partial response. */
 function withPartitions(known: TopicMetadata, answer: TopicMetadata): TopicMetadata {
   const found = byNumber(answer)
   const partitions = known.partitions.map((entry) => newerLeader(entry, found.get(entry.partition) ?? entry))

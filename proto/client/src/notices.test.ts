@@ -10,10 +10,10 @@ function keptNotices(): { readonly lines: string[]; readonly notices: Notices } 
   return { lines, notices: new Notices({ debug: () => {}, info: keep, warn: keep, error: keep }) }
 }
 
-test('the same of a subject is told once, and again when it has changed or come back', () => {
+test('a notice is reported once per subject, and again when it changes or recurs', () => {
   const { lines, notices } = keptNotices()
   const notice = (message: string) => ({ code: 'TOPIC_MISSING' as const, message, hint: 'create it' })
-  notices.settle('a', 'never told')
+  notices.settle('a', 'never reported')
   assert.deepEqual([notices.reportOnce('a', notice('x')), notices.reportOnce('a', notice('x'))], [true, false])
   notices.reportOnce('b', notice('x'))
   notices.reportOnce('a', notice('y'))
@@ -22,7 +22,7 @@ test('the same of a subject is told once, and again when it has changed or come 
   assert.deepEqual(lines, ['x', 'x', 'y', 'over', 'y'])
 })
 
-test('an outage is told once it lasts, with the error, and when it is over; one call that fails is not', () => {
+test('a lasting outage is reported with its error, and so is its end; a single failed call is not', () => {
   const { lines, notices } = keptNotices()
   const outages = new OutageReporter(notices)
   const error = new StratalogError('BROKER_NOT_AVAILABLE', 'broker a:9400 cannot be reached')

@@ -1,4 +1,7 @@
-/** Warnings that no call reports, for the client's logger, or for Node if there is none; repeated only if changed. */
+/**
+ * Warnings that no call reports. They go to the client's logger, or are emitted as process warnings, and repeat only if
+ * they change.
+ */
 import { type Logger, SILENT_LOGGER } from './logger.ts'
 
 /** The `code` of Node's `warning` event. */
@@ -17,7 +20,7 @@ export type NoticeCode =
 export interface Notice {
   readonly code: NoticeCode
   readonly message: string
-  /** What to do about it. */
+  /** The suggested action. */
   readonly hint: string
   /** Further fields for a logger. */
   readonly details?: object
@@ -46,7 +49,7 @@ export class Notices {
     else process.emitWarning(message, { type: 'StratalogWarning', code, detail: hint })
   }
 
-  /** Reports it unless the last notice about this subject had the same words. @returns whether it was reported. */
+  /** Reports it unless the last notice about this subject had the same message. @returns whether it was reported. */
   reportOnce(subject: string, notice: Notice): boolean {
     if (this.#reported.get(subject) === notice.message) return false
     this.#reported.delete(subject)
@@ -63,12 +66,12 @@ export class Notices {
   }
 }
 
-/** Something that is probably a mistake of the application; reported once. */
+/** A likely mistake in the application; reported once. */
 export interface ClientWarning {
   /** `TIMESTAMP_UNIT`: timestamps are probably not in milliseconds, as their dates show. */
   readonly code: 'TIMESTAMP_UNIT'
   readonly message: string
-  /** What to do about it. */
+  /** The suggested action. */
   readonly hint: string
   readonly topic: string
 }

@@ -4,6 +4,6 @@ import { checkedText } from './option-check.ts'
 
 test('an object in place of a text is refused, with the name of the argument', () => {
   assert.equal(checkedText('name', 'orders'), 'orders')
-  const refused = { code: 'INVALID_CONFIG', message: /name .* must be a text/ }
+  const refused = { code: 'INVALID_CONFIG', message: /name .* must be a string/ }
   assert.throws(() => checkedText('name', { name: 'orders' } as never), refused)
 })

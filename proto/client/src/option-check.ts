@@ -1,4 +1,4 @@
-/** Checks of single options: a bad one fails at construction, with its name, its value and what is allowed. */
+/** Validation of single options. An invalid one fails at construction, with its name, its value and what is allowed. */
 import { StratalogError } from '@stratalog/proto'
 
 /** An option's default and the range that it must be in, both ends included. */
@@ -39,9 +39,9 @@ export function checkedChoice<T extends string>(
   return value
 }
 
-/** For arguments that JavaScript callers may take for an options object. Errors: INVALID_CONFIG. */
+/** Validates a string argument that JavaScript callers may mistake for an options object. Errors: INVALID_CONFIG. */
 export function checkedText(name: string, value: string): string {
-  if (typeof value !== 'string') throw invalidOption(name, value, 'a text')
+  if (typeof value !== 'string') throw invalidOption(name, value, 'a string')
   return value
 }
 

@@ -1,4 +1,4 @@
-/** Options of a client: defaults, ranges, and where a value comes from (option, then environment, then default). */
+/** Client options: defaults, ranges and precedence (option, then environment, then default). */
 import { type Advice, checkOptions, type OptionNames, StratalogError, VERSION } from '@stratalog/proto'
 import { type BrokerAddress, DEFAULT_PORT, parseAddresses } from './address.ts'
 import { checkCloseTimeout } from './closing-time.ts'
@@ -11,39 +11,45 @@ import { type ClientTls, resolveTls, type TlsOptions } from './tls.ts'
 
 export interface ClientOptions {
   /**
-   * `HOST:PORT`, an array or separated by commas; the other brokers are learned from the first that answers.
+   * `HOST:PORT` addresses, as an array or separated by commas. The other brokers are discovered from the first that
+   * responds.
    * Default: environment variable `STRATALOG_BOOTSTRAP`, or `127.0.0.1:9400`.
    */
   readonly bootstrap?: string | readonly string[]
   /** Name of this client in logs; default `stratalog-client`. */
   readonly clientId?: string
-  /** Time to reach a broker, TCP and HTTP/2 together: four round trips; 1..600,000 ms, default 10,000. */
+  /** Timeout for connecting to a broker, covering TCP and HTTP/2 (four round trips); 1..600,000 ms, default 10,000. */
   readonly connectTimeoutMs?: number
   /** Time without any bytes from a broker after which its connections are closed; 3,000..600,000 ms, default 10,000. */
   readonly silenceTimeoutMs?: number
-  /** Deadline of a call with one answer; 1..3,600,000 ms, default 30,000. */
+  /** Timeout of a unary call; 1..3,600,000 ms, default 30,000. */
   readonly requestTimeoutMs?: number
   /**
-   * How long `close` waits by default, also that of producers and consumers; 0..3,600,000 ms.
-   * Default: 30,000 while brokers answer, and until none has answered for 3,000.
+   * The default timeout of `close`, also for producers and consumers; 0..3,600,000 ms.
+   * Default: 30,000, ending early once no broker has responded for 3,000.
    */
   readonly closeTimeoutMs?: number
   /** Largest message from a broker; 1 MiB..1 GiB, default 64 MiB. */
   readonly receiveMessageBytesMax?: number
   /**
-   * Encrypted connections to brokers whose certificate is from a known authority; `true`: one that Node trusts.
-   * Default: without `bootstrap` the environment variables `STRATALOG_TLS_CA`, `_CERT`, `_KEY` and `_SERVER_NAME`, else none.
+   * Enables TLS. Broker certificates must come from a trusted CA; `true` uses Node's default CAs.
+   * Default: without `bootstrap`, the environment variables `STRATALOG_TLS_CA`, `_CERT`, `_KEY` and `_SERVER_NAME`;
+   * otherwise no TLS.
    */
   readonly tls?: boolean | TlsOptions
   /**
-   * Who this client is: `{ user, password }`, `{ token }`, or a function that returns one of them or a promise of it and
-   * is called again when a token ends. Default: without `bootstrap` the environment variables `STRATALOG_USER` and
-   * `STRATALOG_PASSWORD_FILE`, or `STRATALOG_TOKEN_FILE`; else nobody, or the owner of `tls.cert`.
+   * The credentials for authentication: `{ user, password }`, `{ token }`, or a function, possibly async, that returns
+   * one of them and is called again when a token expires.
+   * Default: without `bootstrap`, the environment variables `STRATALOG_USER` and `STRATALOG_PASSWORD_FILE`, or
+   * `STRATALOG_TOKEN_FILE`. Without credentials the client is anonymous, or is identified by `tls.cert` (mTLS).
    */
   readonly auth?: Credentials | CredentialsProvider
   /** Default: none. */
   readonly logger?: Logger
-  /** Of a broker in this process, in place of `bootstrap`: `embed()` of `stratalog/embed` gives options that have it. */
+  /**
+   * Connects to an in-process broker instead of `bootstrap`. The options from `embed()` of `stratalog/embed` include
+   * it.
+   */
   readonly transport?: LocalTransport
 }
 
@@ -71,14 +77,17 @@ const ADVICE: Advice = Object.fromEntries(
   Object.entries(SYNONYMS).flatMap(([option, names]) => names.map((name) => [name, `did you mean ${option}?`])),
 )
 
-/** Also refuses a client of another release. @param advice for names that belong elsewhere. Errors: INVALID_CONFIG. */
+/**
+ * Rejects unknown options, and a client of another release. @param advice hints for options that belong elsewhere.
+ * Errors: INVALID_CONFIG.
+ */
 export function checkClientOptions(taker: string, options: ClientOptions, advice: Advice = {}): void {
   if (typeof (options as { readonly openStream?: unknown } | null)?.openStream === 'function') {
     const { version = 'an older release' } = options as { readonly version?: string }
     throw new StratalogError(
       'INVALID_CONFIG',
       `${taker} got a client that another copy of @stratalog/client made: ${version}, while this one is ${VERSION}`,
-      { hint: 'Install one release of all packages of Stratalog, or give the options of a client instead.' },
+      { hint: 'Install the same release of all Stratalog packages, or pass client options instead of a client.' },
     )
   }
   checkOptions(taker, options, OPTIONS, { ...ADVICE, ...advice })

@@ -1,4 +1,4 @@
-/** Warns when passwords or tokens travel where others can read them. */
+/** Warns when passwords or tokens are sent over the network without encryption. */
 import { type BrokerAddress, formatAddress } from './address.ts'
 import type { Notices } from './notices.ts'
 import type { ResolvedClientOptions } from './options.ts'
@@ -8,8 +8,8 @@ export function warnOfPlainLogin({ bootstrap, login, tls }: ResolvedClientOption
   if (login === null || tls !== null || distant === undefined) return
   notices.report({
     code: 'LOGIN_NOT_ENCRYPTED',
-    message: `the login at ${formatAddress(distant)} is not encrypted: whoever is on the way can read it`,
-    hint: 'Set tls at the brokers, and give the option tls.',
+    message: `the login at ${formatAddress(distant)} is not encrypted: anyone on the network path can read the credentials`,
+    hint: 'Enable tls on the brokers, and set the client option tls.',
   })
 }
 

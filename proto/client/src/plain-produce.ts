@@ -1,4 +1,4 @@
-/** Sends plain records to the leaders of their partitions, which make batches of them. Nothing is sent twice. */
+/** Sends plain records to their partition leaders, which batch them. Nothing is retried. */
 import {
   fromErrorDetail,
   isStratalogError,

@@ -1,7 +1,7 @@
 /**
- * Re-authenticates a connection while it has open calls, so that they outlive the credentials that they began with.
+ * Re-authenticates a connection while it has open calls, so that they outlive the credentials that they started with.
  *
- * The request is a health check, which brokers before 0.3.0 answer without extending anything.
+ * The request is a health check, which brokers before 0.3.0 serve without extending any session.
  */
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import { HealthService } from '@stratalog/proto'

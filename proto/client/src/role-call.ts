@@ -1,15 +1,18 @@
 /**
- * A call to the broker that has a role, such as a partition's leader or a group's coordinator. The broker may lose the
- * role without telling: one that hangs or is cut off neither answers nor closes its connections.
+ * A call to the broker that holds a role, such as partition leader or group coordinator. A broker can lose its role
+ * silently, because one that hangs or is partitioned neither responds nor closes its connections.
  *
- * While nothing comes from the broker, the others are asked who has the role now. The call ends once they name
- * another broker, never for silence alone, which is normal on a slow line.
+ * While the broker is silent, other brokers are queried for the current holder. The call fails once they name a
+ * different broker, but never because of silence alone, which is normal on a slow link.
  */
 import { StratalogError } from '@stratalog/proto'
 import { onAbort } from './abort.ts'
 import { type BrokerAddress, formatAddress } from './address.ts'
 
-/** Time without any bytes from a broker after which the others are asked. Pings are a second and a round trip apart. */
+/**
+ * Time without any bytes from a broker after which other brokers are queried. Pings are a second plus a round trip
+ * apart.
+ */
 export const DOUBT_SILENCE_MS = 1_500
 const CHECK_INTERVAL_MS = 250
 
@@ -18,7 +21,7 @@ export interface RoleCall<T> {
   readonly broker: BrokerAddress
   /** Must end when the signal is aborted. */
   readonly attempt: (signal: AbortSignal) => Promise<T>
-  /** Asks the other brokers who has the role now; null = nobody. */
+  /** Queries other brokers for the current holder of the role; null if there is none. */
   readonly findHolder: (signal: AbortSignal) => Promise<BrokerAddress | null>
   /** Time since anything came from the broker, ms. */
   readonly silentMs: (broker: BrokerAddress) => number
@@ -47,7 +50,7 @@ export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
   } finally {
     clearInterval(timer)
     stop()
-    // Only if needed: making an error costs more than many a call.
+    // Only if needed, because creating an error costs more than many calls do.
     if (isChecking) ending.abort(new StratalogError('CANCELLED'))
   }
 }

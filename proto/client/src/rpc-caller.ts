@@ -1,4 +1,4 @@
-/** What calls of several steps need of a client; `Client` implements it. */
+/** The client interface that multi-step calls need. `Client` implements it. */
 import type { RpcMethod } from '@stratalog/proto'
 import type { BrokerAddress } from './address.ts'
 import type { CallOptions } from './admin-types.ts'
@@ -7,7 +7,7 @@ import type { Notices } from './notices.ts'
 import type { ResolvedClientOptions } from './options.ts'
 
 export interface ClientCallOptions extends CallOptions {
-  /** Ask this broker only; default: any. */
+  /** Sends the call to this broker only; default: any. */
   readonly broker?: BrokerAddress | undefined
 }
 

@@ -1,4 +1,6 @@
-/** Users, ACLs and quotas. To make them switches nothing on: the brokers' settings do. */
+/**
+ * Manages users, ACLs and quotas. Creating them does not enable authentication or authorization; broker settings do.
+ */
 import {
   ACL_OPERATIONS,
   ACL_PERMISSIONS,
@@ -51,7 +53,7 @@ export class SecurityAdmin {
     this.#client = client
   }
 
-  /** Makes a user, or gives it another password. Only what checks the password is sent. */
+  /** Creates a user or changes its password. Only a SCRAM verifier is sent, never the password. */
   async setPassword(
     user: string,
     password: string,
@@ -61,7 +63,7 @@ export class SecurityAdmin {
     checkOptions('setPassword', how, PASSWORD_NAMES)
     const iterations = checkedInteger('iterations', how.iterations, ITERATIONS)
     if (checkedText('password', password) === '') {
-      throw invalidOption('password', 'empty', 'a text of at least one character')
+      throw invalidOption('password', 'empty', 'a string of at least one character')
     }
     const verifiers = (how.mechanisms ?? MECHANISMS).map(async (given) => {
       const mechanism = checkedChoice('mechanisms', given, MECHANISMS, given)
@@ -76,7 +78,7 @@ export class SecurityAdmin {
     await sendChange(this.#client, AdminService.removeUser, { user: checkedText('user', user) }, options)
   }
 
-  /** By name, all or these. Errors: RESOURCE_NOT_FOUND for one that there is not. */
+  /** Lists the named users, or all users, sorted by name. Errors: RESOURCE_NOT_FOUND for an unknown user. */
   async listUsers(names: readonly string[] = [], options: CallOptions = {}): Promise<UserDescription[]> {
     const { users } = await this.#client.call(AdminService.listUsers, { users: [...names] }, options)
     return users.map(({ name, mechanisms }) => ({
@@ -86,8 +88,8 @@ export class SecurityAdmin {
   }
 
   /**
-   * Creates them all or none; one that exists already is no error.
-   * @returns sentences about those that have no effect, as no request needs that operation there.
+   * Creates ACLs atomically. An ACL that already exists is not an error.
+   * @returns warnings about ACLs that have no effect, because no request needs that operation on that resource.
    */
   async createAcls(acls: readonly NewAcl[], options: CallOptions = {}): Promise<string[]> {
     for (const acl of acls) checkOptions('createAcls', acl, ACL_NAMES)
@@ -95,14 +97,17 @@ export class SecurityAdmin {
     return (await sendChange(this.#client, AdminService.createAcls, request, options)).warnings
   }
 
-  /** By resource, then principal. */
+  /** Lists ACLs, sorted by resource and then by principal. */
   async listAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<Acl[]> {
     checkOptions('listAcls', filter, ACL_NAMES)
     const { acls } = await this.#client.call(AdminService.listAcls, { filter: aclMessage(filter) }, options)
     return acls.map(toAcl)
   }
 
-  /** Deletes what any of the filters finds. @returns the ACLs that are gone, or with `validateOnly` would be. */
+  /**
+   * Deletes the ACLs that match any of the filters. @returns the deleted ACLs, or with `validateOnly` those that would
+   * be deleted.
+   */
   async deleteAcls(
     filters: readonly AclFilter[],
     { validateOnly = false, ...options }: CallOptions & { readonly validateOnly?: boolean | undefined } = {},
@@ -127,7 +132,7 @@ export class SecurityAdmin {
   }
 }
 
-/** What is left out is not sent. */
+/** Omitted fields are not sent. */
 function aclMessage(acl: AclFilter) {
   const { resourceType, pattern, name, principal, host, operation, permission } = acl
   return {
@@ -141,7 +146,7 @@ function aclMessage(acl: AclFilter) {
   }
 }
 
-/** 0 for what is left out. Errors: INVALID_CONFIG. */
+/** Returns 0 for an omitted value. Errors: INVALID_CONFIG. */
 function codeOf<Name extends string>(
   field: string,
   codes: { readonly [Each in Name]: number },
@@ -164,7 +169,7 @@ function toAcl(acl: stratalog.v1.Acl.$Properties): Acl {
   }
 }
 
-/** An ACL of a later release may say what has no name here: it is shown by its number. */
+/** A code from a later release that has no name here is shown as its number. */
 function nameOr<Name extends string>(
   codes: { readonly [Each in Name]: number },
   code: number | null | undefined,

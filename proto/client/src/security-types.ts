@@ -6,7 +6,7 @@ export type ResourceType = keyof typeof RESOURCE_TYPES
 export type AclOperation = keyof typeof ACL_OPERATIONS
 
 export interface PasswordOptions {
-  /** Default: both, so that every client can log in. */
+  /** Default: both, so that every client can authenticate. */
   readonly mechanisms?: readonly ScramMechanism[] | undefined
   /** 4096..16384; default 4096. */
   readonly iterations?: number | undefined
@@ -17,13 +17,13 @@ export interface UserDescription {
   readonly mechanisms: readonly ScramMechanism[]
 }
 
-/** Allows or denies one operation. An ACL that denies wins. */
+/** Allows or denies one operation. A deny ACL takes precedence. */
 export interface Acl {
   readonly resourceType: ResourceType
-  /** `literal`: the name itself, where `*` is every name; `prefixed`: every name that begins so. */
+  /** `literal`: the exact name, where `*` matches every name. `prefixed`: every name with this prefix. */
   readonly pattern: 'literal' | 'prefixed'
   readonly name: string
-  /** `User:NAME`, or `User:*` for everybody. */
+  /** `User:NAME`, or `User:*` for all users. */
   readonly principal: string
   /** An address, a range such as `10.0.0.0/8`, or `*`. */
   readonly host: string
@@ -31,16 +31,16 @@ export interface Acl {
   readonly permission: keyof typeof ACL_PERMISSIONS
 }
 
-/** What is left out is `literal`, `*` and `allow`. */
+/** Omitted fields default to `literal`, `*` and `allow`. */
 export type NewAcl = Omit<Acl, 'pattern' | 'host' | 'permission'> & Partial<Acl>
 
-/** What is left out may be anything. */
+/** Omitted fields match anything. */
 export interface AclFilter extends Partial<Omit<Acl, 'pattern'>> {
-  /** `match`: all that count for the name, also by a prefix or for every name. */
+  /** `match` selects all ACLs that apply to the name, including prefixed and wildcard ones. */
   readonly pattern?: keyof typeof PATTERN_TYPES | undefined
 }
 
-/** A user, a client id or both; null: all that have no quota of their own. */
+/** A user, a client id or both. Null selects the default for those without their own quota. */
 export interface QuotaEntity {
   readonly user?: string | null | undefined
   readonly clientId?: string | null | undefined
@@ -48,11 +48,11 @@ export interface QuotaEntity {
 }
 
 export interface QuotaChange {
-  /** For example `{ producer_byte_rate: 1_000_000 }`: bytes a second, on each broker. */
+  /** For example `{ producer_byte_rate: 1_000_000 }`, in bytes per second on each broker. */
   readonly set?: Readonly<Record<string, number>> | undefined
-  /** Names of quotas that end. */
+  /** Names of the quotas to remove. */
   readonly unset?: readonly string[] | undefined
-  /** Check the change without making it. */
+  /** Validates the change without applying it. */
   readonly validateOnly?: boolean | undefined
 }
 

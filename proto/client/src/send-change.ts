@@ -1,9 +1,9 @@
 /**
- * Sends changes of the cluster whose answer may be lost: the connection breaks, or the broker stops.
+ * Sends cluster changes and retries them if the response is lost because the connection breaks or the broker stops.
  *
- * Such a change is sent again, to whichever broker answers, until it is answered or its time is up. A change that
- * must not be made twice carries an id, by which the cluster recognises it. Brokers of release 0.1.0 do not: a
- * repetition there may fail because the topic exists already.
+ * A change is retried on any broker until it gets a response or times out. A non-idempotent change carries an id by
+ * which the cluster deduplicates it. Brokers of release 0.1.0 ignore the id, so there a retry may fail, for example
+ * because the topic already exists.
  */
 import { randomUUID } from 'node:crypto'
 import { isStratalogError, type RpcMethod } from '@stratalog/proto'
@@ -13,10 +13,10 @@ import type { ClientCallOptions, RpcCaller } from './rpc-caller.ts'
 
 /** Errors after which it is unknown whether the change was made. */
 const LOST_ANSWERS: ReadonlySet<string> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'])
-/** May follow a lost answer while the only known broker restarts. */
+/** May follow a lost response while the only known broker restarts. */
 const RESTARTING = 'BROKER_NOT_AVAILABLE'
 
-/** Sends a change that may be made twice. Errors: as Client.call. */
+/** Sends an idempotent change. Errors: those of Client.call. */
 export async function sendChange<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   client: RpcCaller,
   method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
@@ -38,7 +38,7 @@ export async function sendChange<RequestIn, RequestOut, ResponseIn, ResponseOut>
   }
 }
 
-/** Sends a change that is made once, however often it is repeated. Errors: as Client.call. */
+/** Sends a change that is applied only once, however often it is retried. Errors: those of Client.call. */
 export function sendChangeOnce<RequestIn extends { commandId?: string | null }, RequestOut, ResponseIn, ResponseOut>(
   client: RpcCaller,
   method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,

@@ -1,15 +1,13 @@
 /**
- * Finds brokers from which nothing arrives any more, by the bytes that their connections receive. Pure: time comes in
- * with `tick`.
+ * Detects silent brokers from the bytes that their connections receive. Pure: time arrives through `tick`.
  *
- * Every connection is pinged, so even an idle one receives something about once a second. But the answer to a ping
- * waits behind all that was sent before it, and megabytes on a slow line take longer than any timeout: silence on a
- * connection that sends much proves nothing. So bytes on any connection to a broker count for all of them, and where
- * there is no connection for small messages one is asked for. Only then does silence mean that the broker, or the line,
- * is dead.
+ * Every connection is pinged, so even an idle one receives data about once per second. But a ping queues behind earlier
+ * writes, and megabytes on a slow link outlast any timeout, so silence on a busy connection proves nothing. Bytes on
+ * any connection to a broker therefore count for all of them, and a connection for small messages is requested if there
+ * is none. Only then does silence mean that the broker or the link is down.
  *
- * Silence is counted in ticks, each worth at most twice the usual: a process that was paused could not receive
- * anything, and must not blame the broker for it.
+ * Silence is counted in ticks, each capped at twice the normal interval, so that a paused process does not blame the
+ * broker for what it could not receive.
  */
 
 /** How often to call `tick`, ms. */
@@ -18,16 +16,19 @@ export const WATCH_TICK_MS = 250
 export interface WatchedConnection {
   /** `host:port`. */
   readonly broker: string
-  /** Whether it carries small messages only, so that its silence means something by itself. */
+  /** Whether it carries only small messages, so that its silence is significant by itself. */
   readonly isSmall: boolean
   readonly receivedBytes: () => number
 }
 
 /** Times without any received byte after which connections count as dead, ms. */
 export interface SilenceLimits {
-  /** On all connections to a broker. */
+  /** The limit for all connections to a broker together. */
   readonly brokerMs: number
-  /** On one small connection while others to its broker receive: something on the way has dropped it. */
+  /**
+   * The limit for one small-message connection while others to its broker receive data, which means that a middlebox
+   * has dropped it.
+   */
   readonly smallLineMs: number
 }
 
@@ -72,7 +73,7 @@ export class SilenceDetector<Line extends WatchedConnection> {
     this.#brokers.delete(line.broker)
   }
 
-  /** Something else shows that the broker is alive. */
+  /** Records other evidence that the broker is alive. */
   heard(broker: string): void {
     if (this.#brokers.has(broker)) this.#brokers.set(broker, 0)
   }

@@ -3,7 +3,7 @@ import type { ClientWarning } from './notices.ts'
 
 const START_MS = Date.UTC(2001, 0, 1)
 const END_MS = Date.UTC(2100, 0, 1)
-/** Dates from here to 2099 in another unit are taken for that unit. */
+/** A timestamp is assumed to be in another unit if, in that unit, it falls between this date and 2099. */
 const GUESSED_START_MS = Date.UTC(1973, 0, 1)
 
 interface Unit {
@@ -23,7 +23,7 @@ export function isUsualTimestamp(timestamp: number): boolean {
   return timestamp >= START_MS && timestamp < END_MS
 }
 
-/** What to do about a timestamp that makes sense only in another unit than milliseconds; null for others. */
+/** Returns a hint for a timestamp that is plausible only in a unit other than milliseconds; otherwise null. */
 export function unitHint(timestamp: number): string | null {
   if (isUsualTimestamp(timestamp)) return null
   const unit = OTHERS.find(({ msPerUnit }) => {
@@ -41,7 +41,7 @@ export function unitWarning(topic: string, timestamp: number): ClientWarning | n
   return { code: 'TIMESTAMP_UNIT', message, hint, topic }
 }
 
-/** The day; the year where Date has no such day. */
+/** Formats the date, or only the year if it is outside the range of Date. */
 function dateOf(timestamp: number): string {
   const date = new Date(timestamp)
   if (!Number.isNaN(date.getTime()) && date.getUTCFullYear() < 10_000) return date.toISOString().slice(0, 10)

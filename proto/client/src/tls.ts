@@ -1,4 +1,4 @@
-/** TLS of a client's connections: whom it trusts, and the certificate that it shows. */
+/** TLS for a client's connections: the trusted CAs and the client certificate. */
 import { isIP, type Socket } from 'node:net'
 import {
   type ConnectionOptions,
@@ -15,9 +15,9 @@ import { type BrokerAddress, formatAddress } from './address.ts'
 export type Pem = string | Uint8Array | readonly (string | Uint8Array)[]
 
 export interface TlsOptions {
-  /** Certificates of the authorities that brokers' certificates must be from; default: those that Node trusts. */
+  /** The CA certificates used to verify brokers; default: Node's default CAs. */
   readonly ca?: Pem
-  /** The client's own certificate, for brokers that know clients by it. */
+  /** The client certificate, for brokers that authenticate clients by mTLS. */
   readonly cert?: Pem
   /** Private key of `cert`, without a passphrase. */
   readonly key?: Pem
@@ -26,16 +26,13 @@ export interface TlsOptions {
 }
 
 const OPTIONS: OptionNames<TlsOptions> = { ca: true, cert: true, key: true, serverName: true }
-/** Codes of errors after which the broker's certificate is not trusted, and what to do. `ERR_SSL_` is what the broker says. */
+/** Error codes for an untrusted broker certificate, each with a hint. `ERR_SSL_` codes are alerts from the broker. */
 const DISTRUST: readonly [RegExp, string][] = [
   [/ALTNAME/, 'Connect by a name that is in the certificate, or give tls.serverName.'],
   [/EXPIRED|NOT_YET_VALID/, "Replace the broker's certificate, and compare the clocks of both hosts."],
-  [
-    /^(?!ERR_SSL_).*(CERT|ISSUER|SIGNATURE|INVALID_CA|INVALID_PURPOSE)/,
-    "Give the certificate of the cluster's authority as tls.ca.",
-  ],
+  [/^(?!ERR_SSL_).*(CERT|ISSUER|SIGNATURE|INVALID_CA|INVALID_PURPOSE)/, "Pass the cluster's CA certificate as tls.ca."],
 ]
-/** What the broker says when it does not take the client's certificate. */
+/** The alerts with which a broker rejects the client certificate. */
 const REFUSAL = /^ERR_SSL_.*ALERT_.*(CERT|UNKNOWN_CA|ACCESS_DENIED)/
 
 export class ClientTls {
@@ -85,19 +82,19 @@ export class ClientTls {
   }
 }
 
-/** @param option `true`: with the authorities that Node trusts. */
+/** @param option `true` uses Node's default CAs. */
 export function resolveTls(option: boolean | TlsOptions | undefined): ClientTls | null {
   if (option === undefined || option === false) return null
   return new ClientTls(option === true ? {} : option)
 }
 
-/** An error for a connection that one side's certificate prevents, so that trying again is no use; null for other failures. */
+/** Returns a non-retriable error if either side's certificate prevents the connection; null for other failures. */
 export function certificateError(address: BrokerAddress, cause: unknown): StratalogError | null {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
   const broker = `broker ${formatAddress(address)}`
   if (REFUSAL.test(code)) {
-    const hint = "Give tls.cert and tls.key, from an authority that the broker's tls.ca.file has."
-    const text = `${broker} does not take the certificate of this client: ${messageOf(cause)}`
+    const hint = "Set tls.cert and tls.key to a certificate issued by a CA in the broker's tls.ca.file."
+    const text = `${broker} rejected the certificate of this client: ${messageOf(cause)}`
     return new StratalogError('SASL_AUTHENTICATION_FAILED', text, { cause, hint })
   }
   const hint = DISTRUST.find(([pattern]) => pattern.test(code))?.[1]
@@ -106,23 +103,24 @@ export function certificateError(address: BrokerAddress, cause: unknown): Strata
   return new StratalogError('BROKER_NOT_TRUSTED', text, { cause, hint })
 }
 
-/** An address is compared with the certificate, but must not be sent as a server's name (RFC 6066, 3). */
+/** An IP address is checked against the certificate, but must not be sent as the SNI name (RFC 6066, 3). */
 function nameToSend(name: string): ConnectionOptions {
   return isIP(name) === 0 ? { servername: name } : {}
 }
 
-/** Node takes anything as an authority and then trusts nobody. */
+/** Checks for PEM text, because Node accepts any value as a CA and then trusts no certificate. */
 function toBuffers(name: string, pem: Pem): Buffer[] {
   return (typeof pem === 'string' || pem instanceof Uint8Array ? [pem] : pem).map((part) => {
     const bytes = Buffer.from(part as string)
-    if (!bytes.includes('-----BEGIN')) throw new Error(`${name} is no PEM text; give what is in the file, not its path`)
+    if (!bytes.includes('-----BEGIN'))
+      throw new Error(`${name} is not PEM text; pass the contents of the file, not its path`)
     return bytes
   })
 }
 
 function unusable(message: string): StratalogError {
   return new StratalogError('INVALID_CONFIG', message, {
-    hint: 'Give PEM texts, such as readFileSync of the .pem and .key files; a key must have no passphrase.',
+    hint: 'Pass PEM text, such as the result of readFileSync for the .pem and .key files. A key must not have a passphrase.',
     metadata: { field: 'tls' },
   })
 }

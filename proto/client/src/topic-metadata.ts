@@ -1,4 +1,4 @@
-/** What a client knows of topics, as plain values, made from the API's messages. */
+/** Topic metadata as plain values, converted from the API's messages. */
 import { fromErrorDetail, StratalogError, type stratalog } from '@stratalog/proto'
 import { toPartitionState } from './admin-messages.ts'
 import type { PartitionState } from './admin-types.ts'
@@ -6,9 +6,9 @@ import type { PartitionState } from './admin-types.ts'
 export interface PartitionMetadata extends PartitionState {
   /** Ids of the brokers that hold it, the preferred leader first. */
   readonly replicas: readonly number[]
-  /** The `replicas` that the answering broker can reach. */
+  /** The `replicas` that the responding broker can reach. */
   readonly liveReplicas: readonly number[]
-  /** Why nobody serves the partition, or `null`. */
+  /** The reason why the partition is unavailable, or `null`. */
   readonly error: StratalogError | null
 }
 
@@ -39,9 +39,9 @@ export function toTopicMetadata(info: stratalog.v1.TopicInfo.$Properties): Topic
   }
 }
 
-/** The topic of an answer that must hold one. Errors: the topic's own. */
+/** Returns the topic of a response that must contain one. Errors: the topic's own. */
 export function expectTopic(info: stratalog.v1.TopicInfo.$Properties | null | undefined): TopicMetadata {
-  if (!info) throw new StratalogError('UNKNOWN_SERVER_ERROR', 'the broker answered without the topic')
+  if (!info) throw new StratalogError('UNKNOWN_SERVER_ERROR', "the broker's response lacks the topic")
   const topic = toTopicMetadata(info)
   if (topic instanceof StratalogError) throw topic
   return topic

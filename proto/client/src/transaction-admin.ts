@@ -1,4 +1,4 @@
-/** Transactions as operators see them: those that readers may be waiting for, and how to end one that its client does not end. */
+/** Transaction administration: lists transactions that may block consumers, and aborts hanging ones. */
 import {
   fromErrorDetail,
   type StratalogError,
@@ -14,11 +14,11 @@ import { sendChange } from './send-change.ts'
 const { TransactionState: State } = stratalog.v1
 
 export interface TransactionDescription extends TransactionId {
-  /** `committing`: it is committed, and some partitions or groups do not know it yet. */
+  /** `committing`: it is committed, but some partitions or groups have not applied that yet. */
   readonly state: 'open' | 'committing'
   /** Since it began, or since it was committed. */
   readonly ageMs: number
-  /** Those in which readers wait. */
+  /** The partitions in which it blocks read-committed consumers. */
   readonly partitions: readonly TopicPartition[]
   readonly groupIds: readonly string[]
 }
@@ -26,7 +26,7 @@ export interface TransactionDescription extends TransactionId {
 export interface TransactionList {
   /** The oldest first. */
   readonly transactions: readonly TransactionDescription[]
-  /** Why some may be missing. */
+  /** Errors that may have left the list incomplete. */
   readonly errors: readonly StratalogError[]
 }
 
@@ -37,7 +37,7 @@ export class TransactionAdmin {
     this.#client = client
   }
 
-  /** Those that have been open for a second or more, and those that are committed but not known everywhere. */
+  /** Lists transactions that have been open for a second or more, and committed ones that are not fully applied yet. */
   async list(options: CallOptions = {}): Promise<TransactionList> {
     const { transactions, errors } = await this.#client.call(TransactionsService.list, {}, options)
     return {
@@ -46,7 +46,10 @@ export class TransactionAdmin {
     }
   }
 
-  /** Aborts a transaction for its client. May be repeated. Errors: UNKNOWN_PRODUCER_ID; INVALID_TXN_STATE if it is committed. */
+  /**
+   * Aborts a transaction on behalf of its producer. Idempotent. Errors: UNKNOWN_PRODUCER_ID; INVALID_TXN_STATE if it is
+   * committed.
+   */
   async abort({ producerId, producerEpoch }: TransactionId, options: CallOptions = {}): Promise<void> {
     await sendChange(this.#client, TransactionsService.abort, { transaction: { producerId, producerEpoch } }, options)
   }

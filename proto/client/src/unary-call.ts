@@ -1,4 +1,4 @@
-/** One attempt of a call with one answer, at one broker, with a deadline. */
+/** One attempt of a unary call, to one broker, with a deadline. */
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import { type RpcMethod, StratalogError } from '@stratalog/proto'
 import { abortError, onAbort, withAbort } from './abort.ts'
@@ -16,8 +16,9 @@ export interface CallFailure {
 }
 
 /**
- * @param timeoutMs until the answer, connecting included.
- * @param mayBegin asked once connected; if false nothing is sent and the outcome is CANCELLED. Never rejects.
+ * Never rejects.
+ * @param timeoutMs the time until the response, including connecting.
+ * @param mayBegin called once connected; if it returns false, nothing is sent and the outcome is CANCELLED.
  */
 export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   connections: ConnectionSet,
@@ -40,7 +41,7 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     const connection = reservation === null ? connections.first : await withAbort(reservation.connection, ending.signal)
     const { client, metadata } = await withAbort(connection.forCall(), ending.signal)
     if (!mayBegin()) return { error: new StratalogError('CANCELLED'), sent: false }
-    problem = 'did not answer in time'
+    problem = 'did not respond in time'
     stopRenewing = connection.keepAuthenticated(metadata)
     const outcome = await send(client, metadata, connection.address, method, request, ending.signal)
     if ('error' in outcome) return { ...outcome, error: connection.judge(metadata, outcome.error) }
@@ -56,7 +57,9 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   }
 }
 
-/** grpc-js gets no deadline: its timer would end a call whose answer has arrived but was not read (deadline.ts). */
+/**
+ * grpc-js gets no deadline, because its timer would fail a call whose response has arrived but is unread (deadline.ts).
+ */
 function send<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   client: CallChannel,
   metadata: Metadata,

@@ -60,11 +60,11 @@ test('topics, configuration, offsets and the cluster, as plain values, from a re
   assert.deepEqual(await admin.listTopics(), [])
 })
 
-test('a timestamp in another unit is stored as sent, and told of once', async () => {
+test('a timestamp in another unit is stored as sent, with one warning', async () => {
   await using broker = await startTestBroker()
-  const told: object[] = []
+  const logged: object[] = []
   const ignore = (): void => {}
-  const logger = { debug: ignore, info: ignore, error: ignore, warn: (particulars: object) => told.push(particulars) }
+  const logger = { debug: ignore, info: ignore, error: ignore, warn: (particulars: object) => logged.push(particulars) }
   await using client = createClient({ bootstrap: broker.bootstrap, logger })
   await client.admin.createTopic({ name: 'units' })
   const timestamp = Math.floor(Date.now() / 1000)
@@ -72,7 +72,7 @@ test('a timestamp in another unit is stored as sent, and told of once', async ()
     const [ack] = await client.admin.produceRecords({ topic: 'units', records: [{ value: 'x', timestamp }] })
     assert.equal(ack?.error, null)
   }
-  const warnings = told.filter((particulars) => 'code' in particulars && particulars.code === 'TIMESTAMP_UNIT')
+  const warnings = logged.filter((particulars) => 'code' in particulars && particulars.code === 'TIMESTAMP_UNIT')
   assert.equal(warnings.length, 1)
   assert.match(JSON.stringify(warnings[0]), /seconds/)
 })

@@ -21,7 +21,7 @@ function refusal(code: ErrorName, options: StratalogErrorOptions = {}): Paramete
   return { code: 14, details: code, metadata }
 }
 
-/** Two servers; the first one answers `findCoordinator` with whoever is the coordinator. */
+/** Two servers; the first responds to `findCoordinator` with the current coordinator. */
 class Coordinators implements AsyncDisposable {
   coordinator = 0
   /** What the next calls to delete a group or its offsets are answered with; then they succeed. */

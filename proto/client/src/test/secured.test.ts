@@ -62,7 +62,7 @@ test('a client trusts brokers of its authority only, by the name that it connect
     await assert.rejects(call({ tls: true }), { ...untrusted, hint: /tls\.ca/ })
     await assert.rejects(call({ tls: { ca: createClusterAuthority('secured').certificate } }), untrusted)
     await assert.rejects(call({ tls: { ca, serverName: 'broker-2.secured.stratalog' } }), untrusted)
-    await assert.rejects(call({}), { code: 'BROKER_NOT_AVAILABLE', hint: /want TLS/ })
+    await assert.rejects(call({}), { code: 'BROKER_NOT_AVAILABLE', hint: /require TLS/ })
   } finally {
     server.stop()
   }
@@ -110,7 +110,7 @@ test('a client logs in over a connection that it only may need, once', async () 
   }
 })
 
-test('a token that has ended is replaced, and the call or stream begins anew; a wrong one fails at once', async () => {
+test('an expired token is replaced, and the call or stream restarts; an invalid one fails immediately', async () => {
   const good = new Set(['Bearer 1'])
   const judge = (metadata: Metadata): boolean => good.has(String(metadata.get('authorization')[0]))
   const server = await startSecured(

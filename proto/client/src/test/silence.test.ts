@@ -9,7 +9,7 @@ import { createClient } from '../client.ts'
 /** Answers to pings that an idle connection must live on: one a second, for longer than the silence that is allowed. */
 const PINGS = 4
 
-/** Resolves when so many pieces have come back over a line on which nobody asks for anything. */
+/** Resolves when the given number of pieces has arrived over an otherwise idle connection. */
 async function idleFor(line: SlowLine, count: number): Promise<void> {
   const deadlineMs = performance.now() + 30_000
   for (let seen = line.carriedBytes.down, pieces = 0; pieces < count; ) {

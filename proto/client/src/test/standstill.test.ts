@@ -1,4 +1,4 @@
-/** Deadlines that pass while the process stands still. */
+/** Deadlines that pass while the process is paused. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { standStill, startBrokerThread } from '@stratalog/broker/testing'

@@ -137,7 +137,7 @@ test('a stream carries gathered messages larger than any window, bounded in byte
   server.stop()
 })
 
-test('frames are told once each and can be freed when the broker has answered', async () => {
+test('each frame is reported once and can be freed when the broker has responded', async () => {
   const server = await startWireServer([{ method: produceStream, handler: acknowledge }])
   await using client = createClient({ bootstrap: server.bootstrap })
   const frames: Uint8Array[] = []
