@@ -1,4 +1,7 @@
-/** Common to manual and group subscriptions. Each record goes to one iteration, in order within its partition. */
+/**
+ * Base class of manual and group subscriptions. Each record is delivered to one iteration, in order within its
+ * partition.
+ */
 import { EventEmitter } from 'node:events'
 import {
   type Client,
@@ -25,7 +28,7 @@ import { SubscriptionState } from './subscription-state.ts'
 
 export interface AssignedPartition extends TopicPartition {
   readonly position: number
-  /** Exclusive, or null when it is followed for ever. */
+  /** Exclusive; null if the partition is followed indefinitely. */
   readonly endOffset: number | null
   readonly lag: number
   readonly paused: boolean
@@ -48,7 +51,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   protected readonly fetcher: Fetcher
   readonly #ending = new AbortController()
 
-  /** @param changing whether partitions come and go. */
+  /** @param changing whether partitions can be added and removed. */
   constructor({ client, options }: SubscriptionSetup<K, V>, changing: boolean) {
     super()
     this.client = client
@@ -73,7 +76,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     })
   }
 
-  /** For the consumer: whether `method` is called from code that a close would wait for. */
+  /** Internal: whether `method` is being called from code that `close` would wait for. */
   isCalledWithin(method: (...args: never[]) => unknown): boolean {
     if (isCalledWithin(this)) return true
     const entries = this.core.partitions.flatMap(({ tracker }) => [...(tracker?.processing ?? [])])
@@ -81,12 +84,12 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     return loops.size > 0 && callersOf(method).some((caller) => loops.has(caller))
   }
 
-  /** Whether the consumer's next subscription may take its place. */
+  /** Whether the consumer's next subscription may replace this one. */
   get isIdle(): boolean {
     return false
   }
 
-  /** For the consumer: resolves when a close that has begun is complete. */
+  /** Internal: resolves when a close in progress has completed. */
   get over(): Promise<void> {
     return Promise.resolve()
   }
@@ -103,17 +106,18 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   }
 
   /**
-   * Records of all partitions, which take turns, until the end that was asked for or the subscription's close.
+   * Iterates over the records of all partitions, round-robin, until the requested end or until the subscription is
+   * closed.
    *
-   * Errors, thrown by the iteration: OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNKNOWN_TOPIC_OR_PARTITION and others that
-   * a retry does not mend: thrown again by each iteration until a `seek` of the partition named; CANCELLED when a signal was
-   * aborted; CLIENT_CLOSED.
+   * Errors, thrown by the iteration: CANCELLED when a signal is aborted; CLIENT_CLOSED; OFFSET_OUT_OF_RANGE,
+   * CORRUPT_MESSAGE, UNKNOWN_TOPIC_OR_PARTITION and other non-retriable errors, which every iteration throws again
+   * until a `seek` on the affected partition.
    */
   records(options: IterationOptions = {}): RecordIterator<K, V> {
     return new RecordIterator(this.sourceFor(this.observerFor(options)), options)
   }
 
-  /** Like `records`, but batch by batch: a batch counts as delivered when it is handed out. */
+  /** Like `records`, but yields batches. A batch counts as delivered when it is yielded. */
   batches(options: IterationOptions = {}): BatchIterator<K, V> {
     return new BatchIterator(this.sourceFor(this.observerFor(options)), options)
   }
@@ -129,7 +133,10 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     }))
   }
 
-  /** Called before `break` or `return`, it lets the next loop continue after `item` and all before it in its batch. */
+  /**
+   * Marks `item` and all earlier records of its batch as processed. Call it before `break` or `return`, so that the
+   * next loop continues after it.
+   */
   done(item: ConsumerRecord<K, V> | ConsumerBatch<K, V>): void {
     const { tracker } = this.find(item)
     if (tracker !== null) markProcessed(tracker, item)
@@ -139,23 +146,23 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     return this.#ending.signal.aborted
   }
 
-  /** Next offset for the application. Errors: INVALID_REQUEST for a partition that is not assigned. */
+  /** Returns the next offset to be delivered. Errors: INVALID_REQUEST for a partition that is not assigned. */
   position(place: TopicPartition): number {
     return this.find(place).nextOffset
   }
 
-  /** Records up to the visible end, of one partition or of all, as last reported; makes no call. */
+  /** Returns the number of records up to the last reported visible end, for one partition or all. Sends no request. */
   lag(place?: TopicPartition): number {
     if (place !== undefined) return this.find(place).lag
     return this.core.partitions.reduce((sum, partition) => sum + partition.lag, 0)
   }
 
-  /** Bytes of batches that have arrived and were not handed out yet. */
+  /** Bytes of batches that have been fetched but not yet delivered. */
   get bufferedBytes(): number {
     return this.core.partitions.reduce((sum, partition) => sum + partition.bufferedBytes, 0)
   }
 
-  /** Hands out no records of the partition and fetches no more; what is buffered is kept. */
+  /** Stops delivering and fetching the partition's records. Buffered records are kept. */
   pause(place: TopicPartition): void {
     this.core.pause(this.find(place))
   }
@@ -165,10 +172,11 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   }
 
   /**
-   * Goes on at another position: no record from before the seek is handed out after the call. Ends the partition's error.
-   * Whether an offset exists shows when it is fetched.
+   * Moves the partition to another position and clears its error. No record fetched before the seek is delivered after
+   * the call. An offset is validated only when it is fetched.
    *
-   * Errors: INVALID_REQUEST; the brokers' and CANCELLED if they must look the position up: the partition then fails too.
+   * Errors: INVALID_REQUEST; broker errors and CANCELLED if the position must be looked up, in which case the partition
+   * fails too.
    */
   async seek(place: TopicPartition, position: Position, options: IterationOptions = {}): Promise<void> {
     checkOptions('seek', options, ITERATION_OPTIONS)
@@ -198,19 +206,24 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     this.onSeek(partition, offset)
   }
 
-  /** Tracks what an iteration with these options hands out; undefined = nobody does. */
+  /**
+   * Returns the observer that tracks the deliveries of an iteration with these options; undefined if they are not
+   * tracked.
+   */
   protected observerFor(_options: IterationOptions): DeliveryObserver<K, V> | undefined {
     return undefined
   }
 
-  /** Whether the partition will be taken away because of this error, which the application then does not get. */
+  /** Whether this error will cause the partition to be revoked, in which case the application does not see it. */
   protected willBeRevoked(_partition: PartitionState, _error: StratalogError): boolean {
     return false
   }
 
   protected onSeek(_partition: PartitionState, _offset: number): void {}
 
-  /** Ends streams and iterations at once. @param error what the iterations throw; null = they end without an error. */
+  /**
+   * Ends streams and iterations immediately. @param error the error that iterations throw; null = they end normally.
+   */
   protected end(error: StratalogError | null): void {
     if (this.closed) return
     this.#ending.abort()
@@ -226,7 +239,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   /** The partition of that name. Errors: INVALID_REQUEST. */
   protected find(place: TopicPartition): PartitionState {
     const { topic, partition } = place
-    // The last one: a topic that was created again may be here twice for a moment.
+    // Take the last match, because a re-created topic may briefly appear twice.
     const found = this.core.partitions.findLast((state) => state.topic === topic && state.partition === partition)
     if (found === undefined) throw invalid(`partition ${partition} of topic ${topic} is not assigned`)
     return found

@@ -13,7 +13,7 @@ import {
 import type { ResolvedConsumerOptions } from './options.ts'
 import type { TakenBatch } from './partition-state.ts'
 
-/** Up to this size decompressing at once costs less than the thread pool. */
+/** Up to this size, synchronous decompression is cheaper than the thread pool. */
 const SYNC_DECOMPRESS_BYTES_MAX = 4 * 1024
 
 export interface BatchReadOptions<K, V>

@@ -1,8 +1,8 @@
 /**
- * Finds out whether `close` is called while a record is being processed: it must not wait there for that record.
+ * Detects whether `close` is called while a record is being processed, where waiting for that record would deadlock.
  *
- * A handler and a hook are known by their asynchronous context. The body of a loop has none of its own: it is known by
- * the function that the loop stands in, if that is among the callers, or waits for one of them.
+ * Handlers and hooks are identified by their async context. A loop body has no context of its own, so it is identified
+ * by its enclosing function, if that is on the synchronous or asynchronous call stack.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 
@@ -28,7 +28,7 @@ export function callWithin<T>(scope: object, isOver: () => boolean, work: () => 
   return frames.run({ scope, isOver, outer: frames.getStore() }, work)
 }
 
-/** Wraps a hook so that calls from it are known. */
+/** Wraps a hook so that calls made from it can be detected. */
 export function hookWithin<Args extends unknown[]>(
   scope: object,
   hook: ((...args: Args) => void | Promise<void>) | undefined,
@@ -45,7 +45,7 @@ export function hookWithin<Args extends unknown[]>(
   }
 }
 
-/** Whether the caller is, or works for, a handler or hook of this subscription that has not ended. */
+/** Whether the caller runs in the async context of an unfinished handler or hook of this subscription. */
 export function isCalledWithin(scope: object): boolean {
   for (let frame = frames.getStore(); frame !== undefined; frame = frame.outer) {
     if (frame.scope === scope && !frame.isOver()) return true
@@ -53,12 +53,12 @@ export function isCalledWithin(scope: object): boolean {
   return false
 }
 
-/** The function that called `below`, by its place in the code; null = the engine does not say. */
+/** Returns the source location of the function that called `below`; null if the engine does not provide it. */
 export function callerOf(below: (...args: never[]) => unknown): string | null {
   return callersOf(below, 1)[0] ?? null
 }
 
-/** All functions that called `below`, or wait for those. */
+/** Returns all functions on the call stack of `below`, including async callers. */
 export function callersOf(below: (...args: never[]) => unknown, depth: number = DEPTH_MAX): string[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder: { stack?: unknown } = {}

@@ -1,4 +1,6 @@
-/** Wakes all who wait at the moment. Nothing is remembered, so waiters check the state again. */
+/**
+ * A condition variable: wakes all current waiters. Notifications are not stored, so waiters must check the state again.
+ */
 export class ChangeSignal {
   #waiters: (() => void)[] = []
 
@@ -14,7 +16,7 @@ export class ChangeSignal {
   }
 }
 
-/** Something that happens once: `done` resolves at the first call of `finish`. */
+/** A one-time event: `done` resolves at the first call of `finish`. */
 export class Milestone {
   readonly done: Promise<void>
   finish: () => void = () => {}

@@ -1,8 +1,8 @@
 /**
- * Gathers what is to be sent on each stream until it goes out in one message.
+ * Collects the pending commands of each stream, so that they are sent in one message.
  *
- * Memory: limited by the number of partitions, as credits of a handle add up and a start that was not sent is withdrawn
- * instead of followed by a stop.
+ * Memory: bounded by the number of partitions, because the credits of a handle are summed, and an unsent start is
+ * withdrawn instead of followed by a stop.
  */
 import type { stratalog } from '@stratalog/proto'
 
@@ -22,7 +22,7 @@ export class CommandOutbox {
   readonly #pending = new Map<number, Pending>()
   readonly #onCommands: (sessionId: number) => void
 
-  /** @param onCommands a session has something to send; called once until it is drained. */
+  /** @param onCommands called when a session has something to send; once until it is drained. */
   constructor(onCommands: (sessionId: number) => void) {
     this.#onCommands = onCommands
   }
@@ -44,7 +44,7 @@ export class CommandOutbox {
     else pending.stops.push(handle)
   }
 
-  /** What is to be sent now; it then counts as sent. */
+  /** Removes and returns the session's pending commands, which then count as sent. */
   drain(sessionId: number): StreamCommands | null {
     const pending = this.#pending.get(sessionId)
     if (pending === undefined) return null

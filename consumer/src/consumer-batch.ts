@@ -1,4 +1,4 @@
-/** A batch as the application gets it: its wanted records, to be read as often as needed. */
+/** A batch as delivered to the application: its records within the requested range, which can be read repeatedly. */
 import type { CompressionName } from '@stratalog/proto/records'
 import type { BatchReadOptions } from './batch-section.ts'
 import { type ConsumerRecord, readOptionsOf } from './consumer-record.ts'
@@ -14,11 +14,11 @@ export class ConsumerBatch<K = Buffer, V = Buffer> implements Iterable<ConsumerR
   /** Epoch of the leader that served the batch: `leaderEpoch` or a later one. */
   readonly servingEpoch: number
   readonly baseOffset: number
-  /** Last wanted offset (inclusive). */
+  /** The last offset within the requested range (inclusive). */
   readonly lastOffset: number
   /** The offset at which to continue after this batch: control batches and gaps that follow it are skipped. */
   readonly nextOffset: number
-  /** The batch as stored, header included and compressed as it came. */
+  /** The stored size of the batch: compressed, and including its header. */
   readonly sizeBytes: number
   readonly codec: CompressionName
   readonly #options: BatchReadOptions<K, V>
@@ -41,7 +41,9 @@ export class ConsumerBatch<K = Buffer, V = Buffer> implements Iterable<ConsumerR
     this.#options = options
   }
 
-  /** Wanted records; where compaction left gaps, they are counted by a pass over the batch. */
+  /**
+   * The number of records within the requested range. If compaction left gaps, counting takes a pass over the batch.
+   */
   get count(): number {
     const { header } = this.#options.section
     if (header.recordCount === header.lastOffsetDelta + 1) return this.lastOffset - this.baseOffset + 1

@@ -1,4 +1,4 @@
-/** A record as the application gets it, decoded on first use. One that is kept keeps its whole batch in memory. */
+/** A record as delivered to the application, decoded lazily. Retaining a record retains its whole batch in memory. */
 import type { Deserialize } from '@stratalog/client'
 import { InvariantError, isStratalogError, messageOf, StratalogError, type TopicPartition } from '@stratalog/proto'
 import {
@@ -18,7 +18,7 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** ms since 1970, of the producer or (message.timestamp.type=LogAppendTime) of the leader; -1 = none. */
+  /** In ms since 1970, set by the producer or, with message.timestamp.type=LogAppendTime, by the leader; -1 = none. */
   readonly timestamp: number
   readonly leaderEpoch: number
   readonly #view: LogRecord
@@ -71,7 +71,10 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
     return this.#view.value
   }
 
-  /** With `onDeserializationError: 'raw'`: why `key` or `value` (once read) is the raw Buffer; otherwise null. */
+  /**
+   * With `onDeserializationError: 'raw'`: the error that left `key` or `value` a raw Buffer, once it was read;
+   * otherwise null.
+   */
   get deserializationError(): StratalogError | null {
     return this.#error
   }
@@ -97,10 +100,10 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
 }
 
 /**
- * CORRUPT_MESSAGE or UNSUPPORTED_COMPRESSION_TYPE with the record's place.
+ * Builds a CORRUPT_MESSAGE or UNSUPPORTED_COMPRESSION_TYPE error with the record's position.
  *
- * @param cause what the codec threw; other StratalogErrors are returned as they are, and an InvariantError is thrown again.
- * @param nextOffset where to continue after the damage, if it is known.
+ * @param cause the codec's error. Other StratalogErrors are returned unchanged, and an InvariantError is rethrown.
+ * @param nextOffset the offset after the corrupt data, if known.
  */
 export function corruptRecord(
   { topic, partition }: TopicPartition,
@@ -113,7 +116,7 @@ export function corruptRecord(
   if (cause instanceof InvariantError) throw cause
   const metadata: Record<string, string> = { offset: String(offset) }
   let hint =
-    '`stratalog segment verify` on the broker that leads the partition shows whether its disk is damaged or a producer encodes wrongly.'
+    '`stratalog segment verify` on the broker that leads the partition shows whether its log is corrupt or a producer encodes records incorrectly.'
   if (nextOffset !== undefined) {
     metadata['nextOffset'] = String(nextOffset)
     const command = `stratalog group seek GROUP --topic ${topic}:${partition} --to ${nextOffset}`

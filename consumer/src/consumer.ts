@@ -1,4 +1,4 @@
-/** The entry to reading: a client, options, and at most one open subscription, for which `prefetchBytesMax` holds. */
+/** The consumer: a client, options and at most one open subscription, to which `prefetchBytesMax` applies. */
 import {
   Client,
   type ClientOptions,
@@ -34,13 +34,17 @@ import { planStart } from './start-plan.ts'
 import { Subscription, type SubscriptionPartition } from './subscription.ts'
 
 export interface AssignCallOptions {
-  /** Ends the call, and later the subscription: its iterations then throw CANCELLED. */
+  /** Cancels the call, and later the subscription, whose iterations then throw CANCELLED. */
   readonly signal?: AbortSignal | undefined
 }
 
 const CALL_OPTIONS: OptionNames<AssignCallOptions> = { signal: true }
 
-/** @param client stays open when the consumer is closed; or options for a client of its own. Errors: INVALID_CONFIG. */
+/**
+ * Creates a consumer. Errors: INVALID_CONFIG.
+ * @param client a shared client, which stays open when the consumer closes, or options for a client that the consumer
+ * owns.
+ */
 export function createConsumer<K = Buffer, V = Buffer>(
   client: Client | ClientOptions = {},
   options: ConsumerOptions<K, V> = {},
@@ -70,10 +74,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Reads partitions of the application's choice, without a group. Ends an earlier subscription of this kind that was read
-   * and that no loop reads any more. Retriable failures are retried for the client's `requestTimeoutMs`.
+   * Reads explicitly assigned partitions, without a group. Closes an earlier manual subscription that has been read and
+   * has no active loop. Retriable failures are retried for the client's `requestTimeoutMs`.
    *
-   * Errors: INVALID_REQUEST naming what is wrong, or when a subscription is open; UNKNOWN_TOPIC_OR_PARTITION;
+   * Errors: INVALID_REQUEST for invalid arguments, or if a subscription is open; UNKNOWN_TOPIC_OR_PARTITION;
    * OFFSET_OUT_OF_RANGE under `onOutOfRange: 'fail'`; CANCELLED; CLIENT_CLOSED; network errors.
    */
   async assign(what: AssignOptions, call: AssignCallOptions = {}): Promise<Subscription<K, V>> {
@@ -94,12 +98,12 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Joins a group and reads the partitions that it assigns to this member, from the committed offsets on. Resolves when
-   * the group has taken the member in. Retriable failures are retried for the client's `requestTimeoutMs`.
+   * Joins a group and reads the partitions assigned to this member, starting at the committed offsets. Resolves when
+   * the member has joined. Retriable failures are retried for the client's `requestTimeoutMs`.
    *
-   * Errors: INVALID_REQUEST naming what is wrong, or when a subscription is open; INVALID_CONFIG; INVALID_GROUP_ID,
-   * INVALID_REGULAR_EXPRESSION, UNSUPPORTED_ASSIGNOR, GROUP_MAX_SIZE_REACHED; UNRELEASED_INSTANCE_ID when a member with
-   * this instance id is in the group for the whole time; CANCELLED; CLIENT_CLOSED; network errors.
+   * Errors: INVALID_REQUEST for invalid arguments, or if a subscription is open; INVALID_CONFIG; INVALID_GROUP_ID,
+   * INVALID_REGULAR_EXPRESSION, UNSUPPORTED_ASSIGNOR, GROUP_MAX_SIZE_REACHED; UNRELEASED_INSTANCE_ID if another member
+   * holds this instance id for the whole time; CANCELLED; CLIENT_CLOSED; network errors.
    */
   async subscribe(what: SubscribeOptions, call: AssignCallOptions = {}): Promise<GroupSubscription<K, V>> {
     checkOptions('the call of subscribe', call, CALL_OPTIONS)
@@ -116,9 +120,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Joins a group, hands each record to `handler`, and leaves the group at the end: `subscribe` and the subscription's `run` in one call.
+   * Joins a group, calls `handler` for each record, and leaves the group at the end. Combines `subscribe` and the
+   * subscription's `run`.
    *
-   * Resolves when the consumer was closed and all handlers have returned. Errors: those of both.
+   * Resolves when the consumer is closed and all handlers have returned. Errors: those of both methods.
    */
   run<OutKey, OutValue>(options: SubscribeOptions & TransactionalRunOptions<K, V, OutKey, OutValue>): Promise<void>
   run(options: SubscribeOptions & RunOptions<K, V>): Promise<void>
@@ -190,14 +195,14 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   async #plan(what: AssignOptions, signal: AbortSignal | undefined): Promise<SubscriptionPartition[]> {
     const { metadata, admin } = this.client
     const topics = new Set([...(what.topics ?? []), ...(what.partitions ?? []).map(({ topic }) => topic)])
-    if (topics.size === 0) throw invalid('neither topics nor partitions are given: say what to read')
+    if (topics.size === 0) throw invalid('neither topics nor partitions are given: specify what to read')
     const given = new Map<string, PartitionAssignment>()
     for (const assignment of what.partitions ?? []) {
       const place = placeOf(assignment)
       if (given.has(place)) throw invalid(`partition ${assignment.partition} of ${assignment.topic} is given twice`)
       given.set(place, assignment)
     }
-    // Not from the cache: a topic that was created again has another id.
+    // Bypass the cache, because a re-created topic has a new id.
     await metadata.refresh([...topics], { signal })
     for (const name of what.topics ?? []) {
       for (const { partition } of (await metadata.topic(name, { signal })).partitions) {

@@ -1,6 +1,6 @@
 /**
- * Tracks which delivered records are processed. The record at which a loop was left is delivered again: always in a
- * group, with manual assignment only if the loop asks for it.
+ * Tracks which delivered records are processed. The record at which a loop exits is redelivered: always in a group, and
+ * with manual assignment only if the loop requests it.
  */
 import { ConsumerBatch, restOf } from './consumer-batch.ts'
 import { ConsumerRecord } from './consumer-record.ts'
@@ -16,7 +16,7 @@ export function offsetsOf<K, V>(item: Item<K, V>): { offset: number; nextOffset:
     : { offset: item.offset, nextOffset: item.offset + 1 }
 }
 
-/** @param onSettled some record is no longer being processed. */
+/** @param onSettled called when a record is no longer being processed. */
 export function createTracker(
   core: SubscriptionState,
   state: PartitionState,
@@ -35,7 +35,7 @@ export function createTracker(
   return state.tracker
 }
 
-/** To be called when an item is handed out, for the first time or again. @param sinceMs see {@link DeliveredEntry}. */
+/** Must be called when an item is delivered or redelivered. @param sinceMs see {@link DeliveredEntry}. */
 export function trackDelivery<K, V>(
   tracker: OffsetTracker,
   state: PartitionState,
@@ -49,7 +49,7 @@ export function trackDelivery<K, V>(
   return entry
 }
 
-/** The application has processed a record, a batch, or a batch up to one of its records (inclusive). */
+/** Marks a record, a batch, or a batch up to one of its records (inclusive) as processed. */
 export function markProcessed<K, V>(tracker: OffsetTracker, item: Item<K, V>): void {
   const { offset, nextOffset } = offsetsOf(item)
   tracker.finishRange(offset, nextOffset)

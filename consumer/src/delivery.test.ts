@@ -26,7 +26,7 @@ function streamOf<K, V>(harness: DeliveryHarness<K, V>, cursor: PartitionCursor<
 }
 
 describe('iterating records', () => {
-  it('goes on behind the last record handed out after a break', async () => {
+  it('continues after the last delivered record after a break', async () => {
     const harness = new DeliveryHarness()
     const state = harness.add(0, 10)
     harness.feed(state, batchOf(0, 10), 10)
@@ -45,7 +45,7 @@ describe('iterating records', () => {
     assert.deepEqual(order, ['0:0', '0:1', '1:0', '1:1', '0:2', '0:3', '1:2', '1:3'])
   })
 
-  it('stops within a batch when paused and goes on there when resumed', async () => {
+  it('stops within a batch when paused and continues there when resumed', async () => {
     const harness = new DeliveryHarness()
     const [paused, other] = [harness.add(0, 4), harness.add(1, 2)]
     harness.feed(paused, batchOf(0, 4), 4)

@@ -1,11 +1,12 @@
 /**
- * Hands out buffered batches: chooses the partition whose turn it is, and opens its next batch.
+ * Delivers buffered batches: chooses the next partition and opens its next batch.
  *
- * Partitions take turns, a batch at a time. A batch that was half read when a loop was left or a partition paused stays
- * open, and the next iteration continues after the last record delivered. Returned items come first.
+ * Partitions are served round-robin, one batch at a time. A batch that is partly read when a loop exits or its
+ * partition is paused stays open, and the next iteration continues after the last delivered record. Returned items are
+ * delivered first.
  *
  * Invariant: a cursor is held by at most one iterator; it is in the ready queue at most once, and never while held.
- * Invariant: at most one batch is decompressed ahead of its turn, in the whole subscription.
+ * Invariant: in the whole subscription, at most one batch is decompressed ahead of its turn.
  */
 import type { StratalogError } from '@stratalog/proto'
 import { CorruptMessageError } from '@stratalog/proto/records'
@@ -43,7 +44,7 @@ export class PartitionCursor<K, V> {
     return this.state.returned.size > 0 || (this.open !== null && !this.open.exhausted)
   }
 
-  /** The next record of the open batch; null = it has no more, or a pause, a halt or a seek has come. */
+  /** Returns the next record of the open batch; null if it has no more, or after a pause, halt or seek. */
   nextRecord(): ConsumerRecord<K, V> | null {
     const { open, state } = this
     if (open === null || state.withheld || state.onlyReturned || open.taken.generation !== state.generation) return null
@@ -119,7 +120,7 @@ export class Delivery<K, V> {
     cursor.signal.notify()
   }
 
-  /** Ends all iterations. @param error what they throw; null = they end without an error. */
+  /** Ends all iterations. @param error the error that they throw; null = they end normally. */
   close(error: StratalogError | null): void {
     if (this.#closed !== null) return
     this.#closed = { error }
@@ -127,7 +128,7 @@ export class Delivery<K, V> {
     this.signal.notify()
   }
 
-  /** The next batch of any partition, held. Errors: the partition's; that of `close`. */
+  /** Acquires the cursor of any partition that has a batch ready. Errors: the partition's; that of `close`. */
   acquire(): Acquired<K, V> {
     if (this.#checkClosed()) return 'end'
     for (let cursor = this.#ready.shift(); cursor !== undefined; cursor = this.#ready.shift()) {
@@ -148,7 +149,7 @@ export class Delivery<K, V> {
     return cursor.state.isExhausted ? 'end' : 'wait'
   }
 
-  /** Returns a held cursor. Its batch stays open unless all of it was handed out. */
+  /** Releases a held cursor. Its batch stays open unless it was fully delivered. */
   release(cursor: PartitionCursor<K, V>): void {
     const { open, state } = cursor
     cursor.held = false
@@ -161,7 +162,7 @@ export class Delivery<K, V> {
     if (cursor.available) this.onReady(state)
   }
 
-  /** The rest of a held cursor's batch, which then counts as handed out. */
+  /** Returns the rest of a held cursor's batch, which then counts as delivered. */
   wholeBatch(cursor: PartitionCursor<K, V>): ConsumerBatch<K, V> | null {
     const { open, state } = cursor
     if (open === null || state.withheld || state.onlyReturned || open.taken.generation !== state.generation) return null
@@ -171,7 +172,7 @@ export class Delivery<K, V> {
     return isRead ? null : new ConsumerBatch({ ...open.options, fromOffset })
   }
 
-  /** The batch of a held cursor is damaged: the partition fails at its position. @returns the error. */
+  /** Fails the partition at its position because the held cursor's batch is corrupt. @returns the error. */
   damaged(cursor: PartitionCursor<K, V>, error: StratalogError): StratalogError {
     cursor.open = null
     cursor.held = false
@@ -253,7 +254,9 @@ export class Delivery<K, V> {
     }
   }
 
-  /** The damage may have happened after the log was read, or nobody but this client has compared the CRC. */
+  /**
+   * Refetches a corrupt batch, because it may have been corrupted in transit, or only this client has checked its CRC.
+   */
   #fetchAgain(cursor: PartitionCursor<K, V>, error: unknown): boolean {
     if (!(error instanceof CorruptMessageError) || !this.#core.fetchAgain(cursor.state)) return false
     cursor.open = null
@@ -286,7 +289,7 @@ export class Delivery<K, V> {
       section.catch(() => {})
       this.#ahead = { cursor, generation: cursor.state.generation, bytes, bytePosition, section }
     } catch {
-      // The damage is reported when the batch's turn comes.
+      // The corruption is reported when the batch is delivered.
     }
   }
 

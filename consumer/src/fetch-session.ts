@@ -7,14 +7,14 @@ import type { stratalog } from '@stratalog/proto'
 import type { StreamCommands } from './command-outbox.ts'
 import { FetchStream } from './fetch-stream.ts'
 
-/** Upper bounds of what a command takes on the wire, for the stream's write budget. */
+/** Upper bounds of a command's size on the wire, for the stream's write budget. */
 const START_BYTES = 128
 const COMMAND_BYTES = 24
 
 export interface SessionHandlers {
   readonly drain: (session: FetchSession) => StreamCommands | null
   readonly onData: (session: FetchSession, data: readonly stratalog.v1.FetchData.$Properties[]) => void
-  /** `error` null = the broker ended the stream in order. Not called after `close`. */
+  /** `error` is null if the broker ended the stream cleanly. Not called after `close`. */
   readonly onEnd: (session: FetchSession, error: StratalogError | null) => void
 }
 
@@ -58,7 +58,7 @@ export class FetchSession {
     })
   }
 
-  /** `silent` closes the connection too, as nothing was heard from it. */
+  /** With `silent`, also closes the connection, because it is unresponsive. */
   close(options: { readonly silent: boolean } = { silent: false }): void {
     this.#stream.close({ discardConnection: options.silent })
   }

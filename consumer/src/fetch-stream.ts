@@ -1,8 +1,8 @@
 /**
- * A fetch stream to one broker, whose answers and credit move to a data connection when the broker has much to send: there they cost
- * half of the processor time. Where the broker has none to offer, or it cannot be reached, the stream goes on as it is.
+ * A fetch stream to one broker. When the broker has much to send, responses and credit move to a data connection, where
+ * they cost half the CPU time. If the broker offers none, or it is unreachable, the stream continues unchanged.
  *
- * Invariant: credit does not overtake the start of its handle. It may cross a stop, which the broker allows.
+ * Invariant: credit never overtakes the start of its handle. It may cross a stop, which the broker tolerates.
  */
 import {
   type BrokerAddress,
@@ -17,18 +17,18 @@ type FetchRequest = stratalog.v1.FetchRequest.$Properties
 
 export interface FetchStreamHandlers {
   readonly onData: (data: readonly stratalog.v1.FetchData.$Properties[]) => void
-  /** Called once, unless the stream is closed from here. Null: the broker has ended it in order. */
+  /** Called once, unless the stream is closed locally. Null means that the broker ended it cleanly. */
   readonly onEnd: (error: StratalogError | null) => void
   /** See BrokerStream. */
   readonly onDrain?: () => void
 }
 
-/** What a stream to a broker in {@link DOUBTED} carries before it asks. */
+/** Bytes that a stream to a broker in {@link DOUBTED} must carry before it requests a data connection. */
 const DOUBTED_BYTES = 4 * 1024 * 1024
 
 /**
- * By client, the brokers whose last data connection has brought nothing. A host on the way may cut every one: streams that moved at once
- * would never get a batch.
+ * Per client, the brokers whose last data connection delivered nothing. A middlebox may cut every data connection, and
+ * streams that moved immediately would then never receive a batch.
  */
 const DOUBTED = new WeakMap<Client, Set<string>>()
 
@@ -39,9 +39,9 @@ export class FetchStream {
   readonly #stream: BrokerStream<FetchRequest, stratalog.v1.FetchResponse>
   readonly #doubted: Set<string>
   readonly #name: string
-  /** Handles whose start the broker may not have seen. It answers every one. */
+  /** Handles whose start the broker may not have seen yet. It responds to every start. */
   readonly #unanswered = new Set<number>()
-  /** That came on the stream itself. */
+  /** Batch bytes received on the gRPC stream itself. */
   #batchBytes = 0
   #hasAsked: boolean
   /** Null until the broker offers one, and when it is lost. */
@@ -68,7 +68,7 @@ export class FetchStream {
     })
   }
 
-  /** Whole messages or not: on a slow line one takes long. */
+  /** Includes partial messages, which take long on a slow link. */
   get receivedBytes(): number {
     return this.#stream.receivedBytes + (this.#data?.receivedBytes ?? 0)
   }
@@ -123,7 +123,7 @@ export class FetchStream {
       },
       onEnd: (error) => {
         this.#data = null
-        // The broker ends the stream itself after it has ended this connection in order.
+        // After closing this connection cleanly, the broker ends the stream itself.
         if (this.#hasMoved && error !== null) this.#fail(error)
       },
     })

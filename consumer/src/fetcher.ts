@@ -1,12 +1,12 @@
 /**
- * Keeps every partition of a subscription attached to the fetch stream of its leader, or of the follower that the leader names
- * (read-replicas.ts): finds leaders, opens sessions, and after any failure tries again until it works, the error is final, or the
- * subscription is closed.
+ * Keeps every partition of a subscription attached to the fetch stream of its leader, or of the follower that the
+ * leader names (read-replicas.ts). It finds leaders, opens sessions, and retries after any failure until it succeeds,
+ * the error is fatal, or the subscription is closed.
  *
  * ```
  *   detached --(leader found)--> attached --(stream lost, not leader, ...)--> detached, after a backoff
  *                                   |------(out of range)--> resolving --(policy)--> detached at the new offset
- *                                   '------(final error)---> failed
+ *                                   '------(fatal error)---> failed
  * ```
  */
 import {
@@ -35,7 +35,7 @@ export interface FetcherOptions {
   readonly stallTimeoutMs: number
   /** Empty for none. */
   readonly rack: string
-  /** Whether the partition will be taken away because of this final error, so that the application does not get it. */
+  /** Whether this fatal error will cause the partition to be revoked, in which case the application does not see it. */
   readonly willBeRevoked: (partition: PartitionState, error: StratalogError) => boolean
   readonly onClientClosed: (error: StratalogError) => void
 }
@@ -50,7 +50,7 @@ export class Fetcher {
   readonly #options: FetcherOptions
   readonly #sessions = new Map<number, FetchSession>()
   readonly #byName = new Map<string, FetchSession>()
-  /** Partitions that have failed since they were last read. The others are due at once. */
+  /** Partitions that have failed since they were last read. All others are attached without a backoff. */
   readonly #failures = new Map<PartitionState, Failure>()
   readonly #closing = new AbortController()
   readonly #silentBrokers: SilentBrokers
@@ -123,7 +123,9 @@ export class Fetcher {
     this.#replicas.forget(partition)
   }
 
-  /** One round at a time. Rejects for a broken invariant only, which nobody catches. */
+  /**
+   * Attaches partitions, one round at a time. Rejects only on a broken invariant, which is deliberately left unhandled.
+   */
   async #attachLoop(): Promise<void> {
     this.#isAttaching = true
     do {
@@ -241,7 +243,7 @@ export class Fetcher {
     const { leader } = error
     if (leader !== null && leader.host !== null && leader.port !== null) {
       const address = { brokerId: leader.leaderId, host: leader.host, port: leader.port }
-      // A later leader than the known one is asked at once. As epochs grow, this cannot go round in circles.
+      // Try a newer leader immediately. Epochs only grow, so this cannot loop.
       if (metadata.applyLeader(topic, number, { leader: address, leaderEpoch: leader.leaderEpoch })) {
         this.onSeek(partition)
         return
@@ -251,7 +253,7 @@ export class Fetcher {
     // Only the leader's errors are final.
     if (this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)
     else if (error.code === 'OFFSET_OUT_OF_RANGE') this.#onOutOfRange(partition, error)
-    // A broker that starts does not know every partition at once: a new look at the metadata decides.
+    // A starting broker does not know every partition yet, so let a metadata refresh decide.
     else if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION') this.#retryLater(partition, error)
     else this.#retryOrFail(partition, error)
     this.attachDetached()
@@ -263,7 +265,7 @@ export class Fetcher {
     const bounds = boundsOf(cause, partition.bounds)
     const error = outOfRangeError(partition, asked, bounds, cause)
     partition.bounds = bounds
-    // Retention was quicker than the first fetch: the first record that is left stands for `earliest` or a time.
+    // Retention overtook the first fetch, so `earliest` or a timestamp now means the first remaining record.
     if (partition.isAtSymbolicStart && asked < bounds.logStartOffset) core.reset(partition, bounds.logStartOffset)
     else if (onOutOfRange === 'fail') core.fail(partition, error)
     else this.#reset(partition, onOutOfRange === 'earliest' ? bounds.logStartOffset : bounds.visibleEnd, error)
@@ -275,14 +277,14 @@ export class Fetcher {
     const error = new StratalogError(
       'UNKNOWN_TOPIC_ID',
       `topic ${topic} was deleted and created again; offset ${from} of ${topic}-${number} belonged to the old one`,
-      { topic, partition: number, hint: 'Assign the topic again, or choose onOutOfRange to go on in the new one.' },
+      { topic, partition: number, hint: 'Assign the topic again, or set onOutOfRange to continue in the new topic.' },
     )
     if (willBeRevoked(partition, error)) {
       this.#retryLater(partition, error)
     } else if (onOutOfRange === 'fail') {
       core.fail(partition, error)
     } else {
-      // Under either policy a new topic is read from its beginning: all of it is later than what was read.
+      // Under either policy a re-created topic is read from its start, because all of it is newer than what was read.
       partition.topicId = topicId
       this.#reset(partition, 0, error)
       this.#failures.delete(partition)
@@ -313,7 +315,7 @@ export class Fetcher {
     this.attachDetached()
   }
 
-  /** At the first failure connects to the brokers that may lead next, so that the connection is there when they do. */
+  /** On the first failure, connects in advance to the brokers that may lead next. */
   #prepare(partitions: readonly PartitionState[]): void {
     const { client } = this.#options
     const replicas = new Set<number>()
@@ -334,7 +336,7 @@ export class Fetcher {
     return this.#options.core.detachSession(session.id)
   }
 
-  /** Replaces silent sessions. A partition that is silent on a session which answers is started again. */
+  /** Replaces silent sessions, and restarts partitions that are silent on a responsive session. */
   #onStalled(sessions: readonly FetchSession[], partitions: readonly PartitionState[]): void {
     const replaced = new Set<PartitionState>()
     for (const session of sessions) {
@@ -372,7 +374,7 @@ export class Fetcher {
   }
 }
 
-/** Copies a small part of a big message, so that a partition that nobody reads keeps at most twice its bytes in memory. */
+/** Copies a small part of a large message, so that an unread partition retains at most twice its bytes in memory. */
 function ownBytes(batches: Uint8Array | null, messageBytes: number): Buffer | null {
   if (batches === null || batches.length === 0) return null
   // On a data connection they have memory of their own.

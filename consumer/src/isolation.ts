@@ -1,12 +1,15 @@
-/** Which records of transactions a reader gets. */
+/** The isolation level, which determines the transactional records that a consumer receives. */
 import { stratalog } from '@stratalog/proto'
 
-/** `committed`: once their transaction is committed, and never if it is aborted. `uncommitted`: all, as they are written. */
+/**
+ * `committed`: records are delivered once their transaction commits, and never if it aborts. `uncommitted`: all
+ * records, as they are written.
+ */
 export type Isolation = 'committed' | 'uncommitted'
 
 export const ISOLATIONS: readonly Isolation[] = ['committed', 'uncommitted']
 
-/** The field of a FetchStart. Unset, as releases without transactions know it, is `committed`. */
+/** Returns the field for a FetchStart. It is unset for `committed`, as in releases without transactions. */
 export function isolationField(isolation: Isolation): Pick<stratalog.v1.FetchStart.$Properties, 'isolation'> {
   return isolation === 'committed' ? {} : { isolation: stratalog.v1.Isolation.ISOLATION_UNCOMMITTED }
 }

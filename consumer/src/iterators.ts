@@ -15,7 +15,7 @@ export interface BatchTrace {
 
 const BATCH_CHANNEL = tracingChannel<unknown, BatchTrace>('stratalog:consumer:batch')
 
-/** From the moment that a loop gets a batch until it asks for the next one, or is left. */
+/** Traces a batch from its delivery until the loop requests the next one or exits. */
 class BatchTracer<K, V> {
   #trace: BatchTrace | null = null
 
@@ -70,11 +70,11 @@ export class BatchIterator<K, V> extends PullIterator<K, V, ConsumerBatch<K, V>>
   }
 }
 
-/** The first record to be handed out again; those of a batch one by one. Errors: CORRUPT_MESSAGE. */
+/** Returns the first record to redeliver; a returned batch is redelivered record by record. Errors: CORRUPT_MESSAGE. */
 function returnedRecord<K, V>(cursor: PartitionCursor<K, V>): ConsumerRecord<K, V> | null {
   const { returned, withheld } = cursor.state
   for (let first = returned.first; first !== undefined && !withheld; first = returned.first) {
-    // What was returned was handed out by this subscription: its types are K and V.
+    // Returned items were delivered by this subscription, so their types are K and V.
     const item = first.item as ConsumerRecord<K, V> | ConsumerBatch<K, V>
     const offset = returned.firstOffset ?? 0
     if (item instanceof ConsumerRecord) {

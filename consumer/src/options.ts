@@ -1,4 +1,4 @@
-/** Options of a consumer: defaults, ranges, meaning. */
+/** Consumer options: defaults and validation. */
 import {
   checkCloseTimeout,
   checkedChoice,
@@ -17,40 +17,49 @@ export type DeserializationPolicy = 'fail' | 'skip' | 'raw'
 /** Every option has a default. */
 export interface ConsumerOptions<K = Buffer, V = Buffer> {
   /**
-   * Bytes of batches that the whole consumer may hold or have on the way, 1 byte..4 GiB, default 64 MiB. Each partition
-   * gets an equal share; beyond it at most the one batch that did not fit. Batches that the application is reading, and
-   * what they expand to, are not counted.
+   * Maximum bytes of batches that the whole consumer buffers or has in flight; 1 byte..4 GiB, default 64 MiB. Each
+   * partition gets an equal share, which it can exceed by at most one batch. Batches that the application is reading,
+   * and their decompressed data, are not counted.
    */
   readonly prefetchBytesMax?: number | undefined
   /**
-   * The most of it that one partition may have, 1 byte..1 GiB, default 8 MiB; not above the broker's
-   * `limits.fetch.credit.bytes.max` (16 MiB unless configured), which refuses more.
+   * Maximum share of one partition; 1 byte..1 GiB, default 8 MiB. The broker rejects values above its
+   * `limits.fetch.credit.bytes.max` (16 MiB by default).
    */
   readonly partitionCreditBytes?: number | undefined
   /**
-   * When the offset asked for does not exist, or the topic was deleted and created again: `fail` (the default) makes the
-   * iteration throw OFFSET_OUT_OF_RANGE or UNKNOWN_TOPIC_ID; `earliest` and `latest` go on there, with a `reset` event.
+   * The action when the requested offset does not exist, or the topic was deleted and re-created. `fail` (the default)
+   * makes the iteration throw OFFSET_OUT_OF_RANGE or UNKNOWN_TOPIC_ID. `earliest` and `latest` resume at that position
+   * and emit a `reset` event.
    */
   readonly onOutOfRange?: OutOfRangePolicy | undefined
-  /** Default `committed`: records of a transaction come once it is committed. `uncommitted`: also those of open and aborted ones. */
+  /**
+   * `committed` (the default) delivers a transaction's records once it commits. `uncommitted` also delivers those of
+   * open and aborted transactions.
+   */
   readonly isolation?: Isolation | undefined
   /**
    * The consumer's rack or zone, at most 255 characters; Kafka's `client.rack`. A partition is read from a replica whose broker has the
    * same `broker.rack`, and from its leader while there is none that keeps up. Default: none, so leaders serve all reads.
    */
   readonly rack?: string | undefined
-  /** For a record's key; default: the bytes. */
+  /** The key deserializer; by default, the raw bytes are returned. */
   readonly keySerde?: Deserialize<K> | undefined
   readonly valueSerde?: Deserialize<V> | undefined
   /**
-   * When a deserialiser throws: `fail` (the default) makes reading `key` or `value` throw SERIALIZATION_FAILED; `skip`
-   * leaves the record out, with a `skipped` event, and so deserialises before records are handed out; `raw` puts the
-   * Buffer in the value's place and the error into `deserializationError`.
+   * The action when a deserializer throws. `fail` (the default) makes reading `key` or `value` throw
+   * SERIALIZATION_FAILED. `skip` drops the record and emits a `skipped` event, so it deserializes before delivery.
+   * `raw` returns the Buffer instead and sets `deserializationError`.
    */
   readonly onDeserializationError?: DeserializationPolicy | undefined
-  /** Silence after which a broker counts as stalled: `stalled` event, new connection. 100..3,600,000 ms, default 30,000. */
+  /**
+   * Time without a response after which a broker counts as stalled, which emits `stalled` and reconnects;
+   * 100..3,600,000 ms, default 30,000.
+   */
   readonly stallTimeoutMs?: number | undefined
-  /** How long `close` waits unless the call says; 0..3,600,000 ms. Default: the client's `closeTimeoutMs`. */
+  /**
+   * How long `close` waits unless the call gives a timeout; 0..3,600,000 ms. Default: the client's `closeTimeoutMs`.
+   */
   readonly closeTimeoutMs?: number | undefined
   /** Whether each batch's CRC-32C is checked, which takes a fraction of a second of a core per GB. Default true. */
   readonly verifyCrc?: boolean | undefined

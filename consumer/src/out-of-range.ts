@@ -1,8 +1,8 @@
-/** The error for an offset that does not exist: what was asked for, what exists, and why. */
+/** Builds the error for an offset that is out of range, with the requested offset, the valid range and the reason. */
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
 import type { PartitionBounds } from './partition-state.ts'
 
-/** Up to the high watermark, where a reader stands that has passed control batches. */
+/** The range extends to the high watermark, which is the position of a reader that has skipped control batches. */
 export function isInRange(offset: number, bounds: PartitionBounds): boolean {
   return offset >= bounds.logStartOffset && offset <= Math.max(bounds.visibleEnd, bounds.highWatermark)
 }
@@ -15,9 +15,9 @@ export function outOfRangeError(
   cause?: StratalogError,
 ): StratalogError {
   let why = cause?.message ?? 'the log was truncated and written again since it was read'
-  if (asked < logStartOffset) why = 'what was there is deleted'
+  if (asked < logStartOffset) why = 'those records have been deleted'
   else if (asked > visibleEnd) why = 'nothing has been written there yet, or the log was truncated'
-  const text = `offset ${asked} of ${topic}-${partition} was asked for; ${logStartOffset}..${visibleEnd} can be: ${why}`
+  const text = `offset ${asked} of ${topic}-${partition} is outside the valid range ${logStartOffset}..${visibleEnd}: ${why}`
   const bounds = { logStartOffset: String(logStartOffset), visibleEnd: String(visibleEnd) }
   const metadata = { ...cause?.metadata, asked: String(asked), ...bounds }
   return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, cause, metadata })

@@ -1,15 +1,16 @@
 /**
- * One partition of a subscription: the position of the application and of the fetching, what is buffered between them,
- * and the credit that the leader holds. Changed by SubscriptionState only, except for `position`, which the delivery
- * moves while it hands out a batch.
+ * One partition of a subscription: the delivery and fetch positions, the data buffered between them, and the credit
+ * that the leader holds. Only SubscriptionState modifies it, except for `position`, which the delivery advances within
+ * a batch.
  *
- *            delivered          taken batch        buffered slices             on the way, not yet committed ...
+ * ```
+ *     delivered          taken batch        buffered slices             in flight, not yet committed ...
  * --------------->|=====================|======================|- - - - - - - - - - - - - - - - - - -> offset
- * taken.nextOffset      fetchPosition
- *
+ *              position          taken.nextOffset        fetchPosition
+ * ```
  * Invariant: offsets do not decrease from slice to slice, except where the out-of-range policy has moved the position.
- * Invariant: outstandingBytes + bufferedBytes <= the window at the time of the last grant; a batch that is larger than
- *   the credit left makes outstandingBytes negative by at most that batch.
+ * Invariant: outstandingBytes + bufferedBytes <= the window at the time of the last grant; a batch that exceeds the
+ * remaining credit makes outstandingBytes negative by at most that batch.
  * Invariant: handle is set exactly while phase is `attached`.
  */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
@@ -43,7 +44,7 @@ export interface FetchedSlice {
   readonly servingEpoch: number
 }
 
-/** A batch being handed out; its bytes no longer count as buffered. */
+/** A batch that is being delivered; its bytes no longer count as buffered. */
 export interface TakenBatch {
   readonly bytes: Buffer
   readonly bytePosition: number
@@ -59,7 +60,7 @@ export interface TakenBatch {
 
 export interface ReturnedItem {
   readonly item: unknown
-  /** To be called when it has no record that can be handed out. */
+  /** Must be called if it has no deliverable record. */
   readonly dismiss: () => void
 }
 
@@ -86,17 +87,17 @@ export class PartitionState {
   readonly endOffset: number | null
   /** Leader epoch at `fetchPosition - 1`, or a later one; -1 = nothing was fetched since the start or a seek. */
   lastEpoch: number
-  /** Where reading begins, if that was given as `earliest`, `latest` or a time. */
+  /** The start offset, if it was resolved from `earliest`, `latest` or a timestamp. */
   symbolicOffset: number | null
   bounds: PartitionBounds
   phase: PartitionPhase = 'detached'
   paused = false
   /** Records are fetched but not delivered: the partition is not announced to the application yet, or is being revoked. */
   halted = false
-  /** Too many of its records are unfinished: only returned items are handed out. */
+  /** Too many of its records are unfinished, so only returned items are delivered. */
   onlyReturned = false
   readonly returned: ReturnedItems<ReturnedItem> = new ReturnedItems()
-  /** null = what the application gets is not tracked. */
+  /** Null if deliveries are not tracked. */
   tracker: OffsetTracker | null = null
   /** Increased by each seek. */
   generation = 0
@@ -105,7 +106,7 @@ export class PartitionState {
   outstandingBytes = 0
   bufferedBytes = 0
   isSharing = false
-  /** Something has come damaged: the leader checks what it sends from then on. */
+  /** Set after a corrupt batch has arrived. From then on, the leader verifies batches before it sends them. */
   isSuspect = false
   readonly queue: FetchedSlice[] = []
   taken: TakenBatch | null = null

@@ -1,4 +1,4 @@
-/** Where to begin, to stop and to seek, as applications say it. Checked before any call is made. */
+/** Start, end and seek positions as applications specify them. They are validated before any request is sent. */
 import { checkOptions, type OptionNames, StratalogError, type TopicPartition } from '@stratalog/proto'
 import { ConsumerRecord } from './consumer-record.ts'
 
@@ -9,8 +9,8 @@ export type Instant = number | Date
 export type OffsetsByPartition = Readonly<Record<string, Readonly<Record<number, number>>>>
 
 /**
- * The first readable offset, the visible end, an offset, or the first record whose timestamp is at or after an instant
- * (the visible end when no record is that late).
+ * The first readable offset, the visible end, an explicit offset, or the first record at or after a timestamp (the
+ * visible end if there is none).
  */
 export type Position = 'earliest' | 'latest' | { readonly offset: number } | { readonly timestamp: Instant }
 
@@ -32,7 +32,7 @@ export interface PartitionAssignment extends TopicPartition {
 export interface AssignOptions {
   readonly topics?: readonly string[] | undefined
   readonly partitions?: readonly PartitionAssignment[] | undefined
-  /** Where to begin. Needed unless every partition has an `offset` of its own. */
+  /** The start position. Required unless every partition has its own `offset`. */
   readonly from?: StartPosition | undefined
   /** Default: never. */
   readonly until?: EndPosition | undefined
@@ -61,7 +61,7 @@ export function startOf(assignment: PartitionAssignment, from: StartPosition | u
   const name = `${assignment.topic}-${assignment.partition}`
   if (assignment.offset !== undefined) return offsetPosition(assignment.offset, `offset of ${name}`)
   if (from === undefined) {
-    throw invalid(`from is missing: say where to begin ${name} ('earliest', 'latest', an offset or a timestamp)`)
+    throw invalid(`from is missing: specify where to start ${name} ('earliest', 'latest', an offset or a timestamp)`)
   }
   if (onlyNameOf(from) === 'offsets') return offsetOf(assignment, (from as ByPartition).offsets, 'from')
   return resolvePosition(from as Position, 'from')
@@ -93,7 +93,7 @@ export function invalid(message: string): StratalogError {
 
 type ByPartition = Extract<StartPosition, { readonly offsets: OffsetsByPartition }>
 
-/** The only name in a position; null for a word, and if there are several names, as they would contradict one another. */
+/** Returns the single property name of a position object; null for a string, or for several, conflicting properties. */
 export function onlyNameOf(place: unknown): string | null {
   if (typeof place !== 'object' || place === null) return null
   const names = Object.entries(place).flatMap(([name, value]) => (value === undefined ? [] : [name]))

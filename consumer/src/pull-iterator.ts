@@ -1,11 +1,11 @@
 /**
- * What the iterators over records and over batches share: waiting, ends and aborts.
+ * Base class of the record and batch iterators: waiting, ending and aborting.
  *
- * Reading buffered records takes microtasks only, which would block sockets and timers until the buffers are empty. After
- * TURN_MS without waiting an iterator therefore lets the event loop turn. Calls of `next()` that do not wait for one
- * another are answered in order.
+ * Reading buffered records uses only microtasks, which would starve sockets and timers until the buffers are empty.
+ * After TURN_MS without waiting, an iterator therefore yields to the event loop. Overlapping calls of `next()` resolve
+ * in order.
  *
- * `next()` marks earlier items as processed. `return()` does not, because JavaScript calls it for `break`, `return` and a
+ * `next()` marks earlier items as processed. `return()` does not, because JavaScript calls it for `break`, `return` and
  * `throw` alike.
  */
 import { abortError, checkedChoice, isStratalogError, onAbort } from '@stratalog/client'
@@ -19,36 +19,36 @@ import type { PartitionState } from './partition-state.ts'
 
 /** For how long an iteration may keep the event loop busy, ms. */
 const TURN_MS = 10
-/** Calls of `next()` between two calls for the time. */
+/** Calls of `next()` between two clock readings. */
 const CALLS_PER_CLOCK_CHECK = 256
 
 export interface PullSource<K, V> {
   readonly delivery: Delivery<K, V>
   readonly signal: ChangeSignal
   acquire(): Acquired<K, V>
-  /** undefined = nobody tracks what is handed out. */
+  /** Undefined if deliveries are not tracked. */
   readonly observer?: DeliveryObserver<K, V> | undefined
 }
 
 export interface TrackedItem {
-  /** The function that the loop stands in, see call-scope.ts. */
+  /** The function that encloses the loop; see call-scope.ts. */
   loopFunction?: string | null
   finish(): void
   abandon(): void
 }
 
 export interface DeliveryObserver<K, V> {
-  /** Whether the item that a loop was left with counts as processed, unless `onLeave` says otherwise. */
+  /** Whether the item at which a loop exits counts as processed, unless `onLeave` overrides it. */
   readonly isDoneWhenLeft?: boolean
-  /** Called before the application gets the item. @returns null if the iteration need not report what becomes of it. */
+  /** Called before an item is delivered. @returns null if the iteration need not report its outcome. */
   track(state: PartitionState, item: ConsumerRecord<K, V> | ConsumerBatch<K, V>): TrackedItem | null
 }
 
 export interface IterationOptions {
   /**
-   * What becomes of the record (or batch) that the loop is left with, by `break`, `return` or an error: `again` = the
-   * next loop begins with it, unless `done` was called for it; `done` = the next loop continues after it. Default: `again`
-   * in a group, `done` with manual assignment.
+   * The treatment of the record (or batch) at which the loop exits by `break`, `return` or an error. `again`: the next
+   * loop starts with it, unless `done` was called for it. `done`: the next loop continues after it. Default: `again` in
+   * a group, `done` with manual assignment.
    */
   readonly onLeave?: 'again' | 'done' | undefined
   /** Ends the iteration with CANCELLED; the subscription stays open. */
@@ -64,7 +64,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   readonly #abortSignal: AbortSignal | undefined
   readonly #stopListening: () => void
   #cursor: PartitionCursor<K, V> | null = null
-  /** Handed out, and not yet followed by a call of `next()`. */
+  /** Items delivered since the last call of `next()`. */
   readonly #tracked: TrackedItem[] = []
   readonly #isDoneWhenLeft: boolean
   #loopFunction: string | null = null
@@ -88,7 +88,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     this.#turnStartedMs = performance.now()
   }
 
-  /** The next item of the held cursor's batch; null = there is none that can be handed out. */
+  /** Returns the next item of the held cursor's batch; null if none can be delivered. */
   protected abstract nextOf(cursor: PartitionCursor<K, V>, delivery: Delivery<K, V>): T | null
 
   /** Errors: CANCELLED, CLIENT_CLOSED, and the partition's, such as OFFSET_OUT_OF_RANGE or CORRUPT_MESSAGE. */

@@ -1,6 +1,6 @@
 /**
- * One pass over the records of a batch that are within the wanted range, without those that `onDeserializationError: 'skip'`
- * leaves out.
+ * Iterates over the records of a batch within the requested range, omitting those that `onDeserializationError: 'skip'`
+ * drops.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { RecordReader } from '@stratalog/proto/records'

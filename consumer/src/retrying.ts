@@ -1,10 +1,11 @@
-/** Repeats an attempt for as long as its failures may pass. */
+/** Retries an operation after transient failures. */
 import { backoffDelayMs, delay, isStratalogError, RETRY_BACKOFF, type StratalogError } from '@stratalog/client'
 
 /**
- * Errors: CANCELLED; the first one that does not pass; after `timeoutMs` any.
+ * Errors: CANCELLED; the first non-transient error; any error after `timeoutMs`.
  *
- * @param mayPass default: retriable errors. @returns the result of the first attempt that succeeds.
+ * @param mayPass whether an error is transient; default: retriable errors. @returns the result of the first successful
+ * attempt.
  */
 export async function retrying<T>(
   timeoutMs: number,

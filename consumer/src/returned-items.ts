@@ -1,6 +1,6 @@
 /**
- * Records and batches of one partition that a loop was left with. They are handed out again in order of offset, before
- * anything else of the partition. Each keeps its batch in memory.
+ * The records and batches of one partition at which loops exited. They are redelivered in offset order, before the
+ * partition's other records. Each retains its batch in memory.
  */
 export class ReturnedItems<T> {
   readonly #byOffset = new Map<number, T>()

@@ -1,6 +1,6 @@
 /**
- * Finds brokers and partitions that do not answer. A session without any answer for the stall timeout is given up.
- * Much earlier it is checked whether another broker leads its partitions by now.
+ * Detects unresponsive brokers and partitions. A session without any response for the stall timeout is closed. Long
+ * before that, the client checks whether its partitions have a new leader.
  */
 import { afterReading, type Client, DOUBT_SILENCE_MS, formatAddress } from '@stratalog/client'
 import { FetchSession } from './fetch-session.ts'
@@ -9,9 +9,9 @@ import { StreamProgress } from './stream-progress.ts'
 import type { SubscriptionState } from './subscription-state.ts'
 import { Watchdog } from './watchdog.ts'
 
-/** A session without a first answer after this time may be with a broker that no longer leads. */
+/** If a session has no first response after this time, its broker may no longer be the leader. */
 const FIRST_ANSWER_MS = 1_000
-/** A part of how long a failover takes. */
+/** Adds to the failover time. */
 const LEADER_CHECK_INTERVAL_MS = 250
 
 export interface SilentBrokersOptions {
@@ -70,7 +70,7 @@ export class SilentBrokers {
     )
   }
 
-  /** Watched are partitions that should be read, whether attached or not, and sessions that have some. */
+  /** Watches the partitions that should be read, attached or not, and the sessions that have any. */
   #updateWatched(): void {
     const { core, sessions } = this.#options
     const busy = this.#progress.busyStreams(sessions.values())
@@ -81,7 +81,7 @@ export class SilentBrokers {
       if (session !== undefined) active.add(session)
       if (phase === 'detached' || phase === 'attached') this.#watchdog.watch(partition)
       else this.#watchdog.forget(partition)
-      // On a slow line an answer takes long to arrive whole.
+      // On a slow link, a complete response takes long to arrive.
       if (session !== undefined && busy.has(session) && this.#progress.mayBeQueuedBehind(session, partition)) {
         this.#watchdog.restart(partition)
       }

@@ -51,7 +51,7 @@ describe('the start of a partition', () => {
   it('out of range is an error that says what was asked, what exists and why', async () => {
     await assert.rejects(plan({ offset: 3 }), {
       code: 'OFFSET_OUT_OF_RANGE',
-      message: 'offset 3 of t-0 was asked for; 10..100 can be: what was there is deleted',
+      message: 'offset 3 of t-0 is outside the valid range 10..100: those records have been deleted',
       metadata: { asked: '3', logStartOffset: '10', visibleEnd: '100' },
     })
     await assert.rejects(plan({ offset: 102 }), /nothing has been written there yet/)

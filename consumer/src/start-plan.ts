@@ -1,4 +1,4 @@
-/** Finds the offsets at which each partition begins and ends, from what the application asked for. */
+/** Resolves the application's start and end positions to offsets for each partition. */
 import type { AdminClient, OffsetAnswer, OffsetQuery } from '@stratalog/client'
 import { invariant, StratalogError, type TopicPartition } from '@stratalog/proto'
 import type { OutOfRangePolicy } from './options.ts'
@@ -30,8 +30,9 @@ export async function planStart(...args: Parameters<typeof planEach>): Promise<P
 }
 
 /**
- * Everything is asked for in one call, so that `until: 'end'` is the same moment for all partitions. Errors: network errors.
- * @returns plans in order, or errors: OFFSET_OUT_OF_RANGE under policy `fail`, and the brokers'.
+ * Resolves all positions in one call, so that `until: 'end'` is the same moment for all partitions. Errors: network
+ * errors.
+ * @returns a plan or an error per partition, in order: OFFSET_OUT_OF_RANGE under policy `fail`, and broker errors.
  */
 export async function planEach(
   brokers: OffsetLookup,
@@ -61,7 +62,7 @@ export async function planEach(
   })
 }
 
-/** @param latest the answer with the bounds of the log. @param startTime the answer to the start's timestamp. */
+/** @param latest the result with the bounds of the log. @param startTime the result for the start timestamp. */
 function planOne(
   { topic, partition, start, end, latestOffset }: PartitionRequest,
   latest: OffsetAnswer,

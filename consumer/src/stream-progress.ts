@@ -1,21 +1,22 @@
 /**
- * Which streams are bringing data, and whether a partition's answer may still be queued behind those data.
+ * Tracks which streams are receiving data, and whether a partition's response may still be queued behind that data.
  *
- * A broker reports on each partition every few seconds, but behind what it has sent before: some MB, which take seconds
- * or minutes on a slow line. A partition counts as silent only once more than that has come without an answer for it.
+ * A broker reports on each partition every few seconds, but the report queues behind earlier data: several MB, which
+ * take seconds or minutes on a slow link. A partition counts as silent only after more than that has arrived without a
+ * response for it.
  */
 
-/** Within a second or less: more than heartbeats. */
+/** A stream that receives this much within a second carries more than heartbeats. */
 const BUSY_BYTES = 4 * 1024
-/** What the broker and its system may have queued for one connection: 4 MiB each, and a message. */
+/** The most that can be queued for one connection: 4 MiB each in the broker and its kernel, plus one message. */
 const AHEAD_BYTES_MAX = 10 * 1024 * 1024
 
 export class StreamProgress<Stream extends { readonly receivedBytes: number }, Partition extends object> {
   readonly #seenBytes = new WeakMap<Stream, number>()
-  /** What the partition's stream had received when an answer was first missing. */
+  /** The bytes that the partition's stream had received when a response was first overdue. */
   readonly #missedFrom = new WeakMap<Partition, { readonly stream: Stream; readonly bytes: number }>()
 
-  /** @returns those that have brought data since the last call. */
+  /** @returns the streams that have received data since the last call. */
   busyStreams(streams: Iterable<Stream>): ReadonlySet<Stream> {
     const busy = new Set<Stream>()
     for (const stream of streams) {
@@ -30,7 +31,7 @@ export class StreamProgress<Stream extends { readonly receivedBytes: number }, P
     this.#missedFrom.delete(partition)
   }
 
-  /** Whether an answer for the partition may be queued behind what the stream is bringing. */
+  /** Whether a response for the partition may be queued behind the data that the stream is receiving. */
   mayBeQueuedBehind(stream: Stream, partition: Partition): boolean {
     const missed = this.#missedFrom.get(partition)
     if (missed?.stream === stream) return stream.receivedBytes - missed.bytes < AHEAD_BYTES_MAX

@@ -1,8 +1,8 @@
-/** Events of every subscription. They are for people and metrics: no reaction is needed. */
+/** Subscription events. They are informational, for logs and metrics, and require no action. */
 import type { StratalogError } from '@stratalog/client'
 import type { TopicPartition } from '@stratalog/proto'
 
-/** No answer came for `stallTimeoutMs`. Another attempt follows by itself, on a new connection. */
+/** No response arrived for `stallTimeoutMs`. The consumer retries automatically on a new connection. */
 export interface StalledEvent {
   /** `host:port`; null = there is no leader to connect to. */
   readonly broker: string | null
@@ -17,18 +17,18 @@ export interface ResetEvent extends TopicPartition {
   readonly from: number
   /** Offset at which reading continues. */
   readonly to: number
-  /** What would have been thrown under policy `fail`. */
+  /** The error that policy `fail` would have thrown. */
   readonly error: StratalogError
 }
 
-/** A stream to a broker was lost; another attempt follows by itself. */
+/** A stream to a broker was lost. The consumer reconnects automatically. */
 export interface DisconnectedEvent {
   readonly broker: string
   /** null = the broker ended the stream without an error. */
   readonly error: StratalogError | null
 }
 
-/** A broker has answered on a new stream. */
+/** A broker has responded on a new stream. */
 export interface ConnectedEvent {
   readonly broker: string
 }
@@ -48,7 +48,7 @@ export interface HandlerStalledEvent extends TopicPartition {
   readonly forMs: number
 }
 
-/** Other members may have these partitions, though they were not given up. */
+/** These partitions were lost without a graceful release. Other members may already own them. */
 export interface LostEvent {
   readonly partitions: readonly TopicPartition[]
   readonly reason: StratalogError

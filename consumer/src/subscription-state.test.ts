@@ -12,7 +12,7 @@ function sum(commands: StreamCommands | null, field: 'starts' | 'credits' | 'sto
   return commands?.[field].length ?? 0
 }
 
-it('leaders are told which records of transactions are wanted, if not only committed ones', () => {
+it('sends the isolation level to leaders unless it is committed', () => {
   const isolationOf = (isolation?: 'committed' | 'uncommitted'): unknown => {
     const harness = new DeliveryHarness({}, { isolation })
     harness.add(0)
@@ -130,7 +130,7 @@ describe('ends', () => {
 })
 
 describe('seek, failure and reset', () => {
-  it('drops what is buffered and what is under way for the old handle', () => {
+  it('drops data that is buffered or in flight for the old handle', () => {
     const log = buildLog([{ data: 5 }, { data: 5 }])
     const state = newState({ prefetchBytesMax: 10_000 })
     const partition = addPartition(state)

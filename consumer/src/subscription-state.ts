@@ -1,10 +1,10 @@
 /**
- * The partitions of one subscription as a state machine: handles, positions, credit, pauses, seeks, ends. fetcher.ts owns
- * streams, leaders and time, and sends what `drain` returns; delivery.ts takes batches.
+ * The state machine of one subscription's partitions: handles, positions, credit, pauses, seeks and ends. fetcher.ts
+ * owns streams, leaders and time, and sends the commands that `drain` returns; delivery.ts takes batches.
  *
- * Memory: every partition has an equal share of `prefetchBytesMax`, its window, at most `partitionCreditBytes`. Credit at
- * the leader and bytes buffered here stay within it, except for the one batch that did not fit the last credit. Shares
- * are not lent, so that a partition that nobody reads never starves another.
+ * Memory: every partition has a window, which is an equal share of `prefetchBytesMax` and at most
+ * `partitionCreditBytes`. Credit at the leader plus bytes buffered here stay within it, except for the one batch that
+ * exceeded the last credit. Shares are never borrowed, so an unread partition cannot starve another.
  */
 import { invariant, isStratalogError, type StratalogError, type stratalog } from '@stratalog/proto'
 import { type BatchHeader, CorruptMessageError, iterateBatches, readBatchHeader } from '@stratalog/proto/records'
@@ -21,9 +21,9 @@ import {
 export interface SubscriptionLimits {
   /** Bytes granted or buffered by all partitions together. */
   readonly prefetchBytesMax: number
-  /** The most of it that one partition may have. */
+  /** Maximum share of one partition. */
   readonly partitionCreditBytes: number
-  /** Whether partitions come and go: without any, the subscription does not end. Default: false. */
+  /** Whether partitions can be added and removed, in which case an empty subscription does not end. Default: false. */
   readonly changing?: boolean | undefined
   /** Whether the CRC of each batch is compared here, so that leaders need not. Default: false. */
   readonly verifyCrc?: boolean | undefined
@@ -34,7 +34,7 @@ export interface SubscriptionLimits {
 /** Called synchronously; must be cheap. */
 export interface SubscriptionHooks {
   readonly onCommands: (sessionId: number) => void
-  /** The partition has something to hand out, or has ended. */
+  /** Called when the partition has something to deliver, or has ended. */
   readonly onReady: (partition: PartitionState) => void
   /** A partition is to be attached again. */
   readonly onDetached: () => void
@@ -56,7 +56,7 @@ export interface Received {
   readonly error: stratalog.v1.ErrorDetail.$Properties | null
 }
 
-/** Nothing more is fetched. */
+/** The phases in which nothing more is fetched. */
 const IDLE_PHASES: ReadonlySet<PartitionPhase> = new Set(['complete', 'failed', 'removed'] as const)
 
 export class SubscriptionState {
@@ -109,7 +109,7 @@ export class SubscriptionState {
     this.#hooks.onReady(partition)
   }
 
-  /** Hands nothing out until `endHalt`; fetching goes on. */
+  /** Stops delivery until `endHalt`; fetching continues. */
   halt(partition: PartitionState): void {
     partition.halted = true
   }
@@ -119,13 +119,16 @@ export class SubscriptionState {
     if (partition.deliverable || partition.taken !== null) this.#hooks.onReady(partition)
   }
 
-  /** Whether only returned items are handed out; fetching goes on. */
+  /** Sets whether only returned items are delivered; fetching continues. */
   setOnlyReturned(partition: PartitionState, isLimited: boolean): void {
     partition.onlyReturned = isLimited
     if (partition.deliverable || partition.taken !== null) this.#hooks.onReady(partition)
   }
 
-  /** A loop was left with an item: it is handed out again, but not after a seek. @param offset of its first record. */
+  /**
+   * Queues the item at which a loop exited for redelivery, unless there was a seek. @param offset that of its first
+   * record.
+   */
   returnItem(partition: PartitionState, generation: number, offset: number, item: ReturnedItem): void {
     if (partition.generation !== generation || partition.phase === 'removed') return
     partition.returned.add(offset, item)
@@ -205,7 +208,7 @@ export class SubscriptionState {
     }
     partition.fetchPosition = nextOffset
     if (data.endReached && partition.endOffset !== null && nextOffset < partition.endOffset) {
-      // The leader has ended the handle without saying that the position is at the end.
+      // The leader has ended the handle without advancing the position to the end.
       partition.queue.push({ bytes: null, cursor: 0, nextOffset: partition.endOffset, servingEpoch: -1 })
       partition.fetchPosition = partition.endOffset
     }
@@ -218,8 +221,8 @@ export class SubscriptionState {
   }
 
   /**
-   * The next whole batch of a deliverable partition; null = only the failure is left. The caller moves `position` while
-   * it hands records out and ends with `finish`, or with `failHere` after an error.
+   * Takes the next complete batch of a deliverable partition; null if only its failure is left. The caller advances
+   * `position` while it delivers records, and then calls `finish`, or `failHere` after an error.
    *
    * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE.
    */
@@ -250,7 +253,7 @@ export class SubscriptionState {
     }
   }
 
-  /** The batch was handed out whole. Ignored after a seek. */
+  /** Records that the batch was fully delivered. Ignored after a seek. */
   finish(partition: PartitionState, batch: TakenBatch): void {
     if (partition.taken !== batch) return
     partition.taken = null
@@ -258,7 +261,7 @@ export class SubscriptionState {
     this.#settle(partition)
   }
 
-  /** Grants no more credit and hands nothing out until `resume`; what is buffered stays. */
+  /** Stops granting credit and delivering until `resume`. Buffered data is kept. */
   pause(partition: PartitionState): void {
     partition.paused = true
   }
@@ -270,7 +273,7 @@ export class SubscriptionState {
     if (partition.deliverable || partition.taken !== null) this.#hooks.onReady(partition)
   }
 
-  /** Ends the handle, drops what is buffered, and ends a failure. */
+  /** Ends the handle, drops buffered data and clears any failure. */
   beginSeek(partition: PartitionState): void {
     this.#stop(partition)
     this.#discard(partition)
@@ -289,7 +292,10 @@ export class SubscriptionState {
     if (partition.phase === 'complete') this.#hooks.onReady(partition)
   }
 
-  /** The out-of-range policy moves a detached partition. What is buffered is still handed out, then the position jumps. */
+  /**
+   * Moves a detached partition for the out-of-range policy. Buffered records are still delivered, and then the position
+   * jumps.
+   */
   reset(partition: PartitionState, offset: number): void {
     invariant(partition.phase === 'detached', () => `reset of a ${partition.phase} partition`)
     if (partition.isAtSymbolicStart && partition.queue.length === 0) partition.symbolicOffset = offset
@@ -308,7 +314,7 @@ export class SubscriptionState {
     this.#hooks.onReady(partition)
   }
 
-  /** The error is thrown at once, and buffered records are dropped. */
+  /** Fails the partition immediately and drops its buffered records. */
   failHere(partition: PartitionState, error: StratalogError): void {
     partition.queue.length = 0
     partition.bufferedBytes = 0
@@ -317,8 +323,9 @@ export class SubscriptionState {
   }
 
   /**
-   * What came is damaged: it is fetched again, and the leader checks it first. If its log is damaged, another replica takes over.
-   * @returns false if that was done before; then nothing has changed.
+   * Refetches after a corrupt batch, with verification by the leader. If the leader's log is corrupt, another replica
+   * takes over.
+   * @returns false, without changing anything, if that was already tried.
    */
   fetchAgain(partition: PartitionState): boolean {
     if (this.#limits.verifyCrc !== true || partition.isSuspect) return false
@@ -335,7 +342,7 @@ export class SubscriptionState {
     return true
   }
 
-  /** The next whole batch without taking it; null = there is none, or it is damaged. */
+  /** Returns the next complete batch without taking it; null if there is none, or it is corrupt. */
   peek(partition: PartitionState): { bytes: Buffer; bytePosition: number; header: BatchHeader } | null {
     const slice = partition.queue[0]
     if (slice === undefined || slice.bytes === null) return null
@@ -398,8 +405,8 @@ export class SubscriptionState {
   }
 
   /**
-   * Grants what the window has room for, at least half of it at a time so that grants are few and reads large. With less room the
-   * leader has credit left, or a batch is buffered whose taking leads here again.
+   * Grants the free part of the window, but only once that is at least half, so that grants are few and reads are
+   * large. With less free, the leader still has credit, or taking a buffered batch will call this again.
    */
   #replenish(partition: PartitionState): void {
     if (partition.phase !== 'attached' || partition.paused) return
@@ -412,7 +419,7 @@ export class SubscriptionState {
     this.#outbox.grant(sessionId, handle, room)
   }
 
-  /** Skips slices without bytes at the head of the queue, and reports what can be handed out. */
+  /** Skips empty slices at the head of the queue, and reports whether the partition is deliverable. */
   #settle(partition: PartitionState): void {
     if (partition.taken !== null) return
     for (let head = partition.queue[0]; head !== undefined && head.bytes === null; head = partition.queue[0]) {
@@ -438,8 +445,8 @@ function readWholeHeader(bytes: Buffer, position: number): BatchHeader {
 }
 
 /**
- * Leader epoch of the batch that ends at `nextOffset`. null = it was a control batch, which readers do not get and whose
- * epoch is at most the leader's own; or the bytes are damaged, which is reported when their turn comes.
+ * Returns the leader epoch of the batch that ends at `nextOffset`. Null if that was a control batch, which readers do
+ * not receive and whose epoch is at most the leader's own, or if the bytes are corrupt, which is reported on delivery.
  */
 function lastEpochOf(bytes: Buffer | null, nextOffset: number): number | null {
   if (bytes === null) return null

@@ -1,9 +1,9 @@
 /**
- * A subscription with manual assignment: the application chooses partitions and reads records, batches, or a stream of each
- * partition.
+ * A subscription with manual assignment. The application chooses the partitions and reads records, batches, or one
+ * stream per partition.
  *
- * After a `break` the next iteration continues after the last record delivered, or with `onLeave: 'again'` begins with
- * it.
+ * After a `break`, the next iteration continues after the last delivered record, or starts with it under `onLeave:
+ * 'again'`.
  */
 import { Readable } from 'node:stream'
 import { type CloseOptions, closeTimeoutOf, onAbort, StratalogError, throwIfAborted } from '@stratalog/client'
@@ -18,7 +18,7 @@ import type { SubscriptionEvents } from './subscription-events.ts'
 import type { SubscriptionState } from './subscription-state.ts'
 import { UnreadNotice } from './unread-watch.ts'
 
-/** For how long one record may be processed before the unread partitions are reported; in a group an option. */
+/** How long one record may be processed before unread partitions are reported. In a group this is an option. */
 const MAX_PROCESSING_TIME_MS = 300_000
 const READABLE_RECORDS_MAX = 256
 
@@ -65,10 +65,10 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
   }
 
   /**
-   * A stream for each partition, to be read side by side; ends when each has been given. One that is not read does not delay
-   * the others. An error of a partition is thrown by its own stream only.
+   * Yields one stream per partition, to be read concurrently, and then ends. An unread stream does not delay the
+   * others. A partition's error is thrown only by its own stream.
    *
-   * @param options the signal ends the partitions' iterations too.
+   * @param options the signal also ends the partitions' iterations.
    */
   async *partitions(options: IterationOptions = {}): AsyncGenerator<PartitionStream<K, V>, void, undefined> {
     for (const state of this.core.partitions) {
@@ -94,7 +94,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
 
   /** Called by the consumer when a later subscription replaces this one. Loops that begin afterwards throw the error. */
   giveWay(): void {
-    const text = 'this subscription gave way to a later one of the same consumer'
+    const text = 'this subscription was replaced by a later one of the same consumer'
     this.end(new StratalogError('INVALID_REQUEST', text, { hint: 'Create another consumer to read both.' }))
   }
 
@@ -127,7 +127,7 @@ interface ReadAhead {
   readonly item: { readonly offset: number }
 }
 
-/** What the stream has buffered when it is destroyed is handed out again in the next loop. */
+/** Records that the stream has buffered when it is destroyed are redelivered to the next loop. */
 function recordStream<K, V>(core: SubscriptionState, source: PullSource<K, V>, options: IterationOptions): Readable {
   const { observer } = source
   /** The records in the stream's buffer and the one before them, which the application is processing. */

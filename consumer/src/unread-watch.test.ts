@@ -21,7 +21,7 @@ function foundAt(at: (look: number) => readonly AssignedPartition[], isBusy: boo
   )
 }
 
-test('partitions with records that nobody takes are found once, paused ones by themselves', () => {
+test('partitions with unread records are reported once, and paused ones separately', () => {
   const partitions = [partition(0), partition(1, { lag: 0 }), partition(2), partition(3, { paused: true })]
   assert.deepEqual(
     foundAt(() => partitions, false),

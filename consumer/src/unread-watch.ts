@@ -1,6 +1,7 @@
 /**
- * Reports partitions with records that nobody reads any more: a loop over them was left, a stream of `partitions()` was
- * never taken, a pause was forgotten. In a group such a partition is kept from the other members while its lag grows.
+ * Reports partitions whose records are no longer being read, because a loop exited, a stream of `partitions()` was
+ * never consumed, or a pause was forgotten. In a group, such a partition is withheld from other members while its lag
+ * grows.
  */
 import type { Client } from '@stratalog/client'
 import type { AssignedPartition } from './base-subscription.ts'
@@ -21,15 +22,18 @@ interface State {
   isReported: boolean
 }
 
-/** How often `check` must be called, ms. A late call counts for no more, so that a pause of the process is no idleness. */
+/**
+ * How often `check` must be called, in ms. A late call counts the same, so that a process pause does not count as idle
+ * time.
+ */
 export const UNREAD_CHECK_MS = 5_000
 const IDLE_MS = 60_000
-/** Partitions that a message names; of further ones it gives the number. */
+/** Maximum partitions that a message names; further ones are only counted. */
 const NAMES_MAX = 10
 
 const PAUSED_HINT = 'They are paused: resume() them, or close the subscription.'
 const LEFT_HINT =
-  'A loop was left, or a stream of partitions() was not taken: go on reading, or close the subscription.'
+  'A loop was left, or a stream of partitions() was not consumed: continue reading, or close the subscription.'
 const GROUP_HINT = ' Other members of the group get them when it is closed.'
 
 /** Checks a subscription at intervals and reports each partition once until it is read again. */

@@ -1,8 +1,8 @@
 /**
- * Finds what has been silent for too long.
+ * Detects items that have been silent for too long.
  *
- * Time is counted in ticks, each worth at most twice the usual, so that a pause of this process does not count as silence
- * of a broker.
+ * Time is counted in ticks, each capped at twice the normal interval, so that a pause of this process does not count as
+ * a broker's silence.
  */
 
 export class Watchdog<T> {
@@ -17,7 +17,7 @@ export class Watchdog<T> {
     this.tickMs = Math.max(10, Math.min(1_000, Math.floor(timeoutMs / 8)))
   }
 
-  /** Something was heard from `item`. */
+  /** Restarts the timeout of `item`, which has shown activity. */
   restart(item: T): void {
     this.#silentMs.set(item, 0)
   }
@@ -30,7 +30,7 @@ export class Watchdog<T> {
     this.#silentMs.delete(item)
   }
 
-  /** @returns what has been silent for the timeout, which begins again for it. */
+  /** @returns the items that have timed out. Their timeouts restart. */
   tick(nowMs: number): T[] {
     const sinceMs = this.#lastTickMs === null ? 0 : Math.max(0, nowMs - this.#lastTickMs)
     this.#lastTickMs = nowMs

@@ -1,4 +1,4 @@
-/** `@stratalog/consumer/fuzzing`: what a replay reads back, for `npm run fuzz`. */
+/** `@stratalog/consumer/fuzzing`: fuzz targets for the files that a replay reads, for `npm run fuzz`. */
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -115,9 +115,9 @@ async function readChanged(input: Buffer): Promise<void> {
 }
 
 /**
- * A data folder that is read without its broker: one of its files is changed, and the topic is planned and read to its
- * end. An input is the number of the file, one byte, and the file's content. The folder is a real one, as replays have no
- * port to the file system.
+ * Reads a data directory offline after replacing one of its files: plans the topic and reads it to the end. An input is
+ * one byte that selects the file, followed by its content. The directory is real, because replays have no file system
+ * port.
  */
 const replayFolder: FuzzTarget = {
   name: 'files/replay-folder',

@@ -1,4 +1,4 @@
-/** What a member commits and when: at intervals, on request, and where the reading of a partition begins. */
+/** A member's offset commits: periodic, on request, and at the start of a partition. */
 import {
   backoffDelayMs,
   type CommittedOffset,
@@ -19,12 +19,12 @@ import type { MemberDriver } from './member-driver.ts'
 import { type MemberPartition, partitionKey } from './member-effects.ts'
 import type { CommitPosition } from './offset-tracker.ts'
 
-/** For a commit that nobody waits for: the next one follows anyway. */
+/** Timeout of a background commit. It can be short because the next commit follows anyway. */
 export const INTERVAL_COMMIT_TIMEOUT_MS = 5_000
 
 /**
- * A record or a batch that is processed (commits up to and with it, or up to the first one before it that is not), or an
- * offset of the application's own choice: the next one to be read.
+ * A processed record or batch, which commits through it or up to the first unprocessed record before it; or an explicit
+ * offset, which is the next one to read.
  */
 export type Committable<K = Buffer, V = Buffer> = ConsumerRecord<K, V> | ConsumerBatch<K, V> | OffsetToCommit
 
@@ -49,7 +49,7 @@ export interface CommitOutcome {
   readonly error: StratalogError | null
 }
 
-/** The coordinator and this member differ about its epoch; the next heartbeat settles that. */
+/** The coordinator and this member disagree about its epoch; the next heartbeat resolves that. */
 const OUT_OF_STEP: ReadonlySet<ErrorName> = new Set([
   'FENCED_MEMBER_EPOCH',
   'STALE_MEMBER_EPOCH',
@@ -66,7 +66,7 @@ export function isUnknownTopic(error: StratalogError | null): boolean {
   return error?.code === 'UNKNOWN_TOPIC_ID' || error?.code === 'UNKNOWN_TOPIC_OR_PARTITION'
 }
 
-/** Whether a refused call about offsets may be repeated: `heartbeat` = after a heartbeat; `final` = no. */
+/** Whether a rejected offset request can be retried: `heartbeat` = after a heartbeat; `final` = no. */
 export function retryKind(error: StratalogError): 'retry' | 'heartbeat' | 'final' {
   if (OUT_OF_STEP.has(error.code)) return 'heartbeat'
   return error.retriable || error.code === 'UNKNOWN_SERVER_ERROR' ? 'retry' : 'final'
@@ -76,7 +76,7 @@ export class GroupCommits {
   readonly #member: MemberDriver
   readonly #partitions: ReadonlyMap<string, GroupPartition>
   readonly #emit: EmitEvent<GroupSubscriptionEvents>
-  /** Calls follow one another, so that no commit overtakes an older one. */
+  /** Calls are serialized, so that no commit overtakes an older one. */
   #last: Promise<unknown> = Promise.resolve()
   #timer: NodeJS.Timeout | null = null
   #isCommitting = false
@@ -102,7 +102,7 @@ export class GroupCommits {
     if (this.#timer !== null) clearInterval(this.#timer)
   }
 
-  /** Commits what is processed, unless such a commit is under way. Failures are reported by event. */
+  /** Commits the processed offsets, unless such a commit is in flight. Failures are reported as events. */
   commitSoon(): void {
     if (this.#isCommitting || this.#isStopped) return
     const partitions = [...this.#partitions.values()]
@@ -113,18 +113,21 @@ export class GroupCommits {
     })
   }
 
-  /** Commits what is processed of these partitions. Never rejects. */
+  /** Commits the processed offsets of these partitions. Never rejects. */
   commitProcessed(partitions: readonly GroupPartition[], timeoutMs: number): Promise<CommitOutcome[]> {
     return this.commit(() => partitions.flatMap(processedOf), timeoutMs)
   }
 
-  /** Commits where the reading of these partitions begins, if nothing is committed. Must precede their first record. */
+  /** Commits the start offsets of those partitions that have no committed offset. Must precede their first record. */
   commitStarts(partitions: readonly GroupPartition[]): void {
     const starts = partitions.filter(({ committed }) => committed === null).flatMap(processedOf)
     if (starts.length > 0) void this.commit(() => starts, INTERVAL_COMMIT_TIMEOUT_MS)
   }
 
-  /** Commits that the member is about to process the records from `offset` on, and what is processed of `former`. */
+  /**
+   * Commits that the member is about to process the records from `offset` on, together with the processed offsets of
+   * `former`.
+   */
   async commitWindowStart(
     partition: GroupPartition,
     offset: number,
@@ -140,8 +143,9 @@ export class GroupCommits {
   }
 
   /**
-   * Commits what `gather` returns when earlier commits are over. Never rejects; outcomes in order.
-   * @param timeoutMs from that moment on; what is not committed by then has an error.
+   * Waits for earlier commits, then commits the offsets that `gather` returns. Never rejects; returns the outcomes in
+   * order.
+   * @param timeoutMs counted from the end of that wait. Offsets not committed by then get an error.
    */
   commit(gather: () => readonly PartitionCommit[], timeoutMs: number): Promise<CommitOutcome[]> {
     const outcomes = this.#last.then(() => this.#commitNow(gather(), performance.now() + timeoutMs))
@@ -149,7 +153,10 @@ export class GroupCommits {
     return outcomes
   }
 
-  /** Has the group keep offsets until the transaction ends: {@link acknowledged} is for later. One outcome for each, in order. */
+  /**
+   * Stages offsets in the group until the transaction ends; call {@link acknowledged} after it commits. Returns one
+   * outcome per offset, in order.
+   */
   stage(commits: readonly PartitionCommit[], transaction: TransactionId, timeoutMs: number): Promise<CommitOutcome[]> {
     return this.#send(commits, performance.now() + timeoutMs, transaction)
   }
@@ -160,7 +167,7 @@ export class GroupCommits {
     return outcomes
   }
 
-  /** Takes note of the coordinator's answers. */
+  /** Records the coordinator's responses. */
   acknowledged(outcomes: readonly CommitOutcome[]): void {
     const committed: (TopicPartition & { offset: number })[] = []
     for (const { commit, offset, error } of outcomes) {
@@ -181,7 +188,7 @@ export class GroupCommits {
     return interruption === null ? commit : { ...commit, interruption }
   }
 
-  /** Repeats what may succeed later, or under a new member epoch, for as long as the member owns the partition. */
+  /** Sends commits, retrying transient errors and stale member epochs for as long as the member owns the partition. */
   async #send(
     given: readonly PartitionCommit[],
     deadlineMs: number,
@@ -229,7 +236,7 @@ export class GroupCommits {
       const options = { timeoutMs, transaction }
       const answers = await client.groups.commitOffsets(group, commits, { memberId, memberEpoch }, options)
       if (answers.length === commits.length) return answers
-      const text = `the coordinator answered ${answers.length} of ${commits.length} partitions`
+      const text = `the coordinator returned results for ${answers.length} of ${commits.length} partitions`
       return fail(new StratalogError('UNKNOWN_SERVER_ERROR', text))
     } catch (error) {
       if (!isStratalogError(error)) throw error
@@ -261,7 +268,7 @@ export function toCommit<K, V>(partition: GroupPartition, item: Committable<K, V
   return committed !== null && position.offset <= committed.offset ? null : commitOf(partition, position)
 }
 
-/** An offset of the application's own choice. Errors: INVALID_REQUEST; INVALID_CONFIG for a field that does not exist. */
+/** Converts an explicit offset from the application. Errors: INVALID_REQUEST; INVALID_CONFIG for an unknown field. */
 export function givenOffset({ place }: GroupPartition, offset: OffsetToCommit): PartitionCommit {
   checkOptions('an offset to commit', offset, OFFSET_FIELDS)
   if (!Number.isSafeInteger(offset.offset) || offset.offset < 0) {

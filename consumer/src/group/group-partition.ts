@@ -1,6 +1,6 @@
 /**
- * One partition while it is this member's, from its assignment until it is revoked or lost. If it is assigned again,
- * that is another object.
+ * One partition while this member owns it, from its assignment until it is revoked or lost. Each assignment creates a
+ * new object.
  *
  * ```
  *   starting --(offset known, onAssigned done)--> reading --(revoke)--> leaving --> gone
@@ -24,14 +24,14 @@ export class GroupPartition {
   /** null until its first offset is known. */
   state: PartitionState | null = null
   tracker: OffsetTracker | null = null
-  /** What the coordinator has acknowledged; null = nothing. */
+  /** The last commit that the coordinator has acknowledged; null = none. */
   committed: CommitPosition | null = null
-  /** Records that former owners were processing when they ended without leaving the group; null = none. */
+  /** The records that former owners were processing when they died without leaving the group; null = none. */
   interrupted: Interruption | null = null
   /** The records that this member is processing, for the next owner: sent with every commit. */
   interruption: Interruption | null = null
   isAnnounced = false
-  /** Whether `onAssigned` has returned: records may be handed out. */
+  /** Whether `onAssigned` has returned, so that records may be delivered. */
   isReady = false
   /** Done when `onAssigned` has returned, or will not be called. */
   readonly started: Milestone = new Milestone()
@@ -40,7 +40,7 @@ export class GroupPartition {
   readonly #settled = new ChangeSignal()
   readonly #onSettled: ((partition: GroupPartition) => void) | undefined
 
-  /** @param onSettled some record is no longer being processed. */
+  /** @param onSettled called when a record is no longer being processed. */
   constructor(place: MemberPartition, onSettled?: (partition: GroupPartition) => void) {
     this.place = place
     this.#onSettled = onSettled
@@ -52,17 +52,17 @@ export class GroupPartition {
     return { topic, partition }
   }
 
-  /** Aborted when it is to be given up, or is lost. */
+  /** Aborted when the partition is being revoked, or is lost. */
   get leaving(): AbortSignal {
     return this.#leaving.signal
   }
 
-  /** Aborted when it is lost: what is still done for it is in vain. */
+  /** Aborted when the partition is lost. Further work on it cannot be committed. */
   get lost(): AbortSignal {
     return this.#lost.signal
   }
 
-  /** Reading begins. */
+  /** Starts reading. */
   begin(core: SubscriptionState, state: PartitionState, start: CommitPosition): void {
     this.state = state
     this.tracker = createTracker(core, state, start, () => {
@@ -85,13 +85,17 @@ export class GroupPartition {
     this.#lost.abort()
   }
 
-  /** What can be committed and is not yet; null = nothing. @param ranges see OffsetTracker.positionWith. */
+  /**
+   * Returns the position that can be committed and is not yet; null = none. @param ranges see
+   * OffsetTracker.positionWith.
+   */
   uncommitted(ranges: readonly OffsetRange[] = []): CommitPosition | null {
     const { state, tracker, committed } = this
     if (state === null || tracker === null) return null
     const position = ranges.length === 0 ? tracker.commitPosition(state) : tracker.positionWith(ranges)
     if (committed === null || position.offset > committed.offset) return position
-    // Lower offsets of a later leader: the log was truncated, and the out-of-range policy went on in what was written since.
+    // A lower offset with a later leader epoch: the log was truncated, and the out-of-range policy resumed in the newer
+    // records.
     return position.offset < committed.offset && position.leaderEpoch > committed.leaderEpoch ? position : null
   }
 }

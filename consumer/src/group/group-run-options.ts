@@ -6,7 +6,10 @@ import { SUBSCRIBE_OPTIONS, type SubscribeOptions } from './subscribe-options.ts
 export type GroupRunOptions<K, V> = SubscribeOptions &
   (RunOptions<K, V> | TransactionalRunOptions<K, V, unknown, unknown>)
 
-/** Checks those of the run, which otherwise come after the group has been joined. Errors: INVALID_CONFIG naming the option. */
+/**
+ * Splits the options, and validates those of the run before the group is joined. Errors: INVALID_CONFIG naming the
+ * option.
+ */
 export function splitGroupRunOptions<K, V>(
   options: GroupRunOptions<K, V>,
 ): { readonly subscribe: SubscribeOptions; readonly run: RunOptions<K, V> } {

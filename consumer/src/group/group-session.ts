@@ -1,5 +1,5 @@
 /**
- * A membership in a group, from joining to leaving: carries out what the membership core decides, and tracks which records
+ * A group membership, from joining to leaving. Executes the effects of the membership core, and tracks which records
  * the application is processing.
  */
 
@@ -16,7 +16,7 @@ import { type GroupContext, PartitionHandover } from './partition-handover.ts'
 import { type StalledEntry, StalledHandlerDetector } from './stalled-handler-detector.ts'
 import { type Unattended, UnattendedPartitions } from './unattended-partitions.ts'
 
-/** Unfinished records of one partition: from here on it gets no new ones until they are half as many. */
+/** With this many unfinished records, a partition gets no new deliveries until the number has halved. */
 const UNFINISHED_MAX = 10_000
 
 export class GroupSession<K, V> {
@@ -77,7 +77,7 @@ export class GroupSession<K, V> {
     this.member.dispatch((membership, nowMs) => membership.start(nowMs))
   }
 
-  /** @param sinceMs see {@link DeliveredEntry}. @returns null when the partition is not the member's any more. */
+  /** @param sinceMs see {@link DeliveredEntry}. @returns null if the member no longer owns the partition. */
   trackDelivery(state: PartitionState, item: Item<K, V>, sinceMs: number | null): DeliveredEntry | null {
     const tracker = this.handover.partitionOf(state)?.tracker
     if (!tracker) return null
@@ -95,7 +95,10 @@ export class GroupSession<K, V> {
     else partition.tracker.rewind(start)
   }
 
-  /** Gives all partitions up in order and leaves. @param timeoutMs undefined = the default; a later call may shorten it. */
+  /**
+   * Releases all partitions gracefully and leaves. @param timeoutMs undefined = the default; a later call may shorten
+   * it.
+   */
   async close(timeoutMs: number | undefined): Promise<void> {
     if (!this.ended.aborted) this.member.close(timeoutMs)
     await this.left.done

@@ -1,10 +1,11 @@
 /**
- * What an application reads as a member of a group: partitions come and go, and the coordinator keeps the positions.
+ * A subscription as a member of a consumer group. Rebalances add and remove partitions, and the coordinator stores the
+ * offsets.
  *
- * A record counts as processed when the iteration asks for the next one, when the handler of `run` returns, or when `commit`
- * is called with it. Only what is processed without a gap is committed: after a crash records may come again, but none is
- * skipped. When a loop is left (`break`, an error), its last record is not taken as processed: the next loop begins with it,
- * unless `done` or `commit` was called for it.
+ * A record counts as processed when the iteration requests the next one, when the handler of `run` returns, or when it
+ * is passed to `commit`. Only a contiguous prefix of processed records is committed, so after a crash records may be
+ * redelivered but none is skipped (at-least-once). When a loop exits early (`break`, an error), its last record does
+ * not count as processed: the next loop starts with it, unless it was passed to `done` or `commit`.
  */
 import { type CloseOptions, closeTimeoutOf, onAbort, startDeadline, throwIfAborted } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
@@ -43,7 +44,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   readonly #stopListening: () => void
   readonly #topicCheck: TopicCheck
   readonly #unread: UnreadNotice
-  /** The events of every subscription are among those of a group's. */
+  /** The group events are a superset of the base subscription's. */
   readonly #emit = this.emitLater as EmitEvent<GroupSubscriptionEvents>
   /** Loops over `partitions()` that wait for an assignment. */
   #partitionWaiterCount = 0
@@ -96,7 +97,10 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     this.#stopListening = onAbort(signal, (error) => void this.#close(error))
   }
 
-  /** For `consumer.subscribe`: joins the group. Errors: those of the subscription; after `timeoutMs` the last one met. */
+  /**
+   * Internal, for `consumer.subscribe`: joins the group. Errors: those of the subscription; after `timeoutMs`, the last
+   * error.
+   */
   async join(timeoutMs: number): Promise<void> {
     const { signal } = this.#setup
     const { member, joined, left } = this.#session
@@ -130,16 +134,16 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     return this.#session.member.memberId
   }
 
-  /** Number of the member's current assignment; 0 while it is no member. */
+  /** The epoch of the member's current assignment; 0 while it is not a member. */
   get memberEpoch(): number {
     return this.#session.member.memberEpoch
   }
 
   /**
-   * A stream for each partition that the member has, and for each that it gets later, until the subscription is closed.
-   * A stream ends when its partition goes to another member. One that is not read does not delay the others.
+   * Yields a stream for each partition that is assigned now or later, until the subscription is closed. A stream ends
+   * when its partition is revoked. An unread stream does not delay the others.
    *
-   * @param options the signal ends the partitions' iterations too.
+   * @param options the signal also ends the partitions' iterations.
    */
   async *partitions(options: IterationOptions = {}): AsyncGenerator<PartitionStream<K, V>, void, undefined> {
     const given = new WeakSet<PartitionState>()
@@ -165,13 +169,14 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   }
 
   /**
-   * Hands each record to `handler`, as many at a time as `concurrency` says, until the subscription is closed; a record
-   * counts as processed when its handler has returned. See RunOptions for order and for errors.
+   * Calls `handler` for each record, up to `concurrency` at a time, until the subscription is closed. A record counts
+   * as processed when its handler has returned. See RunOptions for ordering and error handling.
    *
-   * Resolves when the subscription was closed and all handlers have returned. Errors: HANDLER_FAILED with the handler's
-   * error as cause (what is not processed is read again by the next `run`); those of `records`; CANCELLED by the signal.
+   * Resolves when the subscription is closed and all handlers have returned. Errors: HANDLER_FAILED with the handler's
+   * error as cause (the next `run` gets the unprocessed records again); those of `records`; CANCELLED by the signal.
    *
-   * With `transactions`, a producer, the handler gets `tx`: what it sends is committed together with the offset that passes the record.
+   * If `transactions` is set to a producer, the handler receives `tx`. Records sent with it are committed atomically
+   * with the input record's offset.
    */
   run<OutKey, OutValue>(options: TransactionalRunOptions<K, V, OutKey, OutValue>): Promise<void>
   run(options: RunOptions<K, V>): Promise<void>
@@ -182,7 +187,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       {
         ...run,
         handler: (record, context) => this.#handle(run.handler, record, context),
-        // Without commits nothing is known of records that end processes.
+        // Poison records cannot be detected without commits.
         maxDeliveries: this.#setup.subscribe.autoCommit ? run.maxDeliveries : 0,
       },
       (observer) => this.sourceFor(observer),
@@ -193,12 +198,12 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   }
 
   /**
-   * Commits now, and resolves when that is durable.
+   * Commits offsets now, and resolves when the commit is durable.
    *
-   * @param items default: everything that is processed. A record or batch counts as processed from here on; an offset is
-   *   committed as given. A committed offset never goes back.
-   * Errors: PARTITION_NOT_OWNED when the partition has gone to another member, INVALID_REQUEST, INVALID_CONFIG for a
-   * field that does not exist, and the coordinator's.
+   * @param items default: all processed records. A record or batch counts as processed from now on; an offset is
+   * committed as given. A committed offset never moves backward.
+   * Errors: PARTITION_NOT_OWNED if the partition has moved to another member, INVALID_REQUEST, INVALID_CONFIG for an
+   * unknown field, and coordinator errors.
    */
   async commit(items?: Committable<K, V> | readonly Committable<K, V>[]): Promise<void> {
     const { handover, commits } = this.#session
@@ -213,28 +218,32 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       const { topic, partition: number } = item
       throw new StratalogError('PARTITION_NOT_OWNED', undefined, { topic, partition: number })
     })
-    // Of several offsets of a partition the last one counts.
+    // If a partition has several offsets, the last one wins.
     const latest = new Map(wanted.map((commit) => [commit.place, commit]))
     throwFirst(await commits.commit(() => [...latest.values()], requestTimeoutMs))
   }
 
   /**
-   * For `commitOffsets` of a producer's transaction, which see: what `commit` would commit now, as a part of that transaction.
+   * Used by `commitOffsets` of a producer's transaction. Returns the offsets that `commit` would commit now, to be
+   * committed in that transaction.
    *
-   * Errors: INVALID_CONFIG unless `autoCommit` is false, as offsets could be committed before what was made of their records; those of `commit`.
+   * Errors: INVALID_CONFIG unless `autoCommit` is false, because offsets could otherwise be committed before their
+   * records' outputs; those of `commit`.
    */
   transactionOffsets(items?: Committable<K, V> | readonly Committable<K, V>[]): TransactionOffsets | null {
     if (this.#setup.subscribe.autoCommit) {
       const text = 'autoCommit is on, which commits offsets without the transaction'
       throw new StratalogError('INVALID_CONFIG', text, {
-        hint: 'Give autoCommit: false to consumer.subscribe.',
+        hint: 'Pass autoCommit: false to consumer.subscribe.',
         metadata: { field: 'autoCommit' },
       })
     }
     return transactionOffsets(this.#session, items === undefined ? null : listOf(items))
   }
 
-  /** The committed offset as last heard; null = none. Errors: INVALID_REQUEST for a partition that is not assigned. */
+  /**
+   * Returns the last known committed offset; null = none. Errors: INVALID_REQUEST for a partition that is not assigned.
+   */
   committed(place: TopicPartition): number | null {
     const partition = this.#session.handover.find(place)
     if (partition === null) throw invalid(`partition ${place.partition} of topic ${place.topic} is not assigned`)
@@ -242,12 +251,14 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   }
 
   /**
-   * Hands out no more records, waits until those handed out are processed, commits, calls `onRevoked`, and leaves the group.
+   * Stops delivering records, waits until the delivered ones are processed, commits, calls `onRevoked`, and leaves the
+   * group.
    *
-   * In a handler, a hook or the body of a loop it resolves at once, and the member leaves when that is done.
+   * When called from a handler, a hook or a loop body, it resolves immediately, and the member leaves once that code
+   * has finished.
    *
-   * @param options how long it may take; a later call may shorten that. Default: 30 s while the coordinator answers, 3 s
-   *   while it does not. What is not processed by then comes again, and `run` does not wait for its handlers either.
+   * @param options the timeout; a later call may shorten it. Default: 30 s while the coordinator responds, 3 s while it
+   * does not. Records still unprocessed by then are redelivered, and `run` stops waiting for their handlers.
    */
   close(options: CloseOptions = {}): Promise<void> {
     const isWithin = this.isCalledWithin(this.close)
@@ -270,7 +281,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     return this.#observer
   }
 
-  /** The coordinator finds out that a topic is gone, and takes its partitions away. */
+  /** The coordinator detects a deleted topic and revokes its partitions. */
   protected override willBeRevoked(partition: PartitionState, error: StratalogError): boolean {
     const willBeRevoked = isUnknownTopic(error) && this.#session.handover.partitionOf(partition) !== null
     if (willBeRevoked) this.#session.member.heartbeatNow()
@@ -283,7 +294,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
 
   protected override end(error: StratalogError | null): void {
     this.#failure ??= error
-    // Without a client nothing can be committed, and the coordinator cannot be told.
+    // Without a client, the member can neither commit nor notify the coordinator.
     if (error?.code === 'CLIENT_CLOSED') this.#session.stop()
     void this.#close(error)
   }
@@ -321,7 +332,7 @@ function throwFirst(outcomes: readonly CommitOutcome[]): void {
 }
 
 function joinTimedOut(group: string, timeoutMs: number, cause: StratalogError | null): StratalogError {
-  const text = `group ${group} did not take the member in within ${timeoutMs} ms`
+  const text = `the member could not join group ${group} within ${timeoutMs} ms`
   if (cause !== null) return new StratalogError(cause.code, `${text}: ${cause.message}`, { cause, hint: cause.hint })
   const hint = 'See `stratalog group describe` and the log of the broker that coordinates the group.'
   return new StratalogError('REQUEST_TIMED_OUT', text, { hint })

@@ -1,8 +1,8 @@
 /**
- * Gives the membership core a clock and a network. Heartbeats have a timer of their own, whatever the application does, and
- * effects are passed on in order.
+ * Drives the membership core with a clock and a network. Heartbeats run on their own timer, independently of the
+ * application, and effects are forwarded in order.
  *
- * A heartbeat that is superseded is cancelled at the coordinator too, which may be holding it until something changes.
+ * A superseded heartbeat is also cancelled at the coordinator, which may be holding it as a long poll.
  */
 import { randomUUID } from 'node:crypto'
 import { afterReading, type Client, ClosingTime, isStratalogError, StratalogError } from '@stratalog/client'
@@ -11,7 +11,7 @@ import type { Heartbeat, HeartbeatAnswer, MemberEffect, MemberPartition } from '
 import { Membership } from './membership.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 
-/** For the answer to a leave; without one the coordinator removes the member when its session times out. */
+/** Timeout of a leave request. If it fails, the coordinator removes the member when its session times out. */
 const LEAVE_TIMEOUT_MS = 1_000
 const HEARTBEAT_TIMEOUT_MIN_MS = 10_000
 /** Share of the timeout for which the coordinator may hold a heartbeat; the rest is for finding it, and for the network. */
@@ -30,14 +30,14 @@ export class MemberDriver {
   #isStopped = false
   #timer: NodeJS.Timeout | null = null
   #inFlight: AbortController | null = null
-  /** Why the last heartbeat failed; null after an answer. */
+  /** The error of the last heartbeat; null after a successful one. */
   lastError: StratalogError | null = null
   #failingSinceMs: number | null = null
   #closing: ClosingTime | null = null
 
   /**
-   * @param onEffect gets everything but `send`, which is done here.
-   * @param stalls records that have been processed for long, for DescribeGroup.
+   * @param onEffect receives every effect except `send`, which is handled here.
+   * @param stalls returns the records whose processing is slow, for DescribeGroup.
    */
   constructor(
     client: Client,
@@ -59,7 +59,7 @@ export class MemberDriver {
     })
   }
 
-  /** The member epoch in the coordinator's last answer; 0 while it is no member. */
+  /** The member epoch in the coordinator's last response; 0 while it is not a member. */
   get memberEpoch(): number {
     return this.#membership.memberEpoch
   }
@@ -68,12 +68,12 @@ export class MemberDriver {
     return this.#membership.isOwned(partition)
   }
 
-  /** Sends a heartbeat at once, because the coordinator and this member seem to disagree about its partitions. */
+  /** Sends a heartbeat immediately, because the coordinator and this member seem to disagree about its partitions. */
   heartbeatNow(): void {
     this.dispatch((membership, nowMs) => membership.heartbeatNow(nowMs))
   }
 
-  /** Passes an event to the core, with the time, and carries out what follows. */
+  /** Passes an event and the current time to the core, and executes the resulting effects. */
   dispatch(event: (membership: Membership, nowMs: number) => MemberEffect[]): void {
     if (this.#isStopped) return
     this.#queue.push(...event(this.#membership, performance.now()))
@@ -102,7 +102,7 @@ export class MemberDriver {
       onOver: () => this.#onCloseTimeout(),
     })
     this.dispatch((membership, nowMs) => membership.close(nowMs, Number.POSITIVE_INFINITY))
-    // A join that is not answered does not delay the close.
+    // A join without a response must not delay the close.
     if (joining !== null && !this.#membership.isDone) setTimeout(() => joining.abort(), LEAVE_TIMEOUT_MS).unref()
   }
 
@@ -114,7 +114,7 @@ export class MemberDriver {
     this.#inFlight?.abort()
   }
 
-  /** For how long the coordinator has not answered, ms; 0 while it does. */
+  /** Time since the coordinator stopped responding, in ms; 0 while it responds. */
   #unansweredMs(): number {
     const coordinator = this.client.groups.peekCoordinator(this.group)
     const silentMs = coordinator === null ? 0 : this.client.silentMs(coordinator)
@@ -125,8 +125,9 @@ export class MemberDriver {
     const { client, memberId, group, lastError } = this
     const partitions = this.#membership.owned.map(({ topic, partition }) => `${topic}-${partition}`)
     const why = lastError === null ? 'processing a record, a commit or a hook took too long' : lastError.message
-    const text = `group ${group} was left before its partitions were given up in order: ${why}`
-    const hint = 'What was processed and not committed comes again. Close with a longer timeoutMs to wait for it.'
+    const text = `group ${group} was left before its partitions were released gracefully: ${why}`
+    const hint =
+      'Records that were processed but not committed will be redelivered. Close with a longer timeoutMs to wait for the commit.'
     if (partitions.length > 0) {
       const details = { group, memberId, partitions }
       client.notices.report({ code: 'OFFSETS_NOT_COMMITTED', message: text, hint, details })
@@ -141,7 +142,7 @@ export class MemberDriver {
     const deadlineMs = this.#membership.nextDeadlineMs
     if (deadlineMs === Number.POSITIVE_INFINITY || this.#membership.isDone) return
     const waitMs = Math.max(0, Math.ceil(deadlineMs - performance.now()))
-    // After a pause of the process, answers that have arrived count before deadlines that have passed.
+    // After a process pause, handle responses that have arrived before deadlines that have passed.
     this.#timer = setTimeout(
       () => afterReading(() => this.dispatch((membership, nowMs) => membership.tick(nowMs))),
       waitMs,

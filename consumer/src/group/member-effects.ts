@@ -2,7 +2,7 @@
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 
 export interface MemberPartition extends TopicPartition {
-  /** 16 bytes; another one if the topic is created again. */
+  /** 16 bytes; changes when the topic is re-created. */
   readonly topicId: Uint8Array
 }
 
@@ -10,12 +10,12 @@ export function partitionKey({ topicId, partition }: Pick<MemberPartition, 'topi
   return `${Buffer.from(topicId).toString('hex')}/${partition}`
 }
 
-/** Replaces an earlier heartbeat that has no answer yet. */
+/** Supersedes an earlier heartbeat that is still in flight. */
 export interface Heartbeat {
   readonly id: number
-  /** 0 = join, -1 = leave, -2 = leave for a while, otherwise the member's epoch. */
+  /** 0 = join, -1 = leave, -2 = leave temporarily, otherwise the member's epoch. */
   readonly memberEpoch: number
-  /** Whether the subscription goes with it, so that the coordinator answers with the whole assignment. */
+  /** Whether it includes the subscription, so that the coordinator responds with the full assignment. */
   readonly isFull: boolean
   /** Partitions that the member owns; null = unchanged since the last report. */
   readonly owned: readonly MemberPartition[] | null
@@ -34,15 +34,15 @@ export type MemberEffect =
   | { readonly kind: 'send'; readonly heartbeat: Heartbeat }
   | { readonly kind: 'joined' }
   | { readonly kind: 'assign'; readonly partitions: readonly MemberPartition[] }
-  /** Hand out no more of these; call `finished` when the records handed out are processed. */
+  /** Stop delivering these partitions; call `finished` when the delivered records are processed. */
   | { readonly kind: 'revoke'; readonly partitions: readonly MemberPartition[] }
-  /** Commit what is processed of these; call `committed` when that has succeeded or cannot. */
+  /** Commit their processed offsets; call `committed` when that has succeeded or failed permanently. */
   | { readonly kind: 'commit'; readonly partitions: readonly MemberPartition[] }
   /** Call `onRevoked` for these, then `released`. */
   | { readonly kind: 'release'; readonly partitions: readonly MemberPartition[] }
-  /** Other members may have these already: stop at once, commit nothing. */
+  /** Other members may already own these: stop immediately and commit nothing. */
   | { readonly kind: 'lose'; readonly partitions: readonly MemberPartition[]; readonly reason: StratalogError }
-  /** Hand out nothing until `resume`: the group may have gone on without this member. */
+  /** Deliver nothing until `resume`, because the group may have removed this member. */
   | { readonly kind: 'suspend' }
   | { readonly kind: 'resume' }
   | { readonly kind: 'fail'; readonly error: StratalogError }

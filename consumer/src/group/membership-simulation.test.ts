@@ -186,7 +186,7 @@ class Simulation {
     if (this.#members.length === 0) this.#join()
     for (let step = 0; step < 5_000 && !this.#isQuiet(); step++) this.#step()
     assert.ok(this.#isQuiet(), 'the group did not settle')
-    assert.ok(!this.#members.some(({ isSuspended }) => isSuspended), 'a member is held for ever')
+    assert.ok(!this.#members.some(({ isSuspended }) => isSuspended), 'a member is suspended indefinitely')
     assert.deepEqual(this.#members.flatMap(({ reading }) => [...reading]).toSorted(), ALL)
     for (const member of this.#members) member.apply(member.core.close(this.#nowMs, 1_000))
     for (let step = 0; step < 1_000 && this.#members.length > 0; step++) this.#step()

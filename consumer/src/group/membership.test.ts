@@ -45,7 +45,7 @@ class Driven {
     return this.see(this.member.failed(this.heartbeat!.id, new StratalogError(code), this.nowMs))
   }
 
-  /** Goes on to the next deadline. */
+  /** Advances to the next deadline. */
   next(): string[] {
     this.nowMs = this.member.nextDeadlineMs
     return this.see(this.member.tick(this.nowMs))
@@ -107,9 +107,9 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.on('released', 0), [], 'out of turn')
     assert.deepEqual(driven.on('finished', 0, 1), ['commit 0'], 'and nothing of a partition that stays')
     driven.answer(4, null)
-    assert.deepEqual(driven.next(), ['send 4'], 'the session goes on meanwhile')
+    assert.deepEqual(driven.next(), ['send 4'], 'the session continues meanwhile')
     assert.deepEqual(driven.on('committed', 0), ['release 0'])
-    // In place of the heartbeat that is under way, which a coordinator may keep for a while.
+    // Supersedes the heartbeat in flight, which a coordinator may hold for a while.
     assert.deepEqual(driven.on('released', 0), ['send 4 owned 1'])
     assert.deepEqual(driven.answer(5, [1, 2]), ['assign 2', 'send 5 owned 1,2'])
   })
@@ -181,14 +181,14 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.fail('NETWORK_EXCEPTION'), ['left'])
   })
 
-  it('waits for a join that is under way before it leaves', () => {
+  it('waits for a join in flight before it leaves', () => {
     const driven = new Driven()
     driven.see(driven.member.start(0))
     assert.deepEqual(driven.see(driven.member.close(0, 1_000)), [])
     assert.deepEqual(driven.answer(1, [0]), ['joined', 'send -1'])
   })
 
-  it('leaves for a while when it is static, and for good when it steps aside', () => {
+  it('leaves temporarily when it is static, and permanently when it steps aside', () => {
     const closing = Driven.joined(true)
     closing.see(closing.member.close(0, 0))
     assert.deepEqual(closing.next(), ['lose 0,1 REQUEST_TIMED_OUT', 'send -2'])

@@ -1,25 +1,28 @@
 /**
- * One member of a consumer group as a state machine, after KIP-848: the member says which partitions it owns, the
- * coordinator says which it should own, and the member gives partitions up and takes them over at its own pace.
+ * The state machine of one consumer group member, following KIP-848. The member reports which partitions it owns, the
+ * coordinator sends the target assignment, and the member reconciles the two at its own pace.
  *
  * ```
- *   out --(start)--> joining --(answer)--> in --(no partition left)--> leaving --(answer, failure)--> out, done
- *                       ^-------(fenced)---'
+ *   out --(start)--> joining --(response)--> in --(no partition left)--> leaving --(response, failure)--> out, done
+ *                       ^--------(fenced)----'
  *   a partition: owned --(revoke)--> finishing --(finished)--> committing --(committed)--> releasing --(released)--> gone
  *                   '--------------------'--------(lose)--------'--------------------------'
  * ```
- * Invariant: a partition is assigned again only after it was given up or lost.
- * Invariant: the coordinator hears that a partition is given up only after its records were processed, their offsets
- *   committed and `onRevoked` has returned, or the time for that is over and the partition counts as lost.
- * Invariant: only the last heartbeat sent counts. Answers to earlier ones are ignored; the coordinator repeats them,
- *   because their epoch is never used.
+ * Invariant: a partition is assigned again only after it was released or lost.
+ * Invariant: a partition is reported as released only after its records are processed, their offsets are committed and
+ * `onRevoked` has returned, or after the timeout, when it counts as lost.
+ * Invariant: only the last heartbeat sent counts. Responses to earlier ones are ignored; the coordinator repeats them,
+ * because their epoch is never used.
  */
 import { backoffDelayMs, RETRY_BACKOFF } from '@stratalog/client'
 import { type ErrorName, invariant, StratalogError } from '@stratalog/proto'
 import { type HeartbeatAnswer, type MemberEffect, type MemberPartition, partitionKey } from './member-effects.ts'
 
 export interface MembershipSettings {
-  /** Whether it has an instance id. It then leaves for a while only, and waits until its predecessor is released. */
+  /**
+   * Whether it has an instance id. A static member leaves only temporarily, and on joining waits until its predecessor
+   * is released.
+   */
   readonly isStatic: boolean
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
@@ -36,7 +39,7 @@ interface OwnedPartition {
   deadlineMs: number
 }
 
-/** Until the first answer says otherwise. */
+/** Used until the first response specifies an interval. */
 const HEARTBEAT_INTERVAL_MS = 3_000
 const HEARTBEAT_INTERVAL_MIN_MS = 10
 /** Share of the rebalance timeout; the rest is for the heartbeat that reports it. */
@@ -58,18 +61,18 @@ export class Membership {
   #nextId = 1
   #inFlightId: number | null = null
   #isFullDue = true
-  /** Whether an answer has shown that the coordinator knows what is owned now. */
+  /** Whether a response has confirmed that the coordinator knows the currently owned partitions. */
   #isOwnedReported = true
-  /** The heartbeat that reports what is owned now. */
+  /** The heartbeat that reports the currently owned partitions. */
   #ownedReportId: number | null = null
   #heartbeatDueMs = Number.POSITIVE_INFINITY
   #sentMs = 0
-  /** Whether the next heartbeat is sent at once, in place of one without an answer: it reports a change. */
+  /** Whether the next heartbeat reports a change, and is therefore sent immediately, superseding one in flight. */
   #isUrgent = false
   #intervalMs = HEARTBEAT_INTERVAL_MS
   #failureCount = 0
   #fenceCount = 0
-  /** Nothing is handed out until the coordinator has answered. */
+  /** Nothing is delivered until the coordinator has responded. */
   #isSuspended = false
   #releaseDeadlineMs: number | null = null
   /** Whether the coordinator may know the member. */
@@ -80,7 +83,7 @@ export class Membership {
     this.#settings = settings
   }
 
-  /** The member epoch in the coordinator's last answer; 0 while it is no member. */
+  /** The member epoch in the coordinator's last response; 0 while it is not a member. */
   get memberEpoch(): number {
     return this.#memberEpoch
   }
@@ -130,8 +133,8 @@ export class Membership {
   }
 
   /**
-   * The process was paused for so long that its session may have ended. Nothing is handed out until the coordinator has
-   * answered, as others may have processed and committed the same records meanwhile.
+   * Handles a process pause so long that the session may have expired. Nothing is delivered until the coordinator
+   * responds, because other members may have processed and committed the same records meanwhile.
    */
   onClockGap(nowMs: number): MemberEffect[] {
     if (this.#stage !== 'in') return []
@@ -149,13 +152,14 @@ export class Membership {
     this.#releaseDeadlineMs = null
     this.#isFullDue = false
     if (id === this.#ownedReportId) this.#isOwnedReported = true
-    // The coordinator acknowledges what is owned under the epoch in which it was reported.
+    // The coordinator acknowledges owned partitions only for the epoch in which they were reported.
     if (answer.memberEpoch !== this.#memberEpoch) this.#ownedChanged()
     this.#memberEpoch = answer.memberEpoch
     if (answer.heartbeatIntervalMs > 0) {
       this.#intervalMs = Math.max(HEARTBEAT_INTERVAL_MIN_MS, answer.heartbeatIntervalMs)
     }
-    // Counted from sending to sending, as an answer may take the whole interval. An assignment is confirmed at once.
+    // Measured from send to send, because a response may take the whole interval. An assignment is acknowledged
+    // immediately.
     this.#heartbeatDueMs = answer.assignment === null ? Math.max(nowMs, this.#sentMs + this.#intervalMs) : nowMs
     if (this.#stage === 'joining') {
       this.#stage = 'in'
@@ -208,7 +212,7 @@ export class Membership {
       if (this.#owned.get(key)?.phase !== 'releasing') continue
       this.#owned.delete(key)
       if (this.#goal === 'member' && this.#target.has(key)) {
-        // It was assigned again meanwhile; the coordinator never heard that it was given up.
+        // It was reassigned to this member before the release was reported to the coordinator.
         this.#own(partition)
         again.push(partition)
       } else {
@@ -221,8 +225,8 @@ export class Membership {
   }
 
   /**
-   * Leaves the group until `rejoin`, so that others get what this member cannot process.
-   * @param stuck partitions that cannot be finished: lost at once. The others are released as usual.
+   * Leaves the group until `rejoin`, so that other members take over its partitions.
+   * @param stuck partitions that cannot be finished, which are lost immediately. The others are released as usual.
    */
   leaveWhileStalled(stuck: readonly MemberPartition[], reason: StratalogError, nowMs: number): MemberEffect[] {
     if (this.#goal !== 'member') return []
@@ -244,7 +248,9 @@ export class Membership {
     return this.#settle(nowMs)
   }
 
-  /** Releases all partitions and leaves for good. @param withinMs after this time the remaining ones count as lost. */
+  /**
+   * Releases all partitions and leaves permanently. @param withinMs after this time the remaining ones count as lost.
+   */
   close(nowMs: number, withinMs: number): MemberEffect[] {
     if (this.#goal === 'end') return []
     this.#goal = 'end'
@@ -252,7 +258,7 @@ export class Membership {
     return this.#settle(nowMs)
   }
 
-  /** The time for a `close` is over: the partitions that are left are lost, and the member leaves. */
+  /** Handles the timeout of `close`: the remaining partitions are lost, and the member leaves. */
   abandonRest(reason: StratalogError, nowMs: number): MemberEffect[] {
     this.#goal = 'end'
     this.#lose([...this.#owned.values()], reason)
@@ -344,7 +350,7 @@ export class Membership {
       this.#releaseDeadlineMs ??= nowMs + this.#settings.sessionTimeoutMs + RELEASE_SLACK_MS
       return nowMs < this.#releaseDeadlineMs
     }
-    // CANCELLED: no answer has come in time.
+    // CANCELLED means that no response arrived in time.
     return (
       error.retriable || FENCED.has(error.code) || error.code === 'UNKNOWN_SERVER_ERROR' || error.code === 'CANCELLED'
     )
@@ -372,7 +378,7 @@ export class Membership {
     return effects
   }
 
-  /** A heartbeat that is under way is superseded, but not a join, which might arrive after the leave. */
+  /** Supersedes a heartbeat in flight, unless it is a join, which might then arrive after the leave. */
   #leave(): void {
     if (this.#stage === 'joining' && this.#inFlightId !== null) return
     this.#memberEpoch = 0

@@ -19,7 +19,7 @@ describe('the offsets of a partition', () => {
     assert.deepEqual(tracker.commitPosition({ position: 14, lastEpoch: 5 }), { offset: 14, leaderEpoch: 5 })
   })
 
-  it('wait for what was abandoned, which holds nobody up', () => {
+  it('wait for an abandoned record, which does not count as being processed', () => {
     let settledCount = 0
     const left: DeliveredEntry[] = []
     const tracker = new OffsetTracker(START, {
@@ -48,7 +48,7 @@ describe('the offsets of a partition', () => {
     assert.deepEqual(tracker.commitPosition({ position: 4, lastEpoch: 2 }), { offset: 4, leaderEpoch: 2 })
   })
 
-  it('can be told ahead, as they will be once further records are processed (property)', () => {
+  it('can be computed in advance for records that are not processed yet (property)', () => {
     const entries = fc.array(
       fc.record({
         gap: fc.nat(1),

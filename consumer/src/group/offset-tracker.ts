@@ -1,16 +1,16 @@
 /**
- * Computes the offset to commit: the end of the records processed without a gap. After a crash records may be delivered
- * twice, but none is skipped.
+ * Computes the offset to commit: the end of the contiguous prefix of processed records. After a crash, records may be
+ * redelivered, but none is skipped.
  *
  * ```
- *   ... finished | finished | processing | finished | abandoned | processing | not handed out ...
+ *   ... finished | finished | processing | finished | abandoned | processing | not delivered ...
  *                           ^ commit position
  * ```
- * The listener has abandoned records handed out again.
+ * The listener arranges the redelivery of abandoned records.
  *
- * Invariant: entries are in order of offset, and the first one is not finished.
- * Invariant: the commit position never goes back, except by `rewind`.
- * Memory: one entry for each record or batch from the commit position on; the caller limits `unfinishedCount`.
+ * Invariant: entries are in offset order, and the first one is not finished.
+ * Invariant: the commit position never moves backward, except by `rewind`.
+ * Memory: one entry per record or batch from the commit position on; the caller limits `unfinishedCount`.
  */
 import { invariant } from '@stratalog/proto'
 
@@ -26,7 +26,7 @@ export interface OffsetRange {
   readonly nextOffset: number
 }
 
-/** Where a partition is read: the next offset, and the leader epoch there or a later one. */
+/** A partition's read position: the next offset, and the leader epoch at that offset or a later one. */
 export interface ReadPosition {
   readonly position: number
   readonly lastEpoch: number
@@ -34,9 +34,9 @@ export interface ReadPosition {
 
 /** Called synchronously. */
 export interface TrackerListener {
-  /** Some entry is no longer being processed. */
+  /** Called when an entry is no longer being processed. */
   readonly onSettled?: (() => void) | undefined
-  /** A loop was left with it: it must be handed out again. */
+  /** Called when a loop exits at this entry, which must then be redelivered. */
   readonly onAbandoned?: ((entry: DeliveredEntry) => void) | undefined
   /** An abandoned entry is processed after all. `entry.offset` is that of `onAbandoned`. */
   readonly onLateFinish?: ((entry: DeliveredEntry) => void) | undefined
@@ -84,7 +84,7 @@ export class DeliveredEntry {
     else this.#tracker.finishPart(this, offset)
   }
 
-  /** The application has left it, perhaps without processing it. */
+  /** Marks it as abandoned: the application's loop has exited, perhaps without processing it. */
   abandon(): void {
     if (this.state !== 'processing') return
     this.state = 'abandoned'
@@ -109,7 +109,7 @@ export class OffsetTracker {
     return this.#entries.length - this.#head
   }
 
-  /** End of what was handed out (exclusive). */
+  /** End of the delivered offsets (exclusive). */
   get endOffset(): number {
     return this.#entries.at(-1)?.nextOffset ?? this.#commitPosition.offset
   }
@@ -126,8 +126,8 @@ export class OffsetTracker {
   }
 
   /**
-   * Up to where all is processed once these records are, too.
-   * @param ranges of offsets, in ascending order. A record stands for all before it in its batch.
+   * Returns the commit position that would result if these ranges were processed too.
+   * @param ranges offset ranges in ascending order. A record includes all earlier ones of its batch.
    */
   positionWith(ranges: readonly OffsetRange[]): CommitPosition {
     let position = this.#commitPosition
@@ -145,7 +145,7 @@ export class OffsetTracker {
     return position
   }
 
-  /** A record or batch is handed out for the first time. @param offset not below any that was handed out before. */
+  /** Records the first delivery of a record or batch. @param offset not below any offset delivered before. */
   deliver(offset: number, nextOffset: number, leaderEpoch: number, sinceMs: number | null): DeliveredEntry {
     const last = this.#entries.at(-1)
     invariant(nextOffset > offset, 'what is handed out is empty')
@@ -164,7 +164,7 @@ export class OffsetTracker {
     this.#processing.add(entry)
   }
 
-  /** An abandoned batch is handed out again record by record. @param offsets of its records. */
+  /** Splits an abandoned batch that is redelivered record by record. @param offsets the offsets of its records. */
   splitBatch(entry: DeliveredEntry, offsets: readonly number[]): void {
     const index = this.#entries.indexOf(entry, this.#head)
     invariant(index >= 0 && entry.state === 'abandoned', 'a batch is handed out again that was not abandoned')
@@ -177,13 +177,13 @@ export class OffsetTracker {
     this.#entries.splice(index, 1, ...parts)
   }
 
-  /** The entry with the offset; null when it was removed after it was finished, or was never handed out. */
+  /** Returns the entry that contains the offset; null if it was finished and removed, or never delivered. */
   find(offset: number): DeliveredEntry | null {
     const entry = this.#entries[this.#search(offset)]
     return entry !== undefined && entry.offset <= offset ? entry : null
   }
 
-  /** What lies in [from, to) is processed. */
+  /** Marks [from, to) as processed. */
   finishRange(from: number, to: number): void {
     const entries: DeliveredEntry[] = []
     for (let index = this.#search(from); index < this.#entries.length; index++) {
@@ -194,7 +194,7 @@ export class OffsetTracker {
     for (const entry of entries) entry.finishBelow(to)
   }
 
-  /** The application has committed this offset itself: what lies below it counts as finished once it is abandoned. */
+  /** Records an explicit commit of this offset. Entries below it count as finished once they are abandoned. */
   confirmBelow(offset: number): void {
     this.#confirmedOffset = offset
     for (const entry of this.#entries.slice(this.#head)) {
@@ -203,7 +203,7 @@ export class OffsetTracker {
     }
   }
 
-  /** Reading goes on at another position; earlier entries have no effect any more. */
+  /** Restarts tracking at another position. Earlier entries no longer have any effect. */
   rewind(start: CommitPosition): void {
     this.#entries = []
     this.#head = 0

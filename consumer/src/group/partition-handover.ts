@@ -1,9 +1,10 @@
 /**
- * The partitions of a member, from their assignment until they are revoked or lost.
+ * Manages a member's partitions, from their assignment until they are revoked or lost.
  *
- * Invariant: no record of a partition is delivered before `onAssigned` has returned, nor after the group wants it back.
- * Invariant: a partition is given up when its records are processed, their offsets are committed, and `onRevoked` has
- *   returned; in that order.
+ * Invariant: no record of a partition is delivered before `onAssigned` has returned, or after its revocation has
+ * started.
+ * Invariant: a partition is released after these steps, in order: its records are processed, their offsets are
+ * committed, and `onRevoked` has returned.
  */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { messageOf, type TopicPartition } from '@stratalog/proto'
@@ -20,7 +21,7 @@ import { type MemberPartition, partitionKey } from './member-effects.ts'
 import { type LocatedPartition, StartOffsets } from './start-offsets.ts'
 import type { PositionControl, ResolvedSubscribeOptions } from './subscribe-options.ts'
 
-/** For the last commit of a partition; the membership core ends the wait earlier if its time is over. */
+/** Timeout of a partition's final commit. The membership core ends the wait earlier if its own deadline passes. */
 const LAST_COMMIT_TIMEOUT_MS = 30_000
 
 export interface GroupContext {
@@ -57,7 +58,9 @@ export class PartitionHandover {
   /** Hooks run one after another, however long one takes. */
   #lastHook: Promise<void> = Promise.resolve()
 
-  /** @param ended aborted when the member has left. @param onSettled some record is no longer being processed. */
+  /**
+   * @param ended aborted when the member has left. @param onSettled called when a record is no longer being processed.
+   */
   constructor(
     context: GroupContext,
     member: MemberDriver,
@@ -76,9 +79,9 @@ export class PartitionHandover {
     return this.#partitions.values()
   }
 
-  /** null when it is not the member's. */
+  /** Returns null if the member does not own the partition. */
   find({ topic, partition }: TopicPartition): GroupPartition | null {
-    // The last one: of a topic that was created again, the old one may still be leaving.
+    // Take the last match, because the old partition of a re-created topic may still be leaving.
     const isNamed = ({ place }: GroupPartition): boolean => place.topic === topic && place.partition === partition
     return [...this.#partitions.values()].findLast(isNamed) ?? null
   }
@@ -87,7 +90,7 @@ export class PartitionHandover {
     return this.#byState.get(state) ?? null
   }
 
-  /** Calls `listener` with each partition that is to be given up or is lost. Returns a function that ends this. */
+  /** Calls `listener` with each partition that is being revoked or is lost. Returns a function that unsubscribes. */
   onLeaving(listener: (partition: GroupPartition) => void): () => void {
     this.#leavingListeners.add(listener)
     return () => this.#leavingListeners.delete(listener)
@@ -98,7 +101,7 @@ export class PartitionHandover {
     return this.#suspension?.done ?? null
   }
 
-  /** Hands out nothing until `resume`, because the group may have gone on without this member. */
+  /** Delivers nothing until `resume`, because the group may have removed this member. */
   suspend(): void {
     this.#suspension = new Milestone()
     for (const { state } of this.#partitions.values()) if (state !== null) this.#context.core.halt(state)
@@ -182,7 +185,7 @@ export class PartitionHandover {
     this.#context.core.endHalt(state)
   }
 
-  /** Fetching begins; records are handed out when `onAssigned` has returned. */
+  /** Starts fetching. Records are delivered once `onAssigned` has returned. */
   #start(located: readonly LocatedPartition[]): void {
     const { core, fetcher, emit } = this.#context
     const started: GroupPartition[] = []
@@ -235,7 +238,7 @@ export class PartitionHandover {
         }
         emit('assigned', names)
       })
-      // The first position is committed at once: the end of the log may be another one for the next owner.
+      // Commit the start position immediately, because the next owner may see a different log end.
       if (options.autoCommit && started.some(({ committed }) => committed === null)) this.commits.commitSoon()
     } catch (cause) {
       onFailed(new StratalogError('HANDLER_FAILED', `onAssigned failed: ${messageOf(cause)}`, { cause }))
@@ -254,7 +257,7 @@ export class PartitionHandover {
       const start = await this.starts.latestOf(partition, this.#ended)
       if (start !== null) await this.commits.commit(() => [commitOf(partition, start)], LAST_COMMIT_TIMEOUT_MS)
     }
-    // Those of one turn of the event loop together, so that one commit has all their offsets.
+    // Batch the partitions that finish in one event loop turn, so that one commit covers them all.
     if (this.#finished.push(partition.place) > 1) return
     queueMicrotask(() => {
       const places = this.#finished
@@ -294,7 +297,7 @@ export class PartitionHandover {
       client.notices.report({
         code: 'HOOK_FAILED',
         message: `${name} of group ${group} failed: ${messageOf(cause)}`,
-        hint: 'The member goes on as if it had returned. Catch what may fail inside the hook.',
+        hint: 'The member continues as if the hook had returned. Catch errors inside the hook.',
         details: { group, memberId, err: cause },
       })
     }

@@ -1,8 +1,9 @@
 /**
- * Finds records that have been processed for too long, and notices when the whole process was paused.
+ * Detects records whose processing takes too long, and pauses of the whole process.
  *
- * Time is counted in ticks, each worth at most twice the usual, so that a pause of the process does not count as a stalled
- * handler. The `sinceMs` of an entry is `nowMs` at the last tick, so that delivering a record need not read the clock.
+ * Time is counted in ticks, each capped at twice the normal interval, so that a process pause does not count as a
+ * stalled handler. An entry's `sinceMs` is `nowMs` at the last tick, so that delivering a record need not read the
+ * clock.
  */
 import type { stratalog } from '@stratalog/proto'
 import type { GroupPartition } from './group-partition.ts'

@@ -1,6 +1,7 @@
 /**
- * Finds where newly assigned partitions begin: at the group's committed offset, or else where the subscription says.
- * `latest` is the end that the partition had when the application subscribed, however much later it is assigned.
+ * Determines the start offsets of newly assigned partitions: the group's committed offset, or else the subscription's
+ * `from`. `latest` is the end that the partition had when the application subscribed, even if it is assigned much
+ * later.
  */
 import {
   backoffDelayMs,
@@ -23,12 +24,12 @@ import { type MemberPartition, partitionKey } from './member-effects.ts'
 import type { CommitPosition } from './offset-tracker.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 
-/** How long leaders are waited for. Without one a partition takes no records, so that its end does not change. */
+/** How long to wait for leaders. A partition without a leader accepts no records, so its end does not change. */
 const LEADERS_TIMEOUT_MS = 3_000
 
 interface KnownTopic {
   readonly partitionCount: number
-  /** Visible ends by partition number, of those whose leader has answered. */
+  /** Visible ends by partition number, for partitions whose leader has responded. */
   readonly ends: Map<number, number>
 }
 
@@ -40,7 +41,7 @@ interface LeaderQuery {
 export interface LocatedPartition {
   readonly partition: GroupPartition
   readonly start: CommitPosition
-  /** What the group has committed; null = nothing. */
+  /** The group's committed position; null = none. */
   readonly committed: CommitPosition | null
   /** null = the leader was not asked. */
   readonly planned: PlannedPartition | null
@@ -51,7 +52,7 @@ export interface LocatedPartition {
 class LatestEnds {
   readonly #topics = new Map<string, KnownTopic>()
 
-  /** 0 = the partition did not exist, so all of it is read; null = its leader did not answer. */
+  /** 0 = the partition did not exist, so all of it is read; null = its leader did not respond. */
   endOf({ topicId, partition }: Pick<MemberPartition, 'topicId' | 'partition'>): number | null {
     const topic = this.#topics.get(Buffer.from(topicId).toString('hex'))
     if (topic === undefined || partition >= topic.partitionCount) return 0
@@ -174,9 +175,9 @@ export class StartOffsets {
   }
 
   /**
-   * For a partition that leaves before it was located: where it would have begun with `latest`. That must be committed,
-   * because the next owner may have subscribed later. null = an offset is committed, or the subscription begins
-   * elsewhere.
+   * Returns the `latest` start of a partition that is revoked before it was located. That must be committed, because
+   * the next owner may have subscribed later. Null if an offset is committed, or the subscription does not start at
+   * `latest`.
    */
   async latestOf(partition: GroupPartition, signal: AbortSignal): Promise<CommitPosition | null> {
     const offset = this.#ends?.endOf(partition.place) ?? null

@@ -1,4 +1,4 @@
-/** Options of `consumer.subscribe`: defaults, ranges, meaning. */
+/** Options of `consumer.subscribe`: defaults and validation. */
 import {
   checkCloseTimeout,
   checkedChoice,
@@ -12,8 +12,8 @@ import type { Resolved } from '../options.ts'
 import { type Instant, invalid, type Position, type ResolvedPosition, resolvePosition } from '../positions.ts'
 
 /**
- * Where to begin a partition without a committed offset: at its first record, its end, or the first record at or after an
- * instant. `committed`: such a partition fails with NO_COMMITTED_OFFSET.
+ * The start position of a partition without a committed offset: its first record, its end, or the first record at or
+ * after a timestamp. With `committed`, such a partition fails with NO_COMMITTED_OFFSET.
  */
 export type GroupStart = 'earliest' | 'latest' | 'committed' | { readonly timestamp: Instant }
 
@@ -28,48 +28,54 @@ export interface PositionControl {
 export interface SubscribeOptions {
   /** Group id, 1..32,767 bytes. Members of a group share the partitions of its topics. */
   readonly group: string
-  /** Names, also of topics that do not exist yet. At most 10,000. */
+  /** Topic names, which need not exist yet. At most 10,000. */
   readonly topics?: readonly string[] | undefined
   /** All topics whose whole name matches (RE2 syntax), also those that are created later. At most 32,767 characters. */
   readonly topicPattern?: string | undefined
-  /** Where to begin without a committed offset. */
+  /** The start position for partitions without a committed offset. */
   readonly from: GroupStart
   /** Name of a static member, 1..32,767 bytes: it keeps its partitions across a restart within its session timeout. */
   readonly instanceId?: string | undefined
   /** Replaces the consumer's `rack`, which selects the replicas to read from and favours partitions with a replica there. */
   readonly rack?: string | undefined
-  /** Default: the broker's. When members differ, the most asked for is used. */
+  /** Default: the broker's. If members disagree, the one that most of them request is used. */
   readonly assignor?: 'uniform' | 'range' | undefined
-  /** Silence after which the group goes on without this member; 1,000..3,600,000 ms, default 45,000. */
+  /** Time without a heartbeat after which the group removes this member; 1,000..3,600,000 ms, default 45,000. */
   readonly sessionTimeoutMs?: number | undefined
   /**
-   * Time to give a partition up: to process the records handed out, commit, and run the hook. After four fifths of it the
-   * partition is lost. 1,000..3,600,000 ms, default 60,000.
+   * Time allowed for releasing a partition: processing the delivered records, committing and running the hook. After
+   * four fifths of it, the partition is lost. 1,000..3,600,000 ms, default 60,000.
    */
   readonly rebalanceTimeoutMs?: number | undefined
-  /** Whether processed records are committed at intervals, before a partition is given up, and at the end. Default true. */
+  /**
+   * Whether processed offsets are committed periodically, before a partition is released, and on close. Default true.
+   */
   readonly autoCommit?: boolean | undefined
   /** 10..3,600,000 ms, default 5,000. */
   readonly autoCommitIntervalMs?: number | undefined
   /**
-   * How long a record (or batch) may be processed until `handlerStalled`, and how long records may be ready while the application reads
-   * and processes nothing; 100..86,400,000 ms, default 300,000. Kafka: `max.poll.interval.ms`.
+   * The time after which `handlerStalled` is emitted if one record (or batch) is still being processed, or if records
+   * are ready while the application reads and processes nothing; 100..86,400,000 ms, default 300,000. Kafka:
+   * `max.poll.interval.ms`.
    */
   readonly maxProcessingTimeMs?: number | undefined
   /**
-   * What follows the event: `report` (the default) = nothing; `leave` = the member leaves the group, so that others get its
-   * partitions, and joins again when the record is processed or the application reads again.
+   * The action after `handlerStalled`. `report` (the default) does nothing more. `leave` leaves the group, so that
+   * other members get the partitions, and rejoins when the record is processed or the application reads again.
    */
   readonly onStalled?: 'report' | 'leave' | undefined
-  /** How long `close` waits unless the call says; 0..3,600,000 ms. Default: the consumer's. */
+  /** How long `close` waits unless the call gives a timeout; 0..3,600,000 ms. Default: the consumer's. */
   readonly closeTimeoutMs?: number | undefined
   /** Called before the first record of these partitions; may seek. An error ends the subscription. */
   readonly onAssigned?:
     | ((partitions: readonly TopicPartition[], control: PositionControl) => void | Promise<void>)
     | undefined
-  /** Called when all records handed out are processed and committed. Other members get the partitions only after it. */
+  /**
+   * Called when all delivered records are processed and committed. Other members get the partitions only after it
+   * returns.
+   */
   readonly onRevoked?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
-  /** Called for partitions that other members may have already: nothing of them can be committed. */
+  /** Called for partitions that other members may already own. Their offsets can no longer be committed. */
   readonly onLost?:
     | ((partitions: readonly TopicPartition[], reason: StratalogError) => void | Promise<void>)
     | undefined
@@ -97,7 +103,7 @@ export const SUBSCRIBE_OPTIONS: OptionNames<SubscribeOptions> = {
 
 type Hooks = Pick<SubscribeOptions, 'onAssigned' | 'onRevoked' | 'onLost'>
 
-/** Texts that were not given are empty. */
+/** Omitted strings are empty. */
 export interface ResolvedSubscribeOptions
   extends Resolved<Omit<SubscribeOptions, 'from' | 'assignor' | 'closeTimeoutMs' | keyof Hooks>> {
   /** null = a committed offset is needed. */
@@ -122,7 +128,7 @@ export function resolveSubscribeOptions(options: SubscribeOptions, defaultRack =
   })
   const { topics = [], topicPattern = '', autoCommit = true } = options
   if (topics.length === 0 && topicPattern === '') {
-    throw invalid('neither topics nor topicPattern is given: say what to read')
+    throw invalid('neither topics nor topicPattern is given: specify what to read')
   }
   if (topics.length > TOPICS_MAX) throw invalid(`topics has ${topics.length} names; it may have ${TOPICS_MAX}`)
   for (const topic of topics) checkedName('a topic', topic)
@@ -152,7 +158,9 @@ const ASSIGNORS = ['uniform', 'range'] as const
 function startPosition(from: GroupStart): ResolvedPosition | null {
   if (from === 'committed') return null
   if (from === undefined) {
-    throw invalid(`from is missing: say where to begin without a committed offset ('earliest', 'latest', 'committed')`)
+    throw invalid(
+      `from is missing: specify where to start without a committed offset ('earliest', 'latest', 'committed')`,
+    )
   }
   return resolvePosition(from, 'from')
 }
@@ -160,7 +168,7 @@ function startPosition(from: GroupStart): ResolvedPosition | null {
 function checkedName(field: string, name: string): string {
   if (typeof name !== 'string' || name.length === 0 || Buffer.byteLength(name) > NAME_BYTES_MAX) {
     const value = typeof name === 'string' ? `has ${Buffer.byteLength(name)} bytes` : `is ${String(name)}`
-    throw invalid(`${field} ${value}; it must be a text of 1..${NAME_BYTES_MAX} bytes`)
+    throw invalid(`${field} ${value}; it must be a string of 1..${NAME_BYTES_MAX} bytes`)
   }
   return name
 }

@@ -57,7 +57,7 @@ export class TopicCheck {
     try {
       this.#isComplete = await this.#check()
     } catch (error) {
-      // Unreachable brokers are reported elsewhere; without the right to describe topics there is nothing to find out.
+      // Unreachable brokers are reported elsewhere, and without permission to describe topics nothing can be checked.
       if (!isStratalogError(error)) throw error
       this.#isComplete = !error.retriable
     }

@@ -1,16 +1,16 @@
 /**
- * Whether a topic pattern matches anything, as far as a client can say. Brokers match with RE2 in linear time; JavaScript
- * may need years for a pattern such as `([a-z]+-?)+`, so the match has a time limit.
+ * Best-effort client-side check of whether a topic pattern matches any topic. Brokers match with RE2 in linear time,
+ * but JavaScript may need years for a pattern such as `([a-z]+-?)+`, so the match has a time limit.
  */
 import { runInNewContext } from 'node:vm'
 
 const TIME_MS = 50
 
-/** Whether a pattern in RE2 syntax matches one of the names as a whole; true if JavaScript cannot say. */
+/** Whether a pattern in RE2 syntax fully matches one of the names; true if JavaScript cannot decide. */
 export function matchesAny(pattern: string, names: readonly string[], timeoutMs: number = TIME_MS): boolean {
   const flags = /^\(\?([ims]+)\)/.exec(pattern)
   const source = pattern.slice(flags?.[0].length ?? 0).replaceAll('(?P<', '(?<')
-  // Such as [[:alpha:]]: JavaScript takes it for something else. What else it does not know is an error under the flag u.
+  // JavaScript misreads classes such as [[:alpha:]]. Other unsupported syntax is an error under the `u` flag.
   if (source.includes('[:')) return true
   try {
     const expression = new RegExp(`^(?:${source})$`, `u${flags?.[1] ?? ''}`)

@@ -1,6 +1,6 @@
 /**
- * Offsets of a group that a producer's transaction commits. What the application names counts as processed when the transaction is
- * committed, not before: if it fails, a loop that is left gets its record again.
+ * Group offsets that a producer's transaction commits. The items that the application names count as processed only
+ * once the transaction commits, so after a failure the next loop receives the record again.
  */
 import type { TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
@@ -20,8 +20,8 @@ interface NamedItems<K, V> {
 }
 
 /**
- * What is processed, these items included, as far as it is not committed; `null` = nothing.
- * @param items `null` = the application has not said which.
+ * Returns the uncommitted offsets of all processed records, including these items; `null` if there are none.
+ * @param items `null` if the application named none.
  * Errors: PARTITION_NOT_OWNED, INVALID_REQUEST, INVALID_CONFIG.
  */
 export function transactionOffsets<K, V>(
@@ -56,9 +56,9 @@ export interface HandledRecord {
 }
 
 /**
- * The offsets that pass these records, which are all that come before them and are not committed. They count as processed when the transaction is
- * committed.
- * @param handled at least one; those of a partition in order.
+ * Returns the offsets that follow these records, which must be all the uncommitted records up to those offsets. They
+ * count as processed when the transaction commits.
+ * @param handled at least one; in order within each partition.
  */
 export function offsetsBehind<K, V>(
   session: GroupSession<K, V>,
@@ -91,12 +91,14 @@ function namedItems<K, V>(
   return named
 }
 
-/** Whether the transaction has what was made of a record that is being processed, only the application knows. */
+/**
+ * Only the application knows whether the transaction contains the outputs of a record that is still being processed.
+ */
 function unclear(): StratalogError {
   const text =
     'commitOffsets was called while records of the subscription are being processed, without saying whether they count'
   return new StratalogError('INVALID_REQUEST', text, {
-    hint: 'Name what the transaction has processed: commitOffsets(subscription, record), or a batch, or a list; [] = nothing of that.',
+    hint: 'Name what the transaction has processed: commitOffsets(subscription, record), or a batch or a list. Pass [] for none.',
   })
 }
 
@@ -111,11 +113,12 @@ function stagedOffsets<K, V>(
     groupId: member.group,
     stage: async (transaction: TransactionId, timeoutMs: number) => {
       const outcomes = await commits.stage([...offsets.values()], transaction, timeoutMs)
-      // If a partition was lost and has come back, its records are read again already: the group has taken the offset from the wrong reader.
+      // A partition that was lost and reassigned is already being read again, so the group has accepted an offset from
+      // a stale reader.
       const lost = [...offsets.keys()].find((partition) => partition.lost.aborted)
       if (lost !== undefined) throw new StratalogError('PARTITION_NOT_OWNED', undefined, lost.name)
       for (const { commit, error } of outcomes) {
-        // Of a topic that was deleted meanwhile no offset is needed.
+        // A topic that was deleted meanwhile needs no offset.
         if (error === null || isUnknownTopic(error)) continue
         const { topic, partition, place } = commit
         if (member.isOwned(place)) throw error

@@ -18,8 +18,8 @@ export function partitionError(
 }
 
 /**
- * OFFSET_OUT_OF_RANGE: planned records have been deleted. Metadata: `deletedFrom` and `deletedEnd` (exclusive), the range that is
- * gone; `logStartOffset`, where the log begins now.
+ * OFFSET_OUT_OF_RANGE: planned records have been deleted. Metadata: `deletedFrom` and `deletedEnd` (exclusive), the
+ * deleted range; `logStartOffset`, the current start of the log.
  */
 export function rangeDeleted(split: ReplaySplit, fromOffset: number, logStartOffset: number): StratalogError {
   const { topic, partition, startOffset, endOffset } = split
@@ -29,7 +29,7 @@ export function rangeDeleted(split: ReplaySplit, fromOffset: number, logStartOff
     `offsets ${fromOffset} to ${deletedEnd} of ${topic}-${partition} were deleted since the replay was planned ` +
     `(the log begins at ${logStartOffset}); of the split ${startOffset} to ${endOffset}, ${left}`
   return partitionError('OFFSET_OUT_OF_RANGE', split, message, {
-    hint: 'Retention or an administrator removed them. Plan again, or take what is left with onDeleted "skip".',
+    hint: 'Retention or an administrator removed them. Plan again, or read the remaining records with onDeleted "skip".',
     metadata: {
       reason: 'deleted',
       deletedFrom: String(fromOffset),
@@ -61,7 +61,7 @@ export function batchCorrupt(
   cause?: unknown,
 ): StratalogError {
   const where = file === null ? '' : `, in ${file.path} at byte ${file.position}`
-  const message = `the batch at offset ${offset} of ${place.topic}-${place.partition} is damaged: ${reason}${where}`
+  const message = `the batch at offset ${offset} of ${place.topic}-${place.partition} is corrupt: ${reason}${where}`
   return partitionError('CORRUPT_MESSAGE', place, message, {
     ...(cause === undefined ? {} : { cause }),
     hint: 'Read it from another replica, or skip it with skipCorrupt, which reports what was left out.',
@@ -76,7 +76,8 @@ export function batchCorrupt(
 const RANGES_MAX = 5
 
 /**
- * CORRUPT_MESSAGE: segment files are missing that the folder's checkpoints name. Metadata: `offset`, the first missing one.
+ * CORRUPT_MESSAGE: segment files that the directory's checkpoints list are missing. Metadata: `offset`, the first
+ * missing offset.
  *
  * @param partitions at least one, each with a missing range.
  */
@@ -87,11 +88,11 @@ export function filesMissing(
     missing.map((range) => `${topic}-${partition} ${range.startOffset} to ${range.endOffset}`),
   )
   const more = ranges.length > RANGES_MAX ? ` and ${ranges.length - RANGES_MAX} more` : ''
-  const message = `segment files are missing from the folder: offsets of ${ranges.slice(0, RANGES_MAX).join(', ')}${more}`
+  const message = `segment files are missing from the directory: offsets of ${ranges.slice(0, RANGES_MAX).join(', ')}${more}`
   const first = partitions[0]!
   return partitionError('CORRUPT_MESSAGE', first, message, {
     hint:
-      'Its checkpoints say that they were there: copy the folder again, or read another replica. skipCorrupt reads what is ' +
+      'Its checkpoints list these files: copy the directory again, or read another replica. skipCorrupt reads what is ' +
       'left and reports the rest.',
     metadata: { reason: 'missing', offset: String(first.missing[0]!.startOffset) },
   })

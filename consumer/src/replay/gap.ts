@@ -8,11 +8,11 @@ export interface OffsetRange {
 }
 
 /**
- * Why offsets have no record:
+ * The reason why offsets have no record:
  * - `control`: the log's own entries, such as a new leader or a change of voters, and records of aborted transactions;
- * - `compacted`: removed by compaction, as a later record has the same key;
- * - `deleted`: removed by retention or an administrator since the plan was made;
- * - `corrupt`: damaged batches that `skipCorrupt` skipped.
+ * - `compacted`: removed by compaction, because a later record has the same key;
+ * - `deleted`: removed by retention or an administrator since the plan was created;
+ * - `corrupt`: corrupt batches that `skipCorrupt` skipped.
  */
 export type GapCause = 'control' | 'compacted' | 'deleted' | 'corrupt'
 
@@ -26,11 +26,11 @@ export interface ReplayGap {
   /** Offsets in `[startOffset, endOffset)` without a record: all, or fewer where compaction left some. */
   readonly missingCount: number
   readonly cause: GapCause
-  /** Details, such as the damaged file and position; may be empty. */
+  /** Details, such as the corrupt file and position; may be empty. */
   readonly detail: string
 }
 
-/** Joins neighbouring gaps with the same cause, so that a compacted topic has a few gaps instead of one a batch. */
+/** Merges adjacent gaps with the same cause, so that a compacted topic has a few gaps instead of one per batch. */
 export class GapCollector {
   readonly #split: ReplaySplit
   readonly #onGap: (gap: ReplayGap) => void

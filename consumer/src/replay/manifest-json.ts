@@ -142,13 +142,13 @@ function integerOf(value: unknown, field: string, most = Number.MAX_SAFE_INTEGER
 }
 
 function textOf(value: unknown, field: string): void {
-  if (typeof value !== 'string') throw wrong(field, value, 'a text')
+  if (typeof value !== 'string') throw wrong(field, value, 'a string')
 }
 
 function wrong(field: string, value: unknown, expected: string): StratalogError {
   const found = JSON.stringify(value)?.slice(0, 100) ?? 'missing'
   return new StratalogError('INVALID_REQUEST', `not a replay manifest: ${field} is ${found}; it must be ${expected}`, {
     metadata: { field },
-    hint: 'Use a manifest as planReplay made it.',
+    hint: 'Use an unmodified manifest from planReplay.',
   })
 }

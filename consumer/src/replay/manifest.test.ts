@@ -74,7 +74,7 @@ describe('a manifest', () => {
 })
 
 describe('two manifests', () => {
-  it('are the same whoever holds the partitions and whenever they were planned', () => {
+  it('are independent of replica placement and planning time', () => {
     const later = manifest(
       PLAN.splits.map((each) => ({ ...each, hosts: [], bytes: 99 })),
       { createdAtMs: 77, from: 'offset 10' } as Partial<ReplayManifest>,

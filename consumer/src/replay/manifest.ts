@@ -15,15 +15,15 @@ export interface ReplayManifest {
   readonly format: typeof REPLAY_MANIFEST_FORMAT
   readonly version: typeof REPLAY_MANIFEST_VERSION
   /**
-   * 32 hexadecimal digits that follow from the topics' ids and ranges and from the splits' bounds: plans with the same id read the
-   * same records in the same splits. Hosts, sizes and the time of planning do not count.
+   * A hash (32 hexadecimal digits) of the topics' ids and ranges and the splits' bounds. Plans with the same id read
+   * the same records in the same splits. Hosts, sizes and the planning time do not affect it.
    */
   readonly id: string
-  /** `null` when the folder does not contain it. */
+  /** `null` if the source directory does not record it. */
   readonly clusterId: string | null
   /** ms since 1970. */
   readonly createdAtMs: number
-  /** The bounds in words, as they were asked for. */
+  /** A description of the requested bounds. */
   readonly from: string
   readonly to: string
   /** Sorted by name. */
@@ -56,7 +56,7 @@ export interface ReplayEpoch {
   readonly startOffset: number
 }
 
-/** A part of one partition that one job reads. Needs nothing else of the manifest. */
+/** A part of one partition that one job reads. It is self-contained, so a job does not need the manifest. */
 export interface ReplaySplit {
   /** `<topic>/<partition>/<start>-<end>`, offsets of 20 digits: unique in a manifest and the same in every plan. */
   readonly id: string
@@ -69,11 +69,11 @@ export interface ReplaySplit {
   readonly bytes: number
   /** Epoch of the leader that wrote the record at `startOffset`; `null` when the plan does not know it. */
   readonly leaderEpoch: number | null
-  /** Brokers that hold the partition, the leader first; empty for a folder. */
+  /** Brokers that hold the partition, the leader first; empty for a directory source. */
   readonly hosts: readonly ReplayHost[]
 }
 
-/** Where a split can be read, so that a job can run near it. */
+/** A host from which a split can be read, so that a job can run near it. */
 export interface ReplayHost {
   readonly brokerId: number
   readonly host: string

@@ -1,4 +1,7 @@
-/** `@stratalog/consumer/output`: how whole files are written into a folder, for other tools that copy records out of a cluster. */
+/**
+ * `@stratalog/consumer/output`: atomic writing of files into a directory, for other tools that export records from a
+ * cluster.
+ */
 export { lockFolder, NODE_PROCESSES } from './engine/folder-lock.ts'
 export { createRateLimit, RateLimiter } from './engine/rate-limiter.ts'
 export { LOCK_FILE, TEMPORARY_ENDING } from './sinks/file-names.ts'

@@ -77,7 +77,10 @@ export function checkOrder(from: CheckedBound, to: CheckedBound, places: readonl
   }
 }
 
-/** The bound as an offset of each partition, in order; null where a group has committed nothing. Errors: those of the source. */
+/**
+ * Resolves the bound to an offset per partition, in order; null where a group has no committed offset. Errors: those of
+ * the source.
+ */
 export async function resolveBound(
   source: ReplaySource,
   bound: CheckedBound,
@@ -96,7 +99,7 @@ export async function resolveBound(
       const { timestampMs } = bound
       const questions = places.map(({ topic, partition }) => ({ topic, partition, timestampMs }))
       const found = await source.offsetsForTime(questions, options)
-      // Later records arrived after the bounds were read: all partitions are planned as of one moment.
+      // Ignore records that arrived after the bounds were read, so that all partitions are planned as of one moment.
       return found.map((offset, index) => Math.min(offset ?? Number.MAX_SAFE_INTEGER, bounds[index]!.visibleEnd))
     }
     case 'group': {
@@ -117,11 +120,11 @@ export function withinLog(
 ): number {
   const nearest = Math.min(Math.max(offset, logStartOffset), visibleEnd)
   if (nearest === offset || policy === 'clamp') return nearest
-  const because = offset < logStartOffset ? 'what was there is deleted' : 'the log ends before it'
+  const because = offset < logStartOffset ? 'those records have been deleted' : 'the log ends before it'
   const name = `${place.topic}-${place.partition}`
   const message = `${field} is offset ${offset} of ${name}, which has ${logStartOffset} to ${visibleEnd}: ${because}`
   throw partitionError('OFFSET_OUT_OF_RANGE', place, message, {
-    hint: "Choose an offset that exists, 'earliest' or 'latest', or take what there is with onOutOfRange 'clamp'.",
+    hint: "Choose an offset that exists, 'earliest' or 'latest', or use the nearest offset with onOutOfRange 'clamp'.",
     metadata: {
       field,
       asked: String(offset),

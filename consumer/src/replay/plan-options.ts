@@ -10,15 +10,18 @@ export type ReplayBound =
   | 'latest'
   | { readonly offset: number }
   | { readonly offsets: OffsetsByPartition }
-  /** The first record at or after this time (ms since 1970); the end of the log when none is that late. */
+  /** The first record at or after this time (ms since 1970); the end of the log if there is none. */
   | { readonly timestamp: number | Date }
   /** The same for a time before now, such as '7d', '12h', '30m', '90s' or '500ms'. */
   | { readonly ago: string }
-  /** What a group has committed. Where it has committed nothing, `from` is the log start, and `to` is an INVALID_REQUEST. */
+  /**
+   * A group's committed offsets. In a partition without one, `from` is the log start, and `to` fails with
+   * INVALID_REQUEST.
+   */
   | { readonly group: string }
 
 export interface PlanReplayOptions {
-  /** At least one; none twice. */
+  /** At least one, without duplicates. */
   readonly topics: readonly string[]
   /** Only these partitions of every topic; default: all. */
   readonly partitions?: readonly number[] | undefined
@@ -30,9 +33,15 @@ export interface PlanReplayOptions {
   readonly splitBytes?: number | undefined
   /** Approximate number of all splits, 1..1,000,000. */
   readonly splits?: number | undefined
-  /** What happens when a bound lies outside of the log: OFFSET_OUT_OF_RANGE (default), or the nearest offset is taken. */
+  /**
+   * The action when a bound lies outside the log: `fail` (the default) throws OFFSET_OUT_OF_RANGE, `clamp` uses the
+   * nearest offset.
+   */
   readonly onOutOfRange?: 'fail' | 'clamp' | undefined
-  /** Plan even if segment files are missing from a folder; reading them needs `skipCorrupt`, too. Default: CORRUPT_MESSAGE. */
+  /**
+   * Plans even if segment files are missing from a directory; reading them also needs `skipCorrupt`. By default this
+   * fails with CORRUPT_MESSAGE.
+   */
   readonly skipCorrupt?: boolean | undefined
   readonly signal?: AbortSignal | undefined
 }

@@ -146,7 +146,7 @@ describe('the bounds of a replay', () => {
     const below = { partitions: [0], from: { offset: 5 } }
     await assert.rejects(ranges(below), {
       code: 'OFFSET_OUT_OF_RANGE',
-      message: /from is offset 5 of t-0, which has 100 to 300: what was there is deleted/,
+      message: /from is offset 5 of t-0, which has 100 to 300: those records have been deleted/,
       metadata: { field: 'from', asked: '5', logStartOffset: '100', visibleEnd: '300' },
     })
     await assert.rejects(ranges({ partitions: [0], to: { offset: 301 } }), {

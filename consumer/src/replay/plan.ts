@@ -24,9 +24,9 @@ import { type CutRange, cutRange } from './split-cuts.ts'
 
 const SPLIT_BYTES = 64 * 1024 * 1024
 const SPLITS_MAX = 1_000_000
-/** Points at which a range may be divided, per split: the more, the more equal are the splits. */
+/** Candidate split points per split. More points give more evenly sized splits. */
 const POINTS_PER_SPLIT = 8
-/** Partitions that the source is asked about at the same time. */
+/** Maximum partitions that are queried concurrently. */
 const CONCURRENCY = 32
 
 /**
@@ -185,7 +185,7 @@ function bytesOf(parts: readonly { readonly bytes: number }[]): number {
   return parts.reduce((sum, { bytes }) => sum + bytes, 0)
 }
 
-/** The results in order; a few tasks run at the same time. */
+/** Runs the tasks with limited concurrency, and returns the results in order. */
 async function mapConcurrently<T, R>(items: readonly T[], task: (item: T) => Promise<R>): Promise<R[]> {
   const results = new Array<R>(items.length)
   let next = 0

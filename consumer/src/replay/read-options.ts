@@ -15,9 +15,12 @@ export interface ReadSplitOptions {
   readonly filter?: ReplayFilter | undefined
   /** Called for every range without records, in order. */
   readonly onGap?: ((gap: ReplayGap) => void) | undefined
-  /** Skip damaged batches and report each as a gap. Default: CORRUPT_MESSAGE. */
+  /** Skips corrupt batches and reports each as a gap. By default they fail with CORRUPT_MESSAGE. */
   readonly skipCorrupt?: boolean | undefined
-  /** What happens when part of the range was deleted: OFFSET_OUT_OF_RANGE (default), or it is a gap and the rest is read. */
+  /**
+   * The action when part of the range was deleted: `fail` (the default) throws OFFSET_OUT_OF_RANGE, `skip` reports a
+   * gap and reads the rest.
+   */
   readonly onDeleted?: 'fail' | 'skip' | undefined
   /** Bytes of batches read ahead; 64 KiB..256 MiB, default 4 MiB. At least one batch is read, whatever its size. */
   readonly prefetchBytes?: number | undefined

@@ -25,12 +25,12 @@ import { ReplayBatch } from './replay-batch.ts'
 import type { ReplaySource, SourceChunk } from './source.ts'
 
 /**
- * Nothing is read before the reader is iterated.
+ * Creates a reader for a split. Nothing is read until it is iterated.
  *
- * Errors: INVALID_REQUEST at once for options out of range. While iterating: UNKNOWN_TOPIC_ID when the topic was created again,
- * UNKNOWN_TOPIC_OR_PARTITION when it is gone, OFFSET_OUT_OF_RANGE when part of the range was deleted (metadata `reason: deleted`) or
- * the log is not the planned one (`rewritten`), CORRUPT_MESSAGE with offset, file and position. Errors that may pass have been
- * retried: every error is final for the split, even if it is `retriable`.
+ * Errors: INVALID_REQUEST immediately for options out of range. While iterating: UNKNOWN_TOPIC_ID if the topic was
+ * re-created; UNKNOWN_TOPIC_OR_PARTITION if it is gone; OFFSET_OUT_OF_RANGE if part of the range was deleted (metadata
+ * `reason: deleted`) or the log is not the planned one (`rewritten`); CORRUPT_MESSAGE with offset, file and position.
+ * Transient errors have already been retried, so every error is final for the split, even if it is `retriable`.
  */
 export function readSplit(source: ReplaySource, split: ReplaySplit, options: ReadSplitOptions = {}): SplitReader {
   return new SplitReader(source, split, options)
@@ -191,7 +191,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     return count
   }
 
-  /** Damage in a batch whose CRC matches: its producer wrote invalid records. */
+  /** Reports corruption in a batch whose CRC matches, which means that its producer wrote invalid records. */
   #damage(chunk: SourceChunk, position: number, cause: StratalogError, offset: number): StratalogError {
     const reason = cause instanceof CorruptMessageError ? cause.reason : cause.message
     const file = chunk.file === null ? null : { path: chunk.file.path, position: chunk.file.position + position }

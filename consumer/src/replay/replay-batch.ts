@@ -28,8 +28,9 @@ export interface ReplayBatchParts {
   /** Called once, when all records have been read for the first time. */
   readonly onCounted: (recordCount: number, filteredCount: number) => void
   /**
-   * Called for damage that the CRC does not show, at `nextOffset` and after `readCount` records. Returns the error to be thrown, or null
-   * to leave out the rest of the batch. `isFirst`: the records have not been read to their end before.
+   * Called for corruption that the CRC does not detect, at `nextOffset` and after `readCount` records. Returns the
+   * error to throw, or null to skip the rest of the batch. `isFirst`: the records have not been read to their end
+   * before.
    */
   readonly onDamage: (
     cause: StratalogError,
@@ -125,7 +126,7 @@ export class ReplayBatch implements Iterable<LogRecord> {
     this.#parts.onCounted(recordCount, filteredCount)
   }
 
-  /** Returns when the rest of the batch is to be left out, else throws. */
+  /** Returns if the rest of the batch is to be skipped, and throws otherwise. */
   #onError(error: unknown, nextOffset: number, readCount: number): void {
     const isDamage = error instanceof CorruptMessageError || error instanceof UnsupportedCompressionError
     const reported = isDamage ? this.#parts.onDamage(error, nextOffset, readCount, !this.#isCounted) : error

@@ -1,4 +1,4 @@
-/** The interface of the places that a replay can read from: a cluster, or a folder of segment files. */
+/** The interface of a replay's sources: a cluster, or a directory of segment files. */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 import type { BatchView } from '@stratalog/proto/records'
 import type { Isolation } from '../isolation.ts'
@@ -28,11 +28,11 @@ export interface SourceTopic {
   readonly topic: string
   /** 32 hexadecimal digits. */
   readonly topicId: string
-  /** Ascending; a folder may hold only some of the topic's partitions. */
+  /** Ascending; a directory may hold only some of the topic's partitions. */
   readonly partitions: readonly number[]
 }
 
-/** What can be read of a partition now. */
+/** The currently readable range of a partition. */
 export interface SourceBounds {
   readonly logStartOffset: number
   /** End of the last committed record (exclusive), as far as the source knows. */
@@ -67,7 +67,7 @@ export interface SourceCallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Neighbouring whole batches as stored. The reader owns the bytes: they are not used again. */
+/** Consecutive complete batches, as stored. The reader owns the bytes; the source does not reuse them. */
 export interface SourceChunk {
   readonly bytes: Buffer
   /** Whole batches with a valid CRC, in order; the first may begin before the offset asked for. May be empty. */
@@ -76,14 +76,14 @@ export interface SourceChunk {
   readonly nextOffset: number
   /** Path, and position of the first byte in that file; `null` for a cluster. */
   readonly file: { readonly path: string; readonly position: number } | null
-  /** Damage from `startOffset` to `nextOffset` that was skipped; `batches` is empty then. */
+  /** Set if corruption from `startOffset` to `nextOffset` was skipped; `batches` is then empty. */
   readonly corrupt: { readonly startOffset: number; readonly error: StratalogError } | null
 }
 
 export interface SourceReadOptions extends SourceCallOptions {
   /** The split's start, or a later offset. */
   readonly fromOffset: number
-  /** Skip damage and report it as a chunk without batches. Default: an error. */
+  /** Skips corruption and reports it as a chunk without batches, instead of throwing. */
   readonly skipCorrupt: boolean
   /** Bytes that are read ahead; at least one batch is, whatever its size. */
   readonly prefetchBytes: number
@@ -92,7 +92,7 @@ export interface SourceReadOptions extends SourceCallOptions {
 export interface ReplaySource extends AsyncDisposable {
   readonly kind: 'cluster' | 'folder'
   readonly spec: ReplaySourceSpec
-  /** What other threads need besides `spec`, and what must not be written down. */
+  /** Returns the secrets that other threads need in addition to `spec`. They must not be persisted. */
   access?(): SourceAccess
   /** `null` when it is unknown. */
   clusterId(options?: SourceCallOptions): Promise<string | null>
@@ -105,13 +105,19 @@ export interface ReplaySource extends AsyncDisposable {
     questions: readonly (TopicPartition & { readonly timestampMs: number })[],
     options?: SourceCallOptions,
   ): Promise<(number | null)[]>
-  /** Offsets that a group has committed, in the order of the partitions; `null` for none. Errors: INVALID_REQUEST from a folder. */
+  /**
+   * Returns a group's committed offsets, in the order of the partitions; `null` for none. Errors: INVALID_REQUEST from
+   * a directory source.
+   */
   committedOffsets(
     groupId: string,
     partitions: readonly TopicPartition[],
     options?: SourceCallOptions,
   ): Promise<(number | null)[]>
-  /** Where a range can be divided, about every `targetBytes`. Errors: UNKNOWN_TOPIC_ID when the topic was created again. */
+  /**
+   * Returns the points at which a range can be split, about every `targetBytes`. Errors: UNKNOWN_TOPIC_ID if the topic
+   * was re-created.
+   */
   range(range: RangeOfPartition, targetBytes: number, options?: SourceCallOptions): Promise<SourceRange>
   /**
    * The batches of `[fromOffset, split.endOffset)` in order. Batches are whole and have a valid CRC. Continues after a change of leader.

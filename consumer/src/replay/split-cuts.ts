@@ -47,7 +47,10 @@ export function cutRange(
   return cuts.map((cut, index) => ({ ...cut, endOffset: cuts[index + 1]?.startOffset ?? endOffset }))
 }
 
-/** In the order of reading: partitions take turns, so that several leaders and disks are busy; within a partition by offset. */
+/**
+ * Sorts splits into reading order: round-robin over partitions, to keep several leaders and disks busy, and by offset
+ * within a partition.
+ */
 export function orderSplits(splits: readonly ReplaySplit[]): ReplaySplit[] {
   const byPartition = new Map<string, ReplaySplit[]>()
   for (const split of splits) {

@@ -47,7 +47,7 @@ describe('bulk data', () => {
     })
   }
 
-  it('goes on after seeks, pauses and resumes that follow each other at once', async () => {
+  it('continues after seeks, pauses and resumes in quick succession', async () => {
     await using host = await startBrokerBehindHost('pass')
     await using client = createClient({ bootstrap: host.bootstrap })
     await client.admin.createTopic({ name: 'bulk', partitionCount: 1, replicationFactor: 1 })

@@ -142,7 +142,7 @@ describe('an offset that does not exist', () => {
     await using consumer = createConsumer(world.client)
     await assert.rejects(consumer.assign({ topics: ['t'], from: { offset: 500 } }), {
       code: 'OFFSET_OUT_OF_RANGE',
-      message: /offset 500 of t-0 was asked for; 0\.\.10 can be/,
+      message: /offset 500 of t-0 is outside the valid range 0\.\.10/,
     })
     const subscription = await consumer.assign({ topics: ['t'], from: 'latest' })
     await subscription.seek(FIRST, { offset: 99 })
@@ -180,7 +180,10 @@ describe('an offset that does not exist', () => {
     const query = [{ ...FIRST, position: 'earliest' as const }]
     await until(async () => ((await world.client.admin.listOffsets(query))[0]?.offset ?? 0) > 10)
     subscription.resume(FIRST)
-    await assert.rejects(read(subscription, 60), { code: 'OFFSET_OUT_OF_RANGE', message: /what was there is deleted/ })
+    await assert.rejects(read(subscription, 60), {
+      code: 'OFFSET_OUT_OF_RANGE',
+      message: /those records have been deleted/,
+    })
   })
 })
 

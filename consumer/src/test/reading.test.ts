@@ -161,7 +161,7 @@ describe('reading from a broker', () => {
     assert.equal(values.length, 15)
   })
 
-  it('goes on to the next assignment without a close, once no loop reads the last one', async () => {
+  it('accepts the next assignment without a close, once no loop reads the last one', async () => {
     await using reader = consumer()
     const what = { partitions: [{ topic: 'numbers', partition: 0 }], from: 'earliest' } as const
     const ways: ((subscription: Subscription) => Promise<void>)[] = [
@@ -193,7 +193,7 @@ describe('reading from a broker', () => {
       await read(last)
     }
     const next = await reader.assign(what)
-    await assert.rejects(last!.records().next(), /gave way/)
+    await assert.rejects(last!.records().next(), /was replaced/)
     const records = next.records()
     await records.next()
     await assert.rejects(reader.assign(what), /being read/)

@@ -126,7 +126,7 @@ describe('a run with transactions', () => {
     await typed.close()
   })
 
-  it('ends at a record that fails, and the next one goes on there', async () => {
+  it('ends at a record that fails, and the next run resumes there', async () => {
     await createTopics('halting', 'halting-out')
     await write('halting', range(0, 60))
     const subscription = await join('halting')

@@ -73,7 +73,7 @@ describe('a transaction', () => {
     assert.ok(all.length > 1 && all.includes(100))
   })
 
-  test('survives the loss of any broker, beside others', ['busy'], async () => {
+  test('survives the loss of any broker, alongside other transactions', ['busy'], async () => {
     const unknown: TransactionOutcomeError[] = []
     const writeOne = async (first: number): Promise<void> => {
       const work = producer.transaction(async (tx) => {
@@ -114,7 +114,7 @@ describe('offsets in a transaction', () => {
     }
   }
 
-  test('make what was read and written count once, whoever goes on', ['in', 'out'], async () => {
+  test('make reads and writes count exactly once, whichever member resumes', ['in', 'out'], async () => {
     await write('in', range(0, 300))
     const first = createConsumer({ bootstrap: cluster.bootstrap })
     await double(await join(first, 'doublers', 'in'), 100)

@@ -1,4 +1,4 @@
-/** A stored batch whose CRC is right and whose records cannot be read, as brokers of release 0.1.0 took them from anybody. */
+/** A stored batch with a valid CRC and unreadable records, as brokers of release 0.1.0 accepted from any client. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
@@ -30,7 +30,7 @@ async function produceUnreadable(client: Client): Promise<void> {
   })
 }
 
-test('is an error that names topic, partition and offset, and the offset to go on at', async () => {
+test('is an error that names topic, partition and offset, and the offset to resume at', async () => {
   await using broker = await startTestBroker({})
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 't', partitionCount: 1 })

@@ -65,7 +65,7 @@ test('a long backlog goes in windows, up to the end that it had', async () => {
   assert.deepEqual(search.give(partition, 252, 253), [false])
 })
 
-test('records of a window that somebody fell silent at go one by one, and one that is left alone has ended its processes', async () => {
+test('records of a window in which a member crashed are handled one by one, until the poison record is isolated', async () => {
   const search = new Search()
   const window = partitionWith(0, 900, { count: 2, endOffset: 13, underWay: false })
   const found = partitionWith(1, 900, { count: 4, endOffset: 8, underWay: false })

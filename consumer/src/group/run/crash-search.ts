@@ -1,15 +1,15 @@
 /**
- * Finds the record that crashes every process which handles it. Searched are partitions whose last owner did not leave the
- * group but stopped sending heartbeats.
+ * Finds a poison record, one that crashes every process that handles it. The search covers partitions whose last owner
+ * stopped sending heartbeats without leaving the group.
  *
- * Records of such a partition are handled in windows, one window at a time in the whole member, and each window is
- * committed together with the offset before it begins. If the process ends, the next owner knows which records it was
- * handling, and takes those one by one. If that process ends too, the record is known, and how often it was delivered.
- * After these records the partition is read as usual.
+ * Records of such a partition are handled in windows, one window at a time across the member, and each window's range
+ * is committed with the offset before it starts. If the process dies, the next owner knows which records were being
+ * handled, and takes them one by one. If that process dies too, the record and its delivery count are known. After
+ * these records the partition is read as usual.
  *
  * ```
- *   silent: some record ──> windows of 100 ──(silent again)──> these 100 one by one ──(again)──> this record
- *              '──────────────(a short backlog)────────────────────^
+ *   crash: any record ──> windows of 100 ──(crash)──> these 100 one by one ──(crash)──> this record
+ *              '──────────────(a short backlog)───────────────^
  * ```
  */
 import { ChangeSignal } from '../../change-signal.ts'
@@ -24,10 +24,13 @@ export interface SearchedTask {
 }
 
 export interface CrashSearchOptions<Task extends SearchedTask> {
-  /** Resolves when the record is processed or left; never rejects. @param endedCount processes that it has ended. */
+  /**
+   * Resolves when the record is processed or abandoned; never rejects. @param endedCount the number of processes that
+   * it has crashed.
+   */
   readonly work: (task: Task, endedCount: number) => Promise<void>
   readonly release: (task: Task) => void
-  /** Commits `offset` with the partition's interruption, and what is processed of `former`. */
+  /** Commits `offset` with the partition's interruption, together with the processed offsets of `former`. */
   readonly commitWindowStart: (
     partition: GroupPartition,
     offset: number,
@@ -102,7 +105,7 @@ export class CrashSearch<Task extends SearchedTask> {
   #begin(partition: GroupPartition, offset: number): Suspect<Task> {
     const { count, endOffset } = partition.interrupted!
     const isLocated = endOffset !== null
-    // Records written later cannot have ended a former owner.
+    // Records written later cannot have crashed a former owner.
     const end = endOffset ?? partition.state?.bounds.visibleEnd ?? offset
     const windowRecords = isLocated || end - offset <= WINDOW_RECORDS ? 1 : WINDOW_RECORDS
     const foundOffset = endOffset === offset + 1 ? offset : null

@@ -1,6 +1,6 @@
 /**
- * Puts records that cannot be processed into dead-letter topics, with their key, value and headers, and further headers
- * that say where they came from and why. The topics are created if they are missing.
+ * Writes records that cannot be processed to dead-letter topics, with their key, value and headers, plus headers that
+ * record their origin and the error. Missing topics are created.
  */
 import { type Client, isStratalogError, type NewTopic, type PlainRecord, type TopicMetadata } from '@stratalog/client'
 import { messageOf, StratalogError } from '@stratalog/proto'
@@ -12,11 +12,11 @@ export const DEAD_LETTER_HEADERS = {
   topic: 'stratalog.dead-letter.topic',
   partition: 'stratalog.dead-letter.partition',
   offset: 'stratalog.dead-letter.offset',
-  /** ms since 1970, of the record. */
+  /** The record's timestamp, in ms since 1970. */
   timestamp: 'stratalog.dead-letter.timestamp',
   group: 'stratalog.dead-letter.group',
   attempts: 'stratalog.dead-letter.attempts',
-  /** Code or name of what the handler threw. */
+  /** The code or name of the handler's error. */
   error: 'stratalog.dead-letter.error',
   message: 'stratalog.dead-letter.message',
 } as const
@@ -24,7 +24,7 @@ export const DEAD_LETTER_HEADERS = {
 const MESSAGE_LENGTH_MAX = 4_096
 const RETENTION_MS = 30 * 24 * 3_600_000
 const FOR_EVER = -1
-/** The largest batch that a topic may be set to take. */
+/** The largest batch that a topic can be configured to accept. */
 const MESSAGE_BYTES_MAX = Math.min(BATCH_BYTES_MAX, 60 * 1024 * 1024)
 
 /** @param error what the handler threw. */
@@ -51,8 +51,8 @@ export function toDeadLetter<K, V>(
 }
 
 /**
- * Repeated until a majority has acknowledged it. Not idempotent: after a failure whose outcome is unknown the record may
- * be there twice. Errors: final ones, such as UNKNOWN_TOPIC_OR_PARTITION; CANCELLED.
+ * Sends a dead letter, retrying until a majority acknowledges it. Not idempotent: after a failure with an unknown
+ * outcome, the record may be duplicated. Errors: non-retriable ones, such as UNKNOWN_TOPIC_OR_PARTITION; CANCELLED.
  */
 export async function sendDeadLetter(
   client: Client,
@@ -67,11 +67,11 @@ export async function sendDeadLetter(
 }
 
 /**
- * Looks up each dead-letter topic once for a run, and creates it if it is missing.
+ * Looks up each dead-letter topic once per run, and creates it if it is missing.
  *
- * A new one has as many partitions and replicas as the largest topic that the group reads. It takes the largest records
- * that there can be, is never compacted (the records may have no key, or the same one), and keeps them for 30 days, or as
- * long as the source does if that is longer.
+ * A new topic has as many partitions and replicas as the largest topic that the group reads. It accepts the largest
+ * possible records, is never compacted (its records may have no key, or equal keys), and retains them for 30 days, or
+ * as long as the source does if that is longer.
  */
 export class DeadLetterTopics {
   readonly #client: Client
@@ -84,10 +84,10 @@ export class DeadLetterTopics {
   }
 
   /**
-   * Resolves when the topic exists. Retriable failures are retried until the signal comes.
+   * Resolves when the topic exists. Retriable failures are retried until the signal aborts.
    *
-   * @param source the topic that the records come from; null = all that the group reads.
-   * Errors: the brokers' when they refuse the topic, with the command that creates it as the hint; CANCELLED.
+   * @param source the topic that the records come from; null = all topics that the group reads.
+   * Errors: the broker's error if it rejects the topic, with the command to create it as the hint; CANCELLED.
    */
   ensure(name: string, source: string | null, signal: AbortSignal): Promise<void> {
     const known = this.#known.get(name)
@@ -172,8 +172,8 @@ function notCreated({ name, partitionCount = 0, configs = {} }: NewTopic, cause:
   const partitions = partitionCount === 0 ? '' : ` --partitions ${partitionCount}`
   const hint =
     cause.code === 'INVALID_TOPIC'
-      ? `Give onError the name of a topic that there can be. ${cause.hint}`
-      : `Create it, or ask somebody who may: stratalog topic create ${name}${partitions}${options.join('')}`
+      ? `Set onError to a valid topic name. ${cause.hint}`
+      : `Create it, or ask an administrator to: stratalog topic create ${name}${partitions}${options.join('')}`
   const text = `the dead-letter topic ${name} does not exist and could not be created: ${cause.message}`
   return new StratalogError(cause.code, `${text}. ${hint}`, { cause, topic: name, hint, metadata: cause.metadata })
 }

@@ -1,28 +1,29 @@
-/** Policies for records that a handler throws for, fixed or chosen for each error. */
+/** Error policies for records whose handler throws, either fixed or chosen per error. */
 import { checkedInteger, invalidOption, isStratalogError, type NumberRange, StratalogError } from '@stratalog/client'
 import { checkOptions, messageOf, type OptionNames } from '@stratalog/proto'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 
-/** Stores a record whose processing failed in another place. The record counts as processed when this resolves. */
+/** Stores a failed record elsewhere. The record counts as processed when this resolves. */
 export type DeadLetterSend<K, V> = (record: ConsumerRecord<K, V>, cause: unknown) => Promise<void>
 
-/** Errors that say themselves that a retry is useless are not retried: see {@link isWorthRetrying}. */
+/** Errors that are marked as non-retriable are not retried; see {@link isWorthRetrying}. */
 export interface RetryPolicy {
-  /** Attempts in all, the first included; 2..1,000,000. */
+  /** Total attempts, including the first; 2..1,000,000. */
   readonly attempts: number
-  /** Longest wait after the first attempt, doubling from one to the next; 1..3,600,000 ms, default 100. */
+  /** Maximum backoff after the first attempt, doubling with each further one; 1..3,600,000 ms, default 100. */
   readonly initialBackoffMs?: number | undefined
-  /** Longest wait ever; 1..3,600,000 ms, default 10,000. */
+  /** Upper limit of the backoff; 1..3,600,000 ms, default 10,000. */
   readonly maxBackoffMs?: number | undefined
 }
 
 /**
- * What becomes of a record that cannot be processed: `fail` ends the run, `skip` leaves it out, `deadLetter` puts it, with
- * key, value, headers and the cause in further headers, into a topic, or hands it to a function.
+ * The action for a record that cannot be processed. `fail` ends the run, and `skip` skips the record. `deadLetter`
+ * passes it to a function, or writes it to a topic with its key, value and headers, plus headers that describe the
+ * cause.
  */
 export type FinalPolicy<K, V> = 'fail' | 'skip' | { readonly deadLetter: string | DeadLetterSend<K, V> }
 
-/** A final policy, or attempts before one (`otherwise`; default `fail`). */
+/** A final policy, or retries followed by one (`otherwise`; default `fail`). */
 export type ErrorPolicy<K, V> =
   | FinalPolicy<K, V>
   | { readonly retry: RetryPolicy; readonly otherwise?: FinalPolicy<K, V> | undefined }
@@ -94,8 +95,8 @@ function shown(value: unknown): string {
 }
 
 /**
- * Whether another attempt may succeed. Not for errors that say so themselves: with a property `retriable` that is false
- * (applications set it; StratalogErrors have it), and `AbortError`, by which somebody has ended the work on purpose.
+ * Whether another attempt may succeed. False for an error whose `retriable` property is false (applications can set it;
+ * StratalogErrors have it), and for `AbortError`, which is a deliberate cancellation.
  */
 export function isWorthRetrying(error: unknown): boolean {
   if (typeof error !== 'object' || error === null) return true
@@ -103,7 +104,7 @@ export function isWorthRetrying(error: unknown): boolean {
   return retriable !== false && name !== 'AbortError'
 }
 
-/** Whether the error says that the work was ended on purpose, and nothing about the record. */
+/** Whether the error is a deliberate cancellation, and so unrelated to the record. */
 export function isEnd(error: unknown): boolean {
   if (isStratalogError(error)) return error.code === 'CANCELLED' || error.code === 'CLIENT_CLOSED'
   return error instanceof Error && error.name === 'AbortError'
@@ -122,7 +123,7 @@ export async function decide<K, V>(
   try {
     policy = await decision(error, record, attempt)
   } catch (cause) {
-    const hint = 'Return a policy from onError; what it throws ends the run.'
+    const hint = 'Return a policy from onError. If it throws, the run ends.'
     const metadata = { offset: String(offset) }
     const text = `onError threw (${messageOf(cause)}) ${where}`
     throw new StratalogError('HANDLER_FAILED', text, { topic, partition, metadata, cause, hint })

@@ -1,6 +1,6 @@
 /**
- * Runs tasks of the same key one after another in the order added, and those of different keys side by side. The caller
- * limits their number by `room`.
+ * Runs tasks with the same key sequentially, in the order added, and tasks with different keys concurrently. The caller
+ * limits their number with `room`.
  */
 import { ChangeSignal } from '../../change-signal.ts'
 

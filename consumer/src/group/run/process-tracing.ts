@@ -1,7 +1,6 @@
 /**
- * The tracing channel `stratalog:consumer:process` of `node:diagnostics_channel`, around each call of a handler of `run`.
- * The handler runs within the stores of the `start` event (`bindStore`), so that what it does belongs to the subscriber's
- * span.
+ * The `node:diagnostics_channel` tracing channel `stratalog:consumer:process`, around each call of a `run` handler. The
+ * handler runs within the stores of the `start` event (`bindStore`), so that its work belongs to the subscriber's span.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { isTraced } from '@stratalog/client'

@@ -1,12 +1,12 @@
 /**
- * Runs the records of a subscription through a handler: a limited number at a time, in order where that is asked for, and
- * with a policy for those that the handler throws for.
+ * Runs a subscription's records through a handler, with limited concurrency, optional ordering and an error policy.
  *
  * Invariant: at most `inFlightMax` records are taken and not yet processed.
- * Invariant: no record is begun whose partition is to be given up; those begun are processed, or their retries end.
+ * Invariant: no record of a partition that is being revoked is started. Started ones finish, or their retries are
+ * stopped.
  *
- * In a run with transactions a record whose handler has returned is being processed until its transaction is committed. So no other commit passes
- * it, and its partition is not given up before.
+ * With transactions, a record counts as being processed until its transaction commits, even after its handler has
+ * returned. No other commit can therefore pass it, and its partition is not released earlier.
  */
 import { backoffDelayMs, delay, isStratalogError, onAbort, withAbort } from '@stratalog/client'
 import { type ErrorName, messageOf, StratalogError } from '@stratalog/proto'
@@ -27,18 +27,18 @@ import { callHandler } from './process-tracing.ts'
 import { openRecordSeries, type RecordOutputs, type RecordSeries } from './record-series.ts'
 import type { ResolvedRunOptions } from './run-options.ts'
 
-/** For the commit that says which records are begun; if it fails, they are handled all the same. */
+/** Timeout of the commit that records which records are starting. If it fails, they are handled anyway. */
 const WINDOW_COMMIT_TIMEOUT_MS = 5_000
 
 interface Task<K, V> {
   readonly record: ConsumerRecord<K, V>
   readonly partition: GroupPartition
   readonly entry: DeliveredEntry
-  /** What its handler sends; null = the run has no transactions. */
+  /** The outputs of its handler; null if the run has no transactions. */
   outputs: RecordOutputs | null
-  /** Whether the cluster has refused what was sent for it. */
+  /** Whether the cluster has rejected its outputs. */
   wasRefused?: boolean
-  /** Processes that the record is known to have ended; default: none. */
+  /** The number of processes that the record is known to have crashed; default: none. */
   readonly endedCount?: number
   /** Called when the record is processed, or left to another run or member. */
   readonly onSettled?: () => void
@@ -87,12 +87,12 @@ export class RecordRunner<K, V> {
     this.#deadLetterTopics = new DeadLetterTopics(member.client, member.group)
   }
 
-  /** Until the subscription ends, the signal is aborted, or a record fails. */
+  /** Runs until the subscription ends, the signal is aborted, or a record fails. */
   async run(): Promise<void> {
     const { handover, commits, ended, member } = this.#session
     const { signal, transactions } = this.#run
     if (transactions !== null) this.#series = await this.#openSeries(transactions)
-    // Handlers that a close does not wait for are not waited for here.
+    // Once a close stops waiting for handlers, the run stops waiting too.
     const abandoned = new Milestone()
     const stopListening = [
       onAbort(ended, abandoned.finish),
@@ -105,14 +105,14 @@ export class RecordRunner<K, V> {
     const source = this.#sourceFor({ track: (state, item) => this.#track(state, item as ConsumerRecord<K, V>) })
     const records = new RecordIterator<K, V>(source, { signal: this.#stopping.signal })
     await Promise.race([this.#handleAll(records), abandoned.done])
-    // While such handlers run, nobody has read on and learned whether an error ended the subscription.
+    // While such handlers run, the iterator has not been advanced, so check whether an error ended the subscription.
     await records.next().catch((error: unknown) => this.#stop(error))
     this.#stopping.abort()
     for (const stop of stopListening) stop()
     // Handlers that still run can commit nothing.
     if (ended.aborted) void this.#series?.end(0)
     if (this.#failure === null) return
-    // What was processed besides the record that failed; if this fails, it comes again as well.
+    // Commit the records that were processed apart from the failed one. If this fails, they are redelivered too.
     await commits.commitProcessed([...handover.partitions], member.client.options.requestTimeoutMs)
     throw this.#failure.error
   }
@@ -134,7 +134,7 @@ export class RecordRunner<K, V> {
       this.#stop(error)
     }
     await records.return()
-    // Records that wait are left to the next owner, as if they had not been handed out.
+    // Waiting records are left to the next owner, as if they had not been delivered.
     this.#remove(() => true)
     await this.#crashSearch.idle()
     await this.#tasks.room(1)
@@ -147,7 +147,7 @@ export class RecordRunner<K, V> {
       onRefused: (task, error) => this.#onRefused(task, error),
       onFailed: (error) => {
         this.#stop(error)
-        // Only the group knows what is committed, so the next member must ask it.
+        // Only the group knows which offsets are committed, so a new member must fetch them.
         if (error.code === 'TRANSACTION_OUTCOME_UNKNOWN') this.#endSubscription(error)
       },
       signal: this.#stopping.signal,
@@ -160,7 +160,7 @@ export class RecordRunner<K, V> {
     while (series.isFull && !signal.aborted) await withAbort(series.changed(), signal).catch(() => {})
   }
 
-  /** So that the run fails at its start, and not at the first record that needs a topic which cannot be created. */
+  /** Ensures the dead-letter topic up front, so that a topic that cannot be created fails the run at its start. */
   async #findDeadLetterTopic(): Promise<void> {
     const { onError } = this.#run
     const final = typeof onError === 'function' ? null : onError.final
@@ -249,7 +249,7 @@ export class RecordRunner<K, V> {
     const { onError } = this.#run
     const ending = this.#endOf(partition)
     try {
-      // An attempt that was cut short says nothing about the record: the next owner or run handles it.
+      // A cancelled attempt is not the record's fault, so the next owner or run handles it.
       if (isEnd(error) && ending.aborted) throw error
       if (isStratalogError(error, 'CLIENT_CLOSED')) throw handlerFailed(record, attempt, error)
       const policy = typeof onError === 'function' ? await decide(onError, error, record, attempt) : onError
@@ -275,7 +275,7 @@ export class RecordRunner<K, V> {
     const { record, partition } = task
     const { topic, partition: number, offset } = record
     if (final === 'fail') throw handlerFailed(record, attempts, error)
-    // Drops what the handler has sent.
+    // Discard the handler's outputs.
     const tx = task.outputs?.attempt() ?? null
     if (final !== 'skip') {
       const { deadLetter } = final
@@ -298,7 +298,7 @@ export class RecordRunner<K, V> {
     this.#onPoisoned({ topic, partition: number, offset, outcome, error })
   }
 
-  /** The cluster takes what the handler has sent in no attempt: the policy says what becomes of the record. */
+  /** Applies the error policy to a record whose outputs the cluster permanently rejects. */
   #onRefused(task: Task<K, V>, error: StratalogError): void {
     const attempts = task.outputs?.attemptCount ?? 1
     if (!task.wasRefused) {
@@ -306,7 +306,7 @@ export class RecordRunner<K, V> {
       void this.#afterFailure(task, error, attempts)
       return
     }
-    // Not even the dead letter is taken.
+    // The dead letter was rejected too.
     abandon(task)
     this.#stop(handlerFailed(task.record, attempts, error))
   }
@@ -316,18 +316,18 @@ export class RecordRunner<K, V> {
   }
 }
 
-/** The record is processed, once what was sent for it is committed. */
+/** Marks the record as processed, effective once its outputs are committed. */
 function finish<K, V>({ entry, outputs }: Task<K, V>): void {
   if (outputs === null) {
     entry.finish()
     return
   }
-  // No handler is at work any more that could hang.
+  // The handler has returned, so it can no longer stall.
   entry.sinceMs = null
   outputs.finish()
 }
 
-/** The record is left to the next run or owner. */
+/** Leaves the record to the next run or owner. */
 function abandon<K, V>({ entry, outputs }: Task<K, V>): void {
   if (outputs === null) entry.abandon()
   else outputs.drop()
@@ -343,7 +343,7 @@ function placeOf<K, V>({ topic, partition, offset }: ConsumerRecord<K, V>): stri
 }
 
 function deliveriesExceeded<K, V>(record: ConsumerRecord<K, V>, count: number): StratalogError {
-  const text = `${placeOf(record)} has ended ${count} processes that handled it`
+  const text = `${placeOf(record)} has crashed ${count} processes that handled it`
   return errorOf(record, 'DELIVERIES_EXCEEDED', text, undefined, { deliveries: String(count) })
 }
 

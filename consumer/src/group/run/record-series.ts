@@ -1,4 +1,4 @@
-/** Commits what the handler of each record has sent together with the offset that passes the record. */
+/** Commits each record's offset together with the outputs of its handler. */
 import type { SeriesInput, SeriesOptions, TransactionSeries } from '@stratalog/producer'
 import type { GroupSession } from '../group-session.ts'
 import { type HandledRecord, offsetsBehind } from '../transaction-offsets.ts'

@@ -1,4 +1,4 @@
-/** Options of `run`: defaults, ranges, meaning. */
+/** Options of `run`: defaults and validation. */
 import { checkedChoice, checkedInteger, invalidOption, type NumberRange } from '@stratalog/client'
 import type { Bytes, Producer, Transaction } from '@stratalog/producer'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
@@ -9,13 +9,16 @@ import { type ErrorDecision, type ErrorPolicy, type ResolvedPolicy, resolvePolic
 export interface HandlerContext {
   /** 1 = the first time. Counted by this `run`: a record may have been handled before, by another member. */
   readonly attempt: number
-  /** Aborted when another member may have the partition: what the handler does cannot be committed any more. */
+  /** Aborted when the partition is lost to another member. The handler's work can then no longer be committed. */
   readonly signal: AbortSignal
 }
 
 export type RecordHandler<K, V> = (record: ConsumerRecord<K, V>, context: HandlerContext) => void | Promise<void>
 
-/** What it sends is committed together with the offset that passes the record, or not at all. Calls must be begun before the handler returns. */
+/**
+ * Records sent with it are committed atomically with the input record's offset. Calls must start before the handler
+ * returns.
+ */
 export type RecordTransaction<OutKey = Bytes, OutValue = Bytes> = Pick<
   Transaction<OutKey, OutValue>,
   'send' | 'sendBatch'
@@ -34,7 +37,7 @@ export type TransactionalHandler<K, V, OutKey = Bytes, OutValue = Bytes> = (
 export interface TransactionalRunOptions<K = Buffer, V = Buffer, OutKey = Bytes, OutValue = Bytes>
   extends Omit<RunOptions<K, V>, 'handler' | 'transactions'> {
   readonly handler: TransactionalHandler<K, V, OutKey, OutValue>
-  /** The producer that writes what handlers send: see docs/transactions.md. */
+  /** The producer that writes the handlers' outputs; see docs/transactions.md. */
   readonly transactions: TransactionSource<OutKey, OutValue>
 }
 
@@ -44,20 +47,20 @@ export interface RunOptions<K = Buffer, V = Buffer> {
   readonly handler: RecordHandler<K, V>
   /** See {@link TransactionalRunOptions}. */
   readonly transactions?: undefined
-  /** Handlers that run at a time, 1..10,000, default 1. */
+  /** Maximum number of concurrent handlers; 1..10,000, default 1. */
   readonly concurrency?: number | undefined
   /**
-   * `key` (the default): records with the same key one after another in order of offset, records without a key in any
-   * order. `partition`: all records of a partition one after another.
+   * `key` (the default): records with the same key are processed sequentially in offset order, and records without a
+   * key in any order. `partition`: all records of a partition are processed sequentially.
    */
   readonly order?: 'key' | 'partition' | undefined
-  /** Records taken and not yet processed; `concurrency`..100,000, default 8 for each handler, at least 64. */
+  /** Maximum records taken and not yet processed; `concurrency`..100,000, default 8 per handler and at least 64. */
   readonly inFlightMax?: number | undefined
   /** A policy, or a function that returns one for each failure. Default `fail`. */
   readonly onError?: ErrorPolicy<K, V> | ErrorDecision<K, V> | undefined
   /**
-   * Processes that one record may end before it is given to `onError` in place of the handler, with DELIVERIES_EXCEEDED;
-   * 1..1,000,000, default 5; 0 or null = never. Needs `autoCommit`.
+   * The number of process crashes that one record may cause before it goes to `onError` with DELIVERIES_EXCEEDED
+   * instead of the handler; 1..1,000,000, default 5; 0 or null = no limit. Requires `autoCommit`.
    */
   readonly maxDeliveries?: number | null | undefined
   /** Ends the run with CANCELLED when the running handlers have returned; the subscription stays open. */

@@ -1,7 +1,7 @@
 /**
- * Reads a split from a cluster: from any replica, across changes of leader and lost connections.
+ * Reads a split from any replica in a cluster, across leader changes and lost connections.
  *
- * Invariant: an attempt begins where the last one ended, so that no batch comes twice and none is left out.
+ * Invariant: each attempt starts where the previous one ended, so no batch is duplicated or skipped.
  */
 import {
   type BrokerAddress,
@@ -50,7 +50,10 @@ interface Place {
   lastEpoch: number
 }
 
-/** Turns received batches into chunks with valid CRCs; damage is an error or a chunk of its own. Moves `place` on. */
+/**
+ * Converts received batches into chunks with valid CRCs, and advances `place`. Corruption causes an error or a chunk of
+ * its own.
+ */
 function* soundChunks(
   split: ReplaySplit,
   { bytes, nextOffset }: PulledData,
@@ -76,14 +79,14 @@ function* soundChunks(
     const startOffset = place.position
     const error = batchCorrupt(split, startOffset, 'its CRC does not match', null)
     if (!skipCorrupt) throw error
-    // The last offset in the damaged header cannot be trusted; the next batch shows where it ends.
+    // The last offset in a corrupt header cannot be trusted; the next batch shows where it ends.
     const damagedEnd = all[index + 1]?.header.baseOffset ?? nextOffset
     yield moveTo(Math.min(damagedEnd, split.endOffset), [], { startOffset, error })
   }
   yield moveTo(nextOffset, sound, null)
 }
 
-/** Errors: CORRUPT_MESSAGE when the message is no sequence of batches. */
+/** Errors: CORRUPT_MESSAGE if the message is not a sequence of batches. */
 function batchesIn(split: ReplaySplit, bytes: Buffer, position: number): BatchView[] {
   try {
     return [...iterateBatches(bytes)]
@@ -137,7 +140,7 @@ class Attempts {
     const nowMs = performance.now()
     if (this.#failureCount++ === 0) this.#failingSinceMs = nowMs
     if (error.code === 'OFFSET_OUT_OF_RANGE') {
-      // Each replica applies retention by itself, so the leader may still have what a follower has deleted.
+      // Each replica applies retention independently, so the leader may still have records that a follower has deleted.
       if (this.#options.readFrom === 'any' && this.#failureCount === 1) return
       throw this.#outOfRange(error, position)
     }
@@ -145,7 +148,7 @@ class Attempts {
     if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION' || error.code === 'UNKNOWN_TOPIC_ID') {
       if (++this.#unknownCount >= UNKNOWN_TOPIC_ATTEMPTS) throw error
     } else if (!error.retriable && error.code !== 'PARTITION_DAMAGED') throw error
-    // PARTITION_DAMAGED is worth a retry: the broker abandons the damaged replica, and another one leads.
+    // PARTITION_DAMAGED is retried, because the broker abandons the corrupt replica and another one becomes the leader.
     if (nowMs - this.#failingSinceMs > this.#options.retryTimeoutMs) {
       throw error.code === 'OFFSET_NOT_AVAILABLE' ? endsBefore(this.#split, endOffset, position) : error
     }
@@ -158,7 +161,7 @@ class Attempts {
     await delay(leaderBackoffDelayMs(this.#failureCount, Math.random), this.#signal)
   }
 
-  /** Errors: UNKNOWN_TOPIC_ID when the topic was created again since the plan, also after a refresh of the metadata. */
+  /** Errors: UNKNOWN_TOPIC_ID if the topic was re-created since the plan, confirmed by a metadata refresh. */
   async #checkId(): Promise<void> {
     const { topic, topicId } = this.#split
     const { metadata } = this.#client

@@ -1,6 +1,6 @@
 /**
- * A cluster as the source of a replay. Leaders answer the planner; records come from any replica, by reads that brokers serve after
- * those of live consumers.
+ * A cluster as the source of a replay. Planning queries the leaders. Records are read from any replica, at a lower
+ * priority than live consumers.
  */
 import {
   type Client,
@@ -19,13 +19,13 @@ import { readCluster } from './cluster-read.ts'
 import { shareAccess } from './source-access.ts'
 
 export interface ClusterSourceOptions {
-  /** Which replicas records are read from: any that is alive (default), or the leader only. */
+  /** The replicas to read from: any live replica (default), or only the leader. */
   readonly readFrom?: 'leader' | 'any' | undefined
-  /** Default `committed`: a replay waits for the end of transactions that are open, and leaves out what is aborted. */
+  /** Default `committed`: a replay waits for open transactions to end, and omits aborted records. */
   readonly isolation?: Isolation | undefined
-  /** For how long reads of a partition may fail in a row before the error is final; 0..3,600,000 ms, default 120,000. */
+  /** How long reads of a partition may keep failing before the error is final; 0..3,600,000 ms, default 120,000. */
   readonly retryTimeoutMs?: number | undefined
-  /** After how long without a message from the broker a new connection is made; 100..3,600,000 ms, default 15,000. */
+  /** Time without a message from the broker after which the source reconnects; 100..3,600,000 ms, default 15,000. */
   readonly stallTimeoutMs?: number | undefined
 }
 

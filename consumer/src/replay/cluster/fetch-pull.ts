@@ -1,6 +1,6 @@
 /**
- * Reads one partition's range by a fetch stream to one broker, once, without reconnecting. The broker may send more only after the
- * reader has taken data: at most the credit and one batch are in memory.
+ * Reads one partition's range over a single fetch stream, without reconnecting. Credit is granted only as the reader
+ * consumes data, so at most the credit plus one batch is in memory.
  */
 import { type BrokerAddress, type Client, formatAddress, onAbort } from '@stratalog/client'
 import { fromErrorDetail, StratalogError, stratalog } from '@stratalog/proto'
@@ -24,7 +24,7 @@ const HANDLE = 1
 export interface ClusterReadOptions {
   readonly readFrom: 'leader' | 'any'
   readonly isolation: Isolation
-  /** For how long attempts may fail in a row before the last error is final, ms. */
+  /** How long attempts may keep failing before the last error is final, in ms. */
   readonly retryTimeoutMs: number
   /** Brokers send heartbeats every few seconds: after this time without a message, ms, the connection counts as dead. */
   readonly stallTimeoutMs: number
@@ -114,7 +114,7 @@ class Inbox {
     this.#wakeUp()
   }
 
-  /** The first error counts. Data that came before it can still be taken. */
+  /** Records an error; the first one wins. Data that arrived before it can still be taken. */
   fail(error: StratalogError): void {
     this.#error ??= error
     this.#wakeUp()

@@ -1,18 +1,18 @@
 /**
- * How the threads of a replay reach a secured cluster: by the client's certificates, and by logins that the client's thread
- * gives them when they ask, as a function that fetches tokens cannot be copied to another thread.
+ * Gives a replay's worker threads access to a secured cluster. They use the client's certificates, and request
+ * credentials from the client's thread, because a token provider function cannot be copied to another thread.
  */
 import { randomUUID } from 'node:crypto'
 import { BroadcastChannel } from 'node:worker_threads'
 import type { Client, ClientOptions, Credentials, LocalTransport, TlsOptions } from '@stratalog/client'
 import { messageOf } from '@stratalog/proto'
 
-/** Can be cloned between threads, unless it has a transport, and is secret. */
+/** Contains secrets. Can be cloned between threads, unless it has a transport. */
 export interface SourceAccess {
   readonly tls: TlsOptions | null
-  /** Name of the channel on which to ask for a login; null without one. */
+  /** Name of the channel on which to request credentials; null if there are none. */
   readonly loginChannel: string | null
-  /** Of a broker in this process: only the client's own thread reaches it. */
+  /** The transport of an in-process broker, which only the client's own thread can use. */
   readonly transport?: LocalTransport
 }
 
@@ -28,7 +28,7 @@ interface Answer {
 
 const shared = new WeakMap<Client, SourceAccess>()
 
-/** Answers threads until the client is closed. */
+/** Serves the threads' credential requests until the client is closed. */
 export function shareAccess(client: Client): SourceAccess {
   const access = shared.get(client) ?? openAccess(client)
   shared.set(client, access)

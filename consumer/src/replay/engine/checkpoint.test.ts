@@ -71,7 +71,7 @@ test('what was noted is there after a power loss', () => {
   assert.equal(readCheckpoint('elsewhere', files), null)
 })
 
-test('a line that was cut is taken back, at every byte, and the journal goes on behind the last whole one', () => {
+test('a line that is torn at any byte is truncated, and the journal continues after the last complete one', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
   folder.append(entry(0))
@@ -101,9 +101,9 @@ test('damage elsewhere, and files that are no checkpoint, are CHECKPOINT_DAMAGED
   const bytes = Buffer.from(files.read(PATH))
   bytes[bytes.indexOf('"splitId"')] = 0
   const wrong: [string | Buffer, RegExp][] = [
-    [bytes, /line 2 is no JSON/],
-    ['', /no checkpoint/],
-    ['{"format":"x"}\n', /no checkpoint/],
+    [bytes, /line 2 is not JSON/],
+    ['', /not a replay checkpoint/],
+    ['{"format":"x"}\n', /not a replay checkpoint/],
     ['{"format":"stratalog-replay-checkpoint","version":9}\n', /version 9/],
     ['{"format":', /line 1/],
   ]

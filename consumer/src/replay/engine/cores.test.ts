@@ -38,7 +38,7 @@ test('a rate is shared, and no more than a tenth of a second is saved up', () =>
   assert.equal(one.take(1_000_000), 1_000)
 })
 
-test('progress counts what is done and under way, with rates of late and the time left', () => {
+test('progress counts finished and current splits, with recent rates and the time left', () => {
   const splits = [splitOf('t', 0, 0, 100), splitOf('t', 1, 0, 300), splitOf('t', 2, 50, 150)]
   const counts = (recordCount: number) => ({ ...countsBy(() => 0), recordCount, readBytes: recordCount * 10 })
   const meter = new ProgressMeter(splits, 1_000)

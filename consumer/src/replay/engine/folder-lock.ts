@@ -1,9 +1,9 @@
 /**
- * Keeps two replays on one machine from writing into one folder: a lock file names the process, and counts while that process
- * lives.
+ * Prevents two replays on one machine from writing to the same directory. A lock file names the owning process, and is
+ * valid while that process lives.
  *
- * Correctness does not depend on it. Two hosts cannot see each other's processes, but as temporary names differ, they only
- * write the same whole files twice.
+ * Correctness does not depend on the lock. Two hosts cannot see each other's processes, but their temporary file names
+ * differ, so at worst they write the same complete files twice.
  */
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -14,7 +14,7 @@ import { type OutputFiles, withOutputErrors } from '../sinks/output-files.ts'
 export interface LockOwner {
   readonly pid: number
   readonly host: string
-  /** Tells the process from a later one with the same pid; null where the system does not report it. */
+  /** Distinguishes the process from a later one with the same pid; null if the system does not report it. */
   readonly startedAt: string | null
 }
 
@@ -38,8 +38,9 @@ export const NODE_PROCESSES: Processes = {
 }
 
 /**
- * @param folder exists.
- * @returns a function that releases the folder and does not throw: a lock file that is left counts only while this process lives.
+ * Locks an existing directory.
+ * @returns a function that releases the lock and never throws. A leftover lock file is valid only while this process
+ * lives.
  * Errors: OUTPUT_IN_USE naming the process; OUTPUT_FAILED.
  */
 export function lockFolder(files: OutputFiles, folder: string, processes: Processes): () => void {
@@ -57,7 +58,7 @@ export function lockFolder(files: OutputFiles, folder: string, processes: Proces
       try {
         files.remove(path)
       } catch {
-        // The file no longer counts once this process has ended.
+        // The lock file becomes stale when this process exits.
       }
     }
   })

@@ -1,9 +1,9 @@
 /**
- * The checkpoint of a replay: a line with the plan and the form of the output, then a line for each finished split.
+ * The checkpoint of a replay: one line with the plan and the output format, then one line per finished split.
  *
- * Durability: once `create` or `append` returns, the line survives a power loss; the file of a split is durable before its
- * line. After a power loss the last line may be incomplete: it is cut off, and its split is read again.
- * Errors: OUTPUT_FAILED; CHECKPOINT_DAMAGED for any other damage.
+ * Durability: once `create` or `append` returns, the line survives a power loss; a split's file is durable before its
+ * line. After a power loss the last line may be incomplete: it is truncated, and its split is read again.
+ * Errors: OUTPUT_FAILED; CHECKPOINT_DAMAGED for any other corruption.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { ReplayManifest } from '../manifest.ts'
@@ -18,15 +18,15 @@ const VERSION = 1
 /** The first line. Plain JSON. */
 export interface JournalHeader {
   readonly manifest: ReplayManifest
-  /** What was asked for; a resume must ask for the same. */
+  /** The requested settings, which a resumed run must repeat. */
   readonly asked: unknown
-  /** What that was resolved to, such as a schema found in a sample. */
+  /** The settings as resolved, such as a schema inferred from a sample. */
   readonly resolved: unknown
   readonly startedAtMs: number
 }
 
 export interface JournalEntry extends SplitResult {
-  /** What a record sink returned for the split. */
+  /** The state that a record sink returned for the split. */
   readonly sinkState?: unknown
 }
 
@@ -41,7 +41,7 @@ export class Journal {
   readonly #files: OutputFiles
   readonly #path: string
   readonly #fd: number
-  /** The error of a failed write. No line may follow an incomplete one: only the last line may be cut off. */
+  /** The error of a failed write. No line may follow an incomplete one, because only the last line can be truncated. */
   #failure: unknown = null
 
   private constructor(files: OutputFiles, path: string) {
@@ -59,7 +59,7 @@ export class Journal {
     return new Journal(files, path)
   }
 
-  /** Opens the journal in a folder to continue it; null when there is none. */
+  /** Opens the journal in a directory to continue it; null if there is none. */
   static load(files: OutputFiles, folder: string): LoadedJournal | null {
     const found = readJournal(files, folder)
     if (found === null) return null
@@ -96,7 +96,10 @@ export interface ReplayCheckpoint {
   readonly doneSplitIds: readonly string[]
 }
 
-/** Reads the checkpoint in a folder; null when there is none. Errors: CHECKPOINT_DAMAGED, OUTPUT_FAILED when it cannot be read. */
+/**
+ * Reads the checkpoint in a directory; null if there is none. Errors: CHECKPOINT_DAMAGED; OUTPUT_FAILED if it cannot be
+ * read.
+ */
 export function readCheckpoint(folder: string, files: OutputFiles = NODE_OUTPUT_FILES): ReplayCheckpoint | null {
   const found = readJournal(files, folder)
   if (found === null) return null
@@ -124,7 +127,7 @@ function readJournal(
     if (line === undefined) {
       const isLast = newline === -1 || newline === bytes.length - 1
       if (isLast && lines.length > 0) break
-      throw damaged(path, `line ${lines.length + 1} is no JSON`)
+      throw damaged(path, `line ${lines.length + 1} is not JSON`)
     }
     lines.push(line)
     start = end + 1
@@ -136,7 +139,7 @@ function readJournal(
 
 function checkedHeader(path: string, line: unknown): JournalHeader {
   const header = line as (JournalHeader & { readonly format: string; readonly version: number }) | undefined
-  if (header?.format !== FORMAT) throw damaged(path, 'it is no checkpoint of a replay')
+  if (header?.format !== FORMAT) throw damaged(path, 'it is not a replay checkpoint')
   if (header.version !== VERSION) throw damaged(path, `it has version ${header.version}, this one reads ${VERSION}`)
   const { manifest, asked, startedAtMs } = header
   // Applications may make a plan by hand, so its id and ranges are not checked as parseManifest does.

@@ -1,7 +1,7 @@
 /**
- * Puts the chunks of splits that are read in parallel back into the order of the splits.
+ * Restores split order for the chunks of splits that are read in parallel.
  *
- * Memory: limited by the workers' credit, which a chunk gives back once the consumer has taken it.
+ * Memory: bounded by the workers' credit, which is returned when the consumer has taken a chunk.
  */
 import type { ReplaySplit } from '../manifest.ts'
 import type { SplitResult } from './thread-messages.ts'

@@ -1,6 +1,6 @@
 /**
- * The output folder of a replay: started when it is empty, continued when it holds the checkpoint of the same replay, and
- * left unchanged otherwise.
+ * The output directory of a replay. An empty one starts a replay, one with the checkpoint of the same replay resumes
+ * it, and any other is left unchanged.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
@@ -34,9 +34,10 @@ export class OutputFolder {
   }
 
   /**
-   * @returns the replay to continue, or null when the folder is empty.
+   * @returns the replay to resume, or null if the directory is empty.
    *
-   * Errors: OUTPUT_EXISTS unless the folder is empty or, with `resume`, holds a checkpoint; OUTPUT_IN_USE; CHECKPOINT_DAMAGED.
+   * Errors: OUTPUT_EXISTS unless the directory is empty or, with `resume`, holds a checkpoint; OUTPUT_IN_USE;
+   * CHECKPOINT_DAMAGED.
    */
   find(resume: boolean): LoadedJournal | null {
     const { path } = this
@@ -59,8 +60,8 @@ export class OutputFolder {
     throw new StratalogError('OUTPUT_EXISTS', `${path} is not empty: it holds ${others.slice(0, 3).join(', ')}`, {
       metadata: { path },
       hint: hasJournal
-        ? 'It holds a replay that was begun: resume it, or give another folder.'
-        : 'Give a folder that is empty or does not exist.',
+        ? 'It holds a replay that was already started: resume it, or choose another directory.'
+        : 'Choose a directory that is empty or does not exist.',
     })
   }
 
@@ -119,7 +120,7 @@ export class OutputFolder {
   }
 }
 
-/** Checks that a checkpoint is of this replay. Errors: CHECKPOINT_MISMATCH saying what differs. */
+/** Checks that a checkpoint belongs to this replay. Errors: CHECKPOINT_MISMATCH naming the difference. */
 export function checkSameReplay(
   folder: string,
   found: JournalHeader,

@@ -1,6 +1,6 @@
 /**
- * How far a replay is: sums over finished and current splits, the rate over the last seconds, and the time left. The clock is an
- * argument.
+ * The progress of a replay: totals over finished and current splits, the recent rate, and the estimated time left. Time
+ * is a parameter.
  */
 import type { ReplaySplit } from '../manifest.ts'
 import { countsBy, type SplitCounts } from './thread-messages.ts'

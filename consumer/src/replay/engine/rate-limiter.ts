@@ -1,14 +1,14 @@
 /**
- * A limit in bytes per second for all threads of a replay together. They share a moment in time, before which no more bytes may
- * be read; each read moves it on.
+ * A limit in bytes per second, shared by all threads of a replay. They share the earliest time at which more bytes may
+ * be read, and each read advances it.
  *
- * Invariant: the moment never goes back, and after a pause at most a tenth of a second's bytes may be read at once.
+ * Invariant: that time never moves backward, and the burst after a pause is at most a tenth of a second's bytes.
  */
 import { delay } from '@stratalog/client'
 
 export interface RateLimit {
   readonly bytesPerSecond: number
-  /** One int64: the moment, in ns of the monotonic clock. */
+  /** One int64: the earliest time of the next read, in ns of the monotonic clock. */
   readonly shared: SharedArrayBuffer
 }
 

@@ -9,7 +9,7 @@ function takes(filter: RecordFilter, parts: RecordParts): boolean {
   return resolved?.where?.(record(parts)) ?? true
 }
 
-test('no condition is no filter, times go on as they are', () => {
+test('an empty condition set is no filter, and timestamps pass through unchanged', () => {
   assert.equal(toReplayFilter(undefined), undefined)
   assert.equal(toReplayFilter({}), undefined)
   assert.deepEqual(toReplayFilter({ fromTimestampMs: 5, toTimestampMs: 9 }), { fromTimestampMs: 5, toTimestampMs: 9 })
@@ -22,7 +22,10 @@ test('keys by text and by pattern', () => {
   assert.ok(takes({ keyPattern: '^a.c$' }, { key: 'abc' }))
   assert.ok(!takes({ keyPattern: '^a.c$' }, { key: 'abcd' }))
   assert.ok(!takes({ keyPattern: '.' }, { key: Buffer.from([0xff]) }))
-  assert.throws(() => toReplayFilter({ keyPattern: '(' }), { code: 'INVALID_REQUEST', message: /"\(" is no regular/ })
+  assert.throws(() => toReplayFilter({ keyPattern: '(' }), {
+    code: 'INVALID_REQUEST',
+    message: /"\(" is not a valid regular/,
+  })
 })
 
 test('a filter that is misspelt or malformed is refused, and does not let everything pass', () => {
@@ -31,7 +34,7 @@ test('a filter that is misspelt or malformed is refused, and does not let everyt
     [{ keys: 'abc' }, 'INVALID_CONFIG', /keys of filter of replay is "abc"; it must be a list/],
     [{ headers: [{ key: 'a' }] }, 'INVALID_CONFIG', /no option key: it takes name, value/],
     [{ where: ['a=5'] }, 'INVALID_CONFIG', /takes an object/],
-    [{ where: [{ path: ['a'], comparison: '==', operand: 5 }] }, 'INVALID_REQUEST', /"==".* is no condition/],
+    [{ where: [{ path: ['a'], comparison: '==', operand: 5 }] }, 'INVALID_REQUEST', /"==".* is not a valid condition/],
     [
       { where: [{ path: 'a', comparison: '=', operand: 5 }] },
       'INVALID_CONFIG',

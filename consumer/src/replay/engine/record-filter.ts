@@ -1,4 +1,7 @@
-/** Selects records. The conditions are plain JSON, so that they reach worker threads and the checkpoint; all must hold. */
+/**
+ * Record filters. All conditions must hold. They are plain JSON, so that they can be sent to worker threads and stored
+ * in the checkpoint.
+ */
 import { isUtf8 } from 'node:buffer'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -11,12 +14,12 @@ export type Comparison = '=' | '!=' | '<' | '<=' | '>' | '>=' | '~'
 
 /** A condition on a field of a JSON value. */
 export interface WhereCondition {
-  /** Names from the outermost field inwards; positions in lists. */
+  /** Field names, outermost first; list items are selected by index. */
   readonly path: readonly string[]
   readonly comparison: Comparison
   /**
-   * Numbers are compared as numbers, texts as texts; a value of another type does not meet the condition. An integer beyond 2^53
-   * is given by its digits, which a JSON number would lose.
+   * Numbers are compared as numbers and strings as strings; a value of another type does not match. An integer beyond
+   * 2^53 is given as a string of digits, because a JSON number would lose precision.
    */
   readonly operand: string | number | boolean | null | { readonly integer: string }
 }
@@ -28,16 +31,16 @@ export interface HeaderCondition {
 }
 
 export interface RecordFilter {
-  /** Timestamp of this or later, ms since 1970. */
+  /** Minimum timestamp (inclusive), in ms since 1970. */
   readonly fromTimestampMs?: number | undefined
-  /** Timestamp before this. */
+  /** Maximum timestamp (exclusive). */
   readonly toTimestampMs?: number | undefined
-  /** The key is one of these texts. */
+  /** The key must be one of these strings. */
   readonly keys?: readonly string[] | undefined
   /** The key, as text, matches this regular expression somewhere. */
   readonly keyPattern?: string | undefined
   readonly headers?: readonly HeaderCondition[] | undefined
-  /** Conditions on values that are JSON; a value that is not meets none. */
+  /** Conditions on JSON values. A value that is not JSON matches none of them. */
   readonly where?: readonly WhereCondition[] | undefined
 }
 
@@ -63,7 +66,7 @@ const WHERE = /^\s*([^\s=!<>~]+)\s*(<=|>=|!=|=|<|>|~)\s*(.*?)\s*$/s
 export function parseWhere(text: string): WhereCondition {
   const [, path = '', comparison = '', value = ''] = WHERE.exec(text) ?? []
   if (path === '' || path.split('.').includes('')) {
-    throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is no condition`, {
+    throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is not a valid condition`, {
       hint: 'Write FIELD=VALUE, such as origin=SEA, delay>=60 or address.city~^San.',
     })
   }
@@ -71,7 +74,7 @@ export function parseWhere(text: string): WhereCondition {
   return { path: path.split('.'), comparison: comparison as Comparison, operand }
 }
 
-/** What the `where` conditions of a filter have found so far. */
+/** Observations that the `where` conditions of a filter have made so far. */
 export interface WhereFindings {
   /** Paths that none of the examined records has; undefined before the first record. */
   absentFields: readonly string[] | undefined
@@ -109,8 +112,8 @@ function checkFilter(filter: RecordFilter): void {
     checkOptions('a condition of the filter', condition, WHERE_NAMES)
     const { path, comparison } = condition
     if (Array.isArray(path) && (comparison === '~' || Object.hasOwn(TESTS, comparison))) continue
-    throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(condition)} is no condition`, {
-      hint: "Let parseWhere make it from a text, such as parseWhere('delay>=60').",
+    throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(condition)} is not a valid condition`, {
+      hint: "Create it from a string with parseWhere, such as parseWhere('delay>=60').",
     })
   }
 }
@@ -219,6 +222,6 @@ function patternOf(text: string): RegExp {
   try {
     return new RegExp(text, 'u')
   } catch (cause) {
-    throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is no regular expression`, { cause })
+    throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is not a valid regular expression`, { cause })
   }
 }

@@ -1,4 +1,4 @@
-/** The options of `replay`: meaning, defaults, ranges. */
+/** Options of `replay`: defaults and validation. */
 import { availableParallelism } from 'node:os'
 import { checkedChoice, checkedInteger, invalidOption, type NumberRange } from '@stratalog/client'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
@@ -12,24 +12,35 @@ import type { ReplayProgress } from './progress.ts'
 import { type RecordFilter, toReplayFilter } from './record-filter.ts'
 
 export interface ReplayOptions {
-  /** Where to read; `replay` does not close it. Worker threads open their own source from its `spec`. */
+  /** The source to read; `replay` does not close it. Worker threads open their own source from its `spec`. */
   readonly source: ReplaySource
   readonly manifest?: ReplayManifest | undefined
-  /** What to read, if there is no plan yet. With `resume`, the plan in the checkpoint counts instead. */
+  /**
+   * The options for planning, if there is no manifest yet. With `resume`, the plan in the checkpoint is used instead.
+   */
   readonly plan?: PlanReplayOptions | undefined
   readonly sink: ReplaySink
   /** Worker threads, 1..64; default the number of cores, at most 8. A thread reads one split at a time. */
   readonly parallelism?: number | undefined
   readonly filter?: RecordFilter | undefined
-  /** Continues the replay in the folder, or starts one when there is none. Default false: the folder must be empty. */
+  /**
+   * Resumes the replay in the output directory, or starts one if there is none. Default false: the directory must be
+   * empty.
+   */
   readonly resume?: boolean | undefined
-  /** Folder for the checkpoint of a sink that writes no files. Without it, such a replay cannot be resumed. */
+  /** The checkpoint directory for a sink that writes no files. Without it, such a replay cannot be resumed. */
   readonly checkpointDir?: string | undefined
-  /** Stored in the checkpoint and compared on a resume: anything else that tells this replay from others. Plain JSON. */
+  /**
+   * Any further data that distinguishes this replay from others, as plain JSON. It is stored in the checkpoint and
+   * compared on resume.
+   */
   readonly request?: Readonly<Record<string, unknown>> | undefined
-  /** Skip damaged batches; each is a gap in the report. Default: CORRUPT_MESSAGE. */
+  /** Skips corrupt batches and reports each as a gap. By default they fail with CORRUPT_MESSAGE. */
   readonly skipCorrupt?: boolean | undefined
-  /** What happens when offsets were deleted since the plan: OFFSET_OUT_OF_RANGE (`fail`, the default), or a gap in the report. */
+  /**
+   * The action when planned offsets have been deleted: `fail` (the default) throws OFFSET_OUT_OF_RANGE, `skip` reports
+   * a gap.
+   */
   readonly onDeleted?: 'fail' | 'skip' | undefined
   /** Bytes of batches that each thread reads ahead, 64 KiB..256 MiB, default 4 MiB. */
   readonly prefetchBytes?: number | undefined
@@ -96,7 +107,7 @@ export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOpti
   toReplayFilter(options.filter)
   const { manifest, plan, resume, bytesPerSecondMax } = options
   if (manifest === undefined && plan === undefined && resume !== true) {
-    throw invalidOption('manifest', manifest, 'what planReplay gives, unless there is a plan or a replay to resume')
+    throw invalidOption('manifest', manifest, 'the result of planReplay, unless there is a plan or a replay to resume')
   }
   if (manifest !== undefined && plan !== undefined)
     throw invalidOption('plan', plan, 'left out where a manifest is given')

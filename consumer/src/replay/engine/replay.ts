@@ -164,7 +164,7 @@ class ReplayRun {
     const stopListening = onAbort(signal, (error) => pool.fail(error))
     try {
       const delivered = isStream ? chunks.deliver(consumerOf(sink, finish)) : Promise.resolve()
-      // If the sink fails, the run ends. If a worker fails, the delivery never ends, and nobody waits for it.
+      // A sink failure ends the run. After a worker failure the delivery never settles, and is not awaited.
       delivered.catch((error: unknown) => pool.fail(error))
       await pool.finished
       await Promise.race([delivered, pool.failed])
@@ -215,9 +215,9 @@ function formAsked({ format, compression, columns, fields, place, spreadsheet }:
 
 function checkIsText({ format, compression }: FileForm): void {
   if (format !== 'ndjson' && format !== 'csv') {
-    throw unsupported(`${format} needs files: a stream can be ndjson or csv`, 'Give an output folder.')
+    throw unsupported(`${format} needs files: a stream can be ndjson or csv`, 'Specify an output directory.')
   }
   if (compression === 'none') return
-  const hint = `Give an output folder, or compress the stream afterwards, with ${compression} for instance.`
+  const hint = `Specify an output directory, or compress the stream afterwards, for example with ${compression}.`
   throw unsupported('a stream is not compressed here', hint)
 }

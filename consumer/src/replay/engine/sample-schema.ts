@@ -1,4 +1,7 @@
-/** Decides the columns of an output before its first file is written: as asked, or from a sample of records of many splits. */
+/**
+ * Determines the output's columns before its first file is written: as requested, or from a sample of records across
+ * many splits.
+ */
 import { isUtf8 } from 'node:buffer'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
 import type { ReadSplitOptions } from '../read-options.ts'
@@ -22,14 +25,14 @@ import { TimePrecisionInference } from './time-precision.ts'
 
 const SPLITS_MAX = 64
 const RECORDS_MAX = 131_072
-/** Most bytes of values in the sample. */
+/** Maximum bytes of values in the sample. */
 const BYTES_MAX = 32 * 1024 * 1024
 const PREFETCH_BYTES = 256 * 1024
 /** How many of ten values must be alike to decide the columns. */
 const MAJORITY_OF_TEN = 9
 /** Tab, line feed, form feed, carriage return, escape. */
 const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
-/** Folders of the output (`topic=T/part=P`), which readers take for columns. */
+/** Partition directories of the output (`topic=T/part=P`), which readers treat as columns. */
 const FOLDER_COLUMNS = ['topic', 'part']
 
 type SampleOptions = Pick<ReadSplitOptions, 'filter' | 'skipCorrupt' | 'onDeleted' | 'signal'>
@@ -72,7 +75,7 @@ export async function resolveForm(
   const jsonForm = (named: readonly Column[], chosen: boolean): FileForm =>
     form({ mode: 'json', fields: named, place, ...(place ? { rest: true } : {}), ...(chosen ? { chosen } : {}) })
   if (fields !== undefined) {
-    // Two columns of one name, or one of ours, are a mistake of the application: report it before renaming columns.
+    // A duplicate or reserved column name is the application's mistake, so report it before columns are renamed.
     checkSchema({ mode: 'json', fields, place, rest: place })
     const times = new TimePrecisionInference(nameColumns(fields, [...folders, ...own]))
     if (times.needsSample && (format === 'parquet' || format === 'arrow')) {
@@ -115,7 +118,7 @@ async function takeSample(
   const splits = spread(manifest.splits)
   const seen = { recordCount: 0, bytes: 0 }
   for (const [index, split] of splits.entries()) {
-    // What a small split leaves of its share goes to the next ones.
+    // The unused share of a small split goes to the following ones.
     const recordsEnd = Math.ceil((RECORDS_MAX * (index + 1)) / splits.length)
     const bytesEnd = Math.ceil((BYTES_MAX * (index + 1)) / splits.length)
     const isEnough = (): boolean => seen.recordCount >= recordsEnd || seen.bytes >= bytesEnd

@@ -1,7 +1,7 @@
 /**
- * Where the records of one split go: into a file, in chunks to the main thread, or to a module of the application.
+ * The destinations for the records of one split: a file, chunks for the main thread, or an application module.
  *
- * Invariant: nothing of a split is visible to others before `finish` has returned, except chunks.
+ * Invariant: except for chunks, no output of a split is visible before `finish` has returned.
  */
 import { invariant, type StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -37,7 +37,7 @@ export interface SplitOutput {
   discard(): void
 }
 
-/** A file in the output folder, and another for the records that the columns do not hold in full. */
+/** A file in the output directory, plus a reject file for records that do not fully fit the columns. */
 export class FileOutput implements SplitOutput {
   readonly #file: SplitFile
   readonly #rejects: RejectFile
@@ -86,7 +86,10 @@ export class FileOutput implements SplitOutput {
   }
 }
 
-/** Encoded chunks for the main thread. There is no second file: a record that the columns do not hold in full ends the replay. */
+/**
+ * Encoded chunks for the main thread. There is no reject file, so a record that does not fully fit the columns fails
+ * the replay.
+ */
 export class ChunkOutput implements SplitOutput {
   readonly #credit: ChunkCredit
   readonly #encoder: RecordEncoder
@@ -121,7 +124,7 @@ export class ChunkOutput implements SplitOutput {
   discard(): void {}
 }
 
-/** What a module of the application makes for a split. */
+/** The handler that an application module creates for a split. */
 export interface SplitHandler {
   /** The next batch comes when the promise is resolved. */
   batch(batch: ReplayBatch): void | Promise<void>
@@ -195,7 +198,7 @@ function doesNotFit(split: ReplaySplit, { offset }: LogRecord, reason: string): 
     `${split.topic}-${split.partition} at offset ${offset}: ${reason}`,
     {
       metadata: { offset: String(offset) },
-      hint: 'Keep the columns of the place: _rest among them holds what is in no other. Or choose types that hold it, such as string.',
+      hint: 'Keep the position columns: _rest among them holds what fits no other column. Or choose types that fit, such as string.',
     },
   )
 }

@@ -1,13 +1,14 @@
 /**
- * Runs split workers: in threads, or in the main thread when a bundler put all code into one file, so that there is no file to start
- * a thread from, or when the source is a broker in this process, which other threads do not reach. The result is the same, on one core.
+ * Runs split workers in worker threads. It falls back to the main thread, with the same result on one core, in two
+ * cases: a bundler has merged all code into one file, so there is no worker entry file; or the source is an in-process
+ * broker, which other threads cannot reach.
  */
 import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import type { SplitWorker } from './split-worker.ts'
 import type { FromWorker, ToWorker, WorkerSetup } from './thread-messages.ts'
 
-/** After this time a thread that does not stop is ended. */
+/** A thread that does not stop within this time is terminated. */
 const STOP_TIMEOUT_MS = 10_000
 
 export interface SplitThread {

@@ -71,7 +71,7 @@ test('a split without records wanted leaves no file', async () => {
   assert.deepEqual(files.paths, [])
 })
 
-test('a full disk fails the split, leaves nothing of it, and the worker goes on', async () => {
+test('a full disk fails the split and leaves no output, and the worker continues', async () => {
   const { worker, messages, files } = await opened(setup({ kind: 'files', folder: 'out', form: CSV }))
   files.roomBytes = 3
   await worker.run(splitOf('t', 0, 0, 5), true)
@@ -84,7 +84,7 @@ test('a full disk fails the split, leaves nothing of it, and the worker goes on'
   assert.equal(doneOf(messages).recordCount, 5)
 })
 
-test('a stop discards what is under way', async () => {
+test('a stop discards the split in progress', async () => {
   const { worker, messages, files } = await opened(setup({ kind: 'files', folder: 'out', form: CSV }))
   const running = worker.run(splitOf('t', 0, 0, 5), true)
   await worker.stop()
@@ -95,7 +95,7 @@ test('a stop discards what is under way', async () => {
   assert.deepEqual(files.paths, [])
 })
 
-test('chunks wait for credit, and go on when they are taken', async () => {
+test('chunks wait for credit, and resume when earlier ones are taken', async () => {
   const large = 'x'.repeat(1_500_000)
   const source = memorySource('t', [Array.from({ length: 6 }, () => values(large))])
   const { worker, messages } = await opened(setup({ kind: 'records' }), new FakeFiles(), source)

@@ -1,9 +1,9 @@
 /**
- * Reads splits as the main thread asks, one at a time, and passes their records to the output. It knows of no thread: messages come in
- * and go out.
+ * Reads splits on request of the main thread, one at a time, and passes their records to the output. It only exchanges
+ * messages, so it can run in any thread.
  *
- * Invariant: every offset of a finished split is accounted for: a record in the output, one that the filter left out, or a gap with
- * its cause. Otherwise the replay fails, and the output of the split is discarded.
+ * Invariant: every offset of a finished split is accounted for as an output record, a filtered record, or a gap with
+ * its cause. Otherwise the replay fails, and the split's output is discarded.
  */
 import { throwIfAborted } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
@@ -35,11 +35,11 @@ import {
   type WorkerSetup,
 } from './thread-messages.ts'
 
-/** Most bytes of chunks that a worker has sent and the main thread has not taken. */
+/** Maximum bytes of chunks that a worker has sent and the main thread has not taken. */
 export const CHUNK_CREDIT_BYTES: number = 4 * 1024 * 1024
 const PROGRESS_INTERVAL_MS = 100
 
-/** What a module of the application exports. */
+/** The exports that an application module must have. */
 export interface SplitModule {
   openSplit(split: ReplaySplit, options: unknown): SplitHandler | Promise<SplitHandler>
 }

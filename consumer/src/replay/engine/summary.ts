@@ -25,8 +25,8 @@ export interface ReplaySummary extends SplitCounts {
   readonly manifestId: string
   readonly topics: readonly { readonly topic: string; readonly topicId: string }[]
   /**
-   * Whether every planned record that passed the filter is in the output. False when damaged or deleted records were skipped, or a
-   * record is complete only in a file of `rejects`.
+   * Whether every planned record that passed the filter is in the output. False if corrupt or deleted records were
+   * skipped, or a record is complete only in a file of `rejects`.
    */
   readonly isComplete: boolean
   /** null for sinks that write no text. */
@@ -41,7 +41,7 @@ export interface ReplaySummary extends SplitCounts {
   readonly files: readonly FileSummary[]
   /** Files of records that the columns do not hold in full. */
   readonly rejects: readonly FileSummary[]
-  /** Values that are not where a reader would look for them, by field and reason. */
+  /** Values that are not stored in their expected column or form, by field and reason. */
   readonly misfits: readonly Misfit[]
   /** Chosen fields that no written record has, so that their columns are null throughout. Probably misspelt. */
   readonly absentFields: readonly string[]
@@ -94,7 +94,7 @@ function isLoss({ cause }: ReplayGap): boolean {
   return cause === 'corrupt' || cause === 'deleted'
 }
 
-/** What is missing from an incomplete output, a line each. */
+/** Describes what is missing from an incomplete output, one line per item. */
 export function lossesOf({ gaps, rejects }: Pick<ReplaySummary, 'gaps' | 'rejects'>): string[] {
   return [
     ...gaps.filter(isLoss).map(({ topic, partition, startOffset, endOffset, missingCount, cause, detail }) => {

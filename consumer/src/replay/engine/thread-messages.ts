@@ -53,11 +53,11 @@ export interface SplitResult extends SplitCounts {
   readonly file: WrittenFile | null
   /** Records that the columns do not hold in full, with the reasons; null = none. */
   readonly rejects: WrittenFile | null
-  /** Values that are not where a reader would look for them; missing in checkpoints of the first release. */
+  /** Values that are not stored in their expected column or form. Absent in checkpoints of the first release. */
   readonly misfits?: readonly Misfit[] | undefined
   /** Chosen fields that none of its records has; missing in checkpoints of earlier releases. */
   readonly absentFields?: readonly string[] | undefined
-  /** Fields of `where` conditions that no record has of those that the worker has examined; missing if it has examined none. */
+  /** Fields of `where` conditions that none of the worker's examined records has. Absent if it has examined none. */
   readonly absentWhereFields?: readonly string[] | undefined
 }
 
@@ -69,7 +69,7 @@ export type FromWorker =
   | { readonly type: 'failed'; readonly splitId: string | null; readonly error: PlainError }
 
 export interface PlainError {
-  /** null = no StratalogError. */
+  /** Null if the error is not a StratalogError. */
   readonly code: ErrorName | null
   readonly message: string
   readonly options: StratalogErrorOptions

@@ -32,7 +32,7 @@ export class TimePrecisionInference {
     return this.#sampled.size > 0
   }
 
-  /** @param value parsed JSON, or undefined for a value that is none. */
+  /** @param value parsed JSON, or undefined if the value is not JSON. */
   add(value: unknown): void {
     if (!isJsonObject(value)) return
     for (const times of this.#sampled.values()) {

@@ -1,7 +1,8 @@
 /**
- * The worker threads of a replay. Each takes the next split when it has finished one, so that none waits for a slow one.
+ * The worker threads of a replay. Each takes the next split as soon as it finishes one, so none waits for a slow one.
  *
- * The first failure ends the run: `readSplit` has already retried what may pass. Current splits are stopped and discarded.
+ * The first failure ends the run, because `readSplit` has already retried transient errors. Splits in progress are
+ * stopped and discarded.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { ReplaySplit } from '../manifest.ts'

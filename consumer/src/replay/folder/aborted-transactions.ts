@@ -1,9 +1,8 @@
 /**
- * Finds the aborted transactions of a partition's files, whose records are in its segments like all others.
+ * Finds the aborted transactions in a partition's files. Their records are stored in the segments like all others.
  *
- * The marker that aborts a transaction may be in a later segment than its records, also behind the committed end that readers may go to.
- * `.txnindex` lists the markers of a segment; a broker writes it later than the log of the segment that it appends to, so there the
- * markers themselves are read.
+ * An abort marker may be in a later segment than its records, even beyond the committed end. `.txnindex` lists a
+ * segment's markers. For the active segment the index lags the log, so the markers are read from the log itself.
  */
 import { type FileHandle, readFile } from 'node:fs/promises'
 import { AbortedBatches, type AbortedTransaction, abortedTransactionIn, type BatchView } from '@stratalog/proto/records'
@@ -18,7 +17,7 @@ export class AbortedInFolder {
   readonly #endOffset: number
   #aborted: Promise<AbortedBatches> | null = null
 
-  /** For batches of a range: only what aborts some of them is read. @param endOffset exclusive. */
+  /** Covers one range: only aborts that affect its batches are read. @param endOffset exclusive. */
   constructor(state: PartitionState, fromOffset: number, endOffset: number) {
     this.#state = state
     this.#fromOffset = fromOffset
@@ -56,7 +55,10 @@ async function readAbortedIndex({ path }: SegmentFile): Promise<AbortedTransacti
   return Array.from({ length: count }, (_, index) => readAbortedIndexEntry(bytes, index * ABORTED_INDEX_ENTRY_BYTES))
 }
 
-/** What the index may lack: of the segment that was written to at the checkpoint, only what follows that. */
+/**
+ * Reads the aborts that the index may lack. In the segment that was active at the checkpoint, only the part after it is
+ * read.
+ */
 async function abortedInLog(segment: SegmentFile, checkpoint: LogCheckpoint): Promise<AbortedTransaction[]> {
   const { scan } = checkpoint
   const start = scan.segmentBaseOffset === segment.baseOffset ? scan.position : 0

@@ -1,7 +1,7 @@
 /**
- * A broker's data folder, or a copy of it: which partitions it has, and how far each is known to be committed.
+ * A broker's data directory, or a copy of it: its partitions and their committed offsets.
  *
- * A broker may be running on the folder, so nothing is kept in memory except a file that has not changed.
+ * A broker may be running on the directory, so a file is cached only while it is unchanged.
  */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -29,7 +29,7 @@ const COMMITTED_FILE_DELAY_MS = 1_500
 
 export class DataFolder {
   readonly path: string
-  /** The file of committed offsets as last read: it has all partitions, which are asked for one at a time. */
+  /** The cached file of committed offsets. It covers all partitions, which are queried one at a time. */
   #committed: { readonly version: string; readonly byPartition: ReadonlyMap<string, CommittedOffsets> } | null = null
 
   constructor(path: string) {
@@ -42,7 +42,9 @@ export class DataFolder {
     return /^cluster\.id=(.+)$/m.exec(text)?.[1]?.trim() ?? null
   }
 
-  /** The topic's partitions, ascending, including those without a folder. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * The topic's partitions in ascending order, including those without a directory. Errors: UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async partitionsOf(topic: string): Promise<FoundPartition[]> {
     const names = await this.#partitionFolders()
     const numbers = names.flatMap((name) => {
@@ -55,7 +57,10 @@ export class DataFolder {
     return [...found, ...others].sort((a, b) => a.partition - b.partition)
   }
 
-  /** Partitions in the file of committed offsets that have no folder: it is missing, or they were never written. */
+  /**
+   * Partitions in the file of committed offsets that have no directory, because it is missing or they were never
+   * written.
+   */
   async #withoutFolder(topic: string, knownId: string | null): Promise<FoundPartition[]> {
     const find = async (): Promise<CommittedOffsets[]> => {
       const names = new Set(await this.#partitionFolders())
@@ -85,13 +90,13 @@ export class DataFolder {
     return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, hint })
   }
 
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; STORAGE_ERROR when the folder does not name its topic. */
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; STORAGE_ERROR if the directory does not identify its topic. */
   async partition(topic: string, partition: number): Promise<FoundPartition> {
     const directory = this.#directoryOf(topic, partition)
     const topicId = await readTopicId(directory)
     if (topicId !== null) return { topic, partition, directory, topicId }
     const names = await this.#partitionFolders()
-    // While a broker makes the folder, it is there without the id.
+    // While a broker creates the directory, it exists without the id.
     const exists = (await listSegments(directory)).length > 0
     if (!exists) {
       const hasOthers = names.some((name) => PARTITION_FOLDER.exec(name)?.[1] === topic)
@@ -113,7 +118,7 @@ export class DataFolder {
     })
   }
 
-  /** null when the broker has recorded nothing for the partition. Errors: STORAGE_ERROR for a damaged file. */
+  /** Returns null if the broker has recorded nothing for the partition. Errors: STORAGE_ERROR for a corrupt file. */
   async committed({ topicId, partition }: FoundPartition): Promise<CommittedOffsets | null> {
     return (await this.#readCommitted()).get(topicPartitionKey(topicId, partition)) ?? null
   }
@@ -132,7 +137,7 @@ export class DataFolder {
     const bytes = await orMissing(readFile(path), null)
     const entries = bytes === null ? [] : decodeCommittedOffsets(bytes)
     if (entries === null) {
-      throw new StratalogError('STORAGE_ERROR', `${path} is damaged`, {
+      throw new StratalogError('STORAGE_ERROR', `${path} is corrupt`, {
         hint: 'Copy it again, or start and stop the broker, which writes a new one.',
       })
     }
@@ -147,18 +152,18 @@ export class DataFolder {
       return (await readdir(topics)).filter((name) => PARTITION_FOLDER.test(name))
     } catch (error) {
       if (!isMissing(error)) throw error
-      const message = `${this.path} is no data folder: it has no folder ${basename(topics)}`
+      const message = `${this.path} is not a data directory: it has no subdirectory ${basename(topics)}`
       throw new StratalogError('STORAGE_ERROR', message, {
         cause: error,
-        hint: 'Name the folder that a broker was given as --data, or a copy of it.',
+        hint: "Specify a broker's --data directory, or a copy of it.",
       })
     }
   }
 }
 
 /**
- * Whether a partition without a folder belongs to what is here: it was never written, or its files are missing, as there are other partitions
- * of its topic.
+ * Whether a partition without a directory belongs to this source: either it was never written, or other partitions of
+ * its topic are present, so its files are missing.
  */
 function mayBeHere({ committedEnd }: CommittedOffsets, hasOthers: boolean): boolean {
   return committedEnd === 0 || hasOthers

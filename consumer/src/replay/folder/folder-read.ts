@@ -1,8 +1,9 @@
 /**
- * Reads a split from a partition's segment files, one after another.
+ * Reads a split from a partition's segment files, in order.
  *
- * An open file is read on even if it is deleted or replaced meanwhile: its records were committed and do not change. If the next file
- * is missing, the folder is read again: either retention has deleted it, or it is lost.
+ * An open file is read to its end even if it is deleted or replaced meanwhile, because its committed records do not
+ * change. If the next file is missing, the directory is listed again: either retention has deleted the file, or it is
+ * lost.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { throwIfAborted } from '@stratalog/client'
@@ -66,7 +67,7 @@ export async function* readFolder(
   }
 }
 
-/** Damage from `position` up to the next file. */
+/** Reports the range from `position` to the next file as corrupt. */
 function missingFile(
   split: ReplaySplit,
   position: number,
@@ -117,13 +118,14 @@ async function* readSegment(
   options: SourceReadOptions,
 ): AsyncGenerator<FolderChunk, void, undefined> {
   const first = await findBatch(file, segment, fromOffset)
-  // If an index entry or a batch before `fromOffset` is damaged, the file is read from its start.
+  // If an index entry or a batch before `fromOffset` is corrupt, the file is read from its start.
   let place =
     first !== null && first.header.baseOffset <= fromOffset
       ? { position: first.position, offset: first.header.baseOffset }
       : { position: 0, offset: segment.baseOffset }
   const chunkBytes = Math.min(CHUNK_BYTES_MAX, Math.max(CHUNK_BYTES_MIN, options.prefetchBytes / 2))
-  // The epoch is not covered by the CRC. While damage is skipped it is not checked, so that a wrong one costs no records.
+  // The CRC does not cover the epoch. When skipping corruption, it is not checked, so that a wrong epoch costs no
+  // records.
   const known = (offset: number): number | null => epochAt(state.checkpoint, offset)
   let leaderEpoch = leastEpoch
   while (place.offset < endOffset) {
@@ -153,7 +155,7 @@ async function* readSegment(
     const error = batchCorrupt(split, at.offset, at.reason, { path: segment.path, position: at.position })
     const next = await resync(file, at.position, at.offset, nextBase)
     place = next ?? { position: at.position, offset: nextBase }
-    // Damage before the wanted offsets does not matter.
+    // Corruption before the requested offsets does not matter.
     if (place.offset <= fromOffset) continue
     if (!options.skipCorrupt) throw error
     const startOffset = Math.max(at.offset, fromOffset)

@@ -1,7 +1,8 @@
 /**
- * A folder of segment files as the source of a replay: the data folder of a broker, running or not, or a copy of it.
+ * A directory of segment files as the source of a replay: the data directory of a running or stopped broker, or a copy
+ * of it.
  *
- * It is only read, without a lock. Records are read only as far as the broker knew them to be committed.
+ * Access is read-only and takes no lock. Only records that the broker knew to be committed are read.
  */
 import { resolve } from 'node:path'
 import { checkOptions, type OptionNames, StratalogError, type TopicPartition } from '@stratalog/proto'
@@ -41,8 +42,8 @@ export function folderSource(directory: string, options: FolderSourceOptions = {
       const topicId = found[0]!.topicId
       const other = found.find((place) => place.topicId !== topicId)?.topicId
       if (other !== undefined) {
-        const message = `the folders of topic ${name} belong to two topics of that name, with ids ${topicId} and ${other}`
-        const hint = 'The topic was deleted and created again: remove the folders of the old one.'
+        const message = `the directories of topic ${name} belong to two topics of that name, with ids ${topicId} and ${other}`
+        const hint = 'The topic was deleted and re-created: remove the directories of the old one.'
         throw new StratalogError('UNKNOWN_TOPIC_ID', message, { topic: name, hint })
       }
       return { topic: name, topicId, partitions: found.map(({ partition }) => partition) }
@@ -60,7 +61,7 @@ export function folderSource(directory: string, options: FolderSourceOptions = {
     async committedOffsets(groupId) {
       throw invalidField(
         'group',
-        `what group ${groupId} has committed is known to a cluster only; this source is a folder`,
+        `the committed offsets of group ${groupId} are available only from a cluster; this source is a directory`,
       )
     },
     async range(range, targetBytes) {

@@ -108,7 +108,10 @@ export async function floorPosition(file: FileHandle, segment: SegmentFile, offs
   return header?.lastOffset === entry.lastOffset ? entry.position : 0
 }
 
-/** The batch that holds `offset`, or the file's first if that begins later; null when the file ends, or is damaged, before it. */
+/**
+ * The batch that holds `offset`, or the file's first batch if that starts later; null if the file ends or is corrupt
+ * before it.
+ */
 export async function findBatch(file: FileHandle, segment: SegmentFile, offset: number): Promise<PlacedHeader | null> {
   for await (const placed of walkHeaders(file, await floorPosition(file, segment, offset))) {
     const { baseOffset, lastOffset } = placed.header
@@ -123,7 +126,7 @@ export async function findBatch(file: FileHandle, segment: SegmentFile, offset: 
 /** Whether the file has the whole batch and its CRC matches. */
 export async function isValidBatch(file: FileHandle, { position, header }: PlacedHeader): Promise<boolean> {
   const { sizeBytes } = header
-  // A damaged header may claim any size: check it before memory is allocated.
+  // A corrupt header may claim any size, so check it before allocating memory.
   if (position + sizeBytes > (await file.stat()).size) return false
   const batch = Buffer.allocUnsafe(sizeBytes)
   const { bytesRead } = await file.read(batch, 0, sizeBytes, position)

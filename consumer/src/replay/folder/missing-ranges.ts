@@ -1,12 +1,13 @@
-/** Which offsets of a partition's folder should be in files that are missing. */
+/** Computes the offset ranges of a partition whose segment files are missing. */
 import type { OffsetRange } from '../gap.ts'
 
 /**
- * Ascending, neighbours as one. Only the first file, and those that the checkpoint names, can be found missing here: otherwise a
- * file seems to reach up to the next one, and reading shows whether it does.
+ * Returns the missing ranges in ascending order, with adjacent ones merged. Only the first file and those that the
+ * checkpoint lists can be detected as missing here. Any other file appears to extend to the next one, and only reading
+ * shows whether it does.
  *
  * @param bases base offsets of the files, ascending.
- * @param expectedBases base offsets of the files that the checkpoint names.
+ * @param expectedBases base offsets of the files that the checkpoint lists.
  */
 export function missingRanges(
   logStartOffset: number,

@@ -1,13 +1,14 @@
 /**
- * What can be read of a partition in a folder: from its log start to what the broker knew to be committed.
+ * The readable range of a partition in a data directory: from its log start to the end that the broker knew to be
+ * committed.
  *
- * The committed end comes from the broker's file of committed offsets. What it names was on this disk and stays committed, so damage
- * below it is an error. But the replica may have been replaced by a new one that has not caught up: if the log ends with a whole batch
- * and nothing shows that it was longer, that is its end. After the committed end there may be a batch that is being written, or one
- * that the cluster never committed; it is not read.
+ * The committed end comes from the broker's file of committed offsets. Everything below it was on this disk and stays
+ * committed, so corruption there is an error. However, the replica may have been replaced by a new one that has not
+ * caught up: if the log ends with a complete batch and nothing shows that it was longer, that is its end. Data after
+ * the committed end may be partly written or never committed, and is not read.
  *
- * The log start comes from the checkpoint, not from the files: a broker moves the log start before it deletes a segment, so a first file
- * that begins later means that one is lost.
+ * The log start comes from the checkpoint, not from the files. A broker advances the log start before it deletes a
+ * segment, so a first file that starts later means that one is lost.
  */
 import { type FileHandle, open } from 'node:fs/promises'
 import type { StratalogError } from '@stratalog/proto'
@@ -54,10 +55,10 @@ export async function partitionState(
   place: FoundPartition,
   unsafeToLogEnd: boolean,
 ): Promise<PartitionState> {
-  // Read before the files, so that these have at least what it names.
+  // Read it before the files, so that they contain at least the offsets that it records.
   const committed = await folder.committed(place)
   const { checkpoint, segments } = await settledFiles(place.directory)
-  // A folder that was copied from Kafka has neither file: its log begins with the first segment.
+  // A directory copied from Kafka has neither file, so its log starts with the first segment.
   const isKnown = checkpoint !== null || committed !== null
   const logStartOffset = isKnown
     ? Math.max(checkpoint?.logStartOffset ?? 0, committed?.logStartOffset ?? 0)
@@ -77,7 +78,7 @@ export async function partitionState(
   return { directory: place.directory, logStartOffset, committedEnd, segments, checkpoint, missing }
 }
 
-/** Checkpoint and files that belong together, though a broker may write between the reads. */
+/** Reads a consistent pair of checkpoint and file list, although a broker may write between the reads. */
 async function settledFiles(
   directory: string,
 ): Promise<{ readonly checkpoint: LogCheckpoint | null; readonly segments: readonly SegmentFile[] }> {
@@ -113,8 +114,9 @@ export async function visibleBounds(state: PartitionState): Promise<SourceBounds
 }
 
 /**
- * The end of the segment's last batch below `endOffset` that is not a valid control batch; the segment's base offset if there is none;
- * null if the batches do not reach `endOffset`: damage must not look like the end of the log.
+ * Returns the end of the segment's last batch below `endOffset` that is not a valid control batch, or the segment's
+ * base offset if there is none. Returns null if the batches do not reach `endOffset`, so that corruption does not look
+ * like the end of the log.
  */
 async function endOfData(file: FileHandle, segment: SegmentFile, endOffset: number): Promise<number | null> {
   let end = endOffset
@@ -156,7 +158,10 @@ export async function openOrMissing(segment: SegmentFile): Promise<FileHandle | 
   }
 }
 
-/** The end of the log if it ends with a whole batch before `endOffset`; otherwise `endOffset`, so that reading reports the damage. */
+/**
+ * Returns the end of the log if it ends with a complete batch before `endOffset`; otherwise `endOffset`, so that
+ * reading reports the corruption.
+ */
 async function cleanEnd(segments: readonly SegmentFile[], endOffset: number): Promise<number> {
   const last = segments.at(-1)
   if (last === undefined || last.baseOffset >= endOffset) return endOffset

@@ -1,6 +1,6 @@
 /**
- * Reads the small files of a partition's folder. A broker may be writing there: files appear, are replaced and vanish at any time, so
- * each result shows one moment.
+ * Reads the small files of a partition's directory. A running broker may create, replace and delete files at any time,
+ * so each result is a snapshot.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ export interface SegmentFile {
   readonly path: string
 }
 
-/** Ascending; empty when the folder is missing. */
+/** In ascending order; empty if the directory is missing. */
 export async function listSegments(directory: string): Promise<SegmentFile[]> {
   const segments: SegmentFile[] = []
   for (const name of await orMissing(readdir(directory), [])) {
@@ -30,12 +30,12 @@ export async function listSegments(directory: string): Promise<SegmentFile[]> {
   return segments.sort((a, b) => a.baseOffset - b.baseOffset)
 }
 
-/** 32 hexadecimal digits; null when the file is missing or damaged. */
+/** 32 hexadecimal digits; null if the file is missing or corrupt. */
 export async function readTopicId(directory: string): Promise<string | null> {
   return decodePartitionMetadata(await readSmallFile(directory, PARTITION_METADATA_FILE))
 }
 
-/** null when the checkpoint is missing, damaged or of another version. */
+/** Null if the checkpoint is missing, corrupt or of another version. */
 export async function readCheckpoint(directory: string): Promise<LogCheckpoint | null> {
   return decodeLogCheckpoint(await readSmallFile(directory, LOG_CHECKPOINT_FILE))
 }
@@ -47,10 +47,10 @@ export function segmentBases(checkpoint: LogCheckpoint | null): number[] {
 }
 
 /**
- * How far `recovery-point` says that the log was flushed; 0 when it does not say.
+ * Returns the offset up to which `recovery-point` records the log as flushed; 0 if unknown.
  *
- * @param generation of the checkpoint: points of other generations may be older than a truncation. null = there is no checkpoint, and the
- * newest point counts.
+ * @param generation the checkpoint's generation; points of other generations may predate a truncation. With null there
+ * is no checkpoint, and the newest point is used.
  */
 export async function readRecoveryPoint(directory: string, generation: number | null): Promise<number> {
   const { points } = decodeRecoveryPoints(await readSmallFile(directory, RECOVERY_POINT_FILE))
@@ -72,7 +72,7 @@ export async function orMissing<T, M>(promise: Promise<T>, missing: M): Promise<
   }
 }
 
-/** Whether a call failed because the file, or a folder on its path, does not exist. */
+/** Whether a call failed because the file, or a directory on its path, does not exist. */
 export function isMissing(error: unknown): boolean {
   const code = (error as NodeJS.ErrnoException | null)?.code
   return code === 'ENOENT' || code === 'ENOTDIR'

@@ -1,17 +1,18 @@
 /**
- * Finds the next valid batch after damage in a segment file.
+ * Finds the next valid batch after corruption in a segment file.
  *
- * If only the content of the damaged batch is wrong, its size leads to the next one. Otherwise the file is searched byte by byte for a
- * batch with a possible offset and a valid CRC that is followed by the next one: the CRC does not cover the base offset.
+ * If only the content of the corrupt batch is wrong, its size leads to the next one. Otherwise the file is scanned byte
+ * by byte for a batch with a plausible offset and a valid CRC. That batch must also be followed by its successor,
+ * because the CRC does not cover the base offset.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { findValidBatch } from '@stratalog/proto/segment-files'
 import { headerAt, type PlacedHeader, segmentBytes } from './header-walk.ts'
 
 /**
- * @param position of the damage, where the batch of `offset` should be.
- * @param endOffset later offsets are not in this file (exclusive).
- * @returns where reading can continue; null when no valid batch follows in the file.
+ * @param position the position of the corruption, where the batch of `offset` should be.
+ * @param endOffset the end of this file's offsets (exclusive).
+ * @returns where reading can continue; null if no valid batch follows in the file.
  */
 export async function resync(
   file: FileHandle,

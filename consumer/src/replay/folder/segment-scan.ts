@@ -18,7 +18,7 @@ export type ScanStep =
       /** Leader epoch of the last batch. */
       readonly leaderEpoch: number
     }
-  /** The batch of `offset`, which should be at `position`, is damaged or missing. The scan ends. */
+  /** The batch of `offset`, which should be at `position`, is corrupt or missing. The scan ends. */
   | { readonly kind: 'damage'; readonly position: number; readonly offset: number; readonly reason: string }
 
 export interface ScanOptions {
@@ -28,7 +28,7 @@ export interface ScanOptions {
   /** The scan ends before the batch that begins here or later. */
   readonly endOffset: number
   readonly chunkBytes: number
-  /** Least epoch of the first batch, as epochs never go back; null = epochs are not checked. */
+  /** Minimum epoch of the first batch, because epochs never decrease; null = epochs are not checked. */
   readonly leastEpoch: number | null
   /** The known epoch of an offset, or null. */
   readonly epochAt: (offset: number) => number | null
@@ -40,7 +40,7 @@ interface Place {
   leastEpoch: number
 }
 
-/** Ends at `endOffset`, at the end of the file, or after damage. Does not close the file. */
+/** Stops at `endOffset`, at the end of the file, or at corruption. Does not close the file. */
 export async function* scanSegment(file: FileHandle, options: ScanOptions): AsyncGenerator<ScanStep, void, undefined> {
   const { endOffset, chunkBytes } = options
   const place: Place = {

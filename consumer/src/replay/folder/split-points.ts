@@ -1,4 +1,4 @@
-/** Finds places where a partition's range can be divided: batches in the offset indexes, about `targetBytes` apart. */
+/** Finds the points at which a partition's range can be split: indexed batches about `targetBytes` apart. */
 import type { FileHandle } from 'node:fs/promises'
 import type { SplitPoint } from '../source.ts'
 import { findBatch, headerAt, type PlacedHeader, readOffsetIndex, walkHeaders } from './header-walk.ts'
@@ -12,7 +12,7 @@ interface Cut {
   readonly leaderEpoch: number
 }
 
-/** Missing and damaged files are left out, so that there are fewer points. Reading reports them. */
+/** Missing and corrupt files are skipped, which yields fewer points. Reading reports them. */
 export async function splitPoints(
   { segments }: PartitionState,
   startOffset: number,
@@ -61,7 +61,7 @@ async function segmentCuts(
   const add = (placed: PlacedHeader): void => {
     const { position, header } = placed
     if (position - latest.position < targetBytes || position >= endPosition) return
-    // A damaged header may hold any offset.
+    // A corrupt header may hold any offset.
     if (header.baseOffset <= latest.header.lastOffset || header.baseOffset >= endOffset) return
     cuts.push(toCut(placed))
     latest = placed
@@ -88,7 +88,7 @@ function toCut({ position, header }: PlacedHeader): Cut {
   return { offset: header.baseOffset, at: position, leaderEpoch: Math.max(0, header.leaderEpoch) }
 }
 
-/** Where the range ends in the file: at the end of the batch that holds its last offset. */
+/** Returns the file position at which the range ends: the end of the batch that holds its last offset. */
 function placeOfEnd({ position, header }: PlacedHeader, endOffset: number): number {
   return header.baseOffset < endOffset ? position + header.sizeBytes : position
 }

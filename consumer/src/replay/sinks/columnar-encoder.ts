@@ -1,6 +1,6 @@
 /**
- * What Parquet and Arrow have in common: rows are gathered by column and written in groups, so that memory does not grow with the
- * file.
+ * Shared by the Parquet and Arrow encoders: collects rows by column and writes them in groups, so that memory does not
+ * grow with the file.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -17,7 +17,7 @@ const CELL_BYTES = 8
 export interface RowGroupWriter {
   /** @param cells those of each column, in order. */
   writeRows(cells: readonly (readonly Cell[])[], rowCount: number): void
-  /** Writes what ends the file. */
+  /** Writes the file's trailer. */
   finish(): void
 }
 

@@ -27,9 +27,9 @@ export interface Column {
 }
 
 /**
- * `raw`: place, timestamp, and key and value as bytes: every record fits.
- * `text`: the same with key and value as UTF-8 text.
- * `json`: a column for each field of values that are JSON objects, after those of the place.
+ * - `raw`: position, timestamp, and key and value as bytes. Every record fits.
+ * - `text`: the same, with key and value as UTF-8 text.
+ * - `json`: the position columns, then one column per field of values that are JSON objects.
  */
 export type ColumnsMode = 'raw' | 'text' | 'json'
 
@@ -37,11 +37,14 @@ export interface OutputSchema {
   readonly mode: ColumnsMode
   /** Columns for the fields of JSON values, in order; empty unless `mode` is `json`. */
   readonly fields: readonly Column[]
-  /** Whether columns of the place come before the fields (always true for `raw` and `text`). */
+  /** Whether the position columns precede the fields (always true for `raw` and `text`). */
   readonly place: boolean
-  /** Whether `_rest` follows the place and holds what is in no other column; missing in checkpoints of the first release. */
+  /**
+   * Whether the position columns are followed by `_rest`, which holds what fits no other column. Absent in checkpoints
+   * of the first release.
+   */
   readonly rest?: boolean | undefined
-  /** Whether the user chose the fields: then fields without a column are no loss. */
+  /** Whether the user chose the fields, in which case fields without a column do not count as lost. */
   readonly chosen?: boolean | undefined
 }
 
@@ -49,7 +52,7 @@ const PRECISIONS: readonly TimePrecision[] = [3, 6, 9]
 const LONE_SURROGATE = /\p{Surrogate}/gu
 const TYPES: readonly ColumnType[] = ['boolean', 'int32', 'int64', 'double', 'string', 'json', 'binary', 'timestamp']
 
-/** Columns of a record's place, in front of its JSON fields. The `_` avoids clashes with fields. */
+/** The position columns, which precede a record's JSON fields. The `_` avoids name clashes. */
 export const PLACE_COLUMNS: readonly Column[] = [
   { name: '_partition', type: 'int32' },
   { name: '_offset', type: 'int64' },
@@ -58,7 +61,7 @@ export const PLACE_COLUMNS: readonly Column[] = [
   { name: '_headers', type: 'json' },
 ]
 
-/** Holds what of a value is in no other column. */
+/** Holds the parts of a value that fit no other column. */
 export const REST_COLUMN: Column = { name: '_rest', type: 'json' }
 
 export function columnsOf(schema: OutputSchema): readonly Column[] {
@@ -78,9 +81,9 @@ export function columnsOf(schema: OutputSchema): readonly Column[] {
 }
 
 /**
- * Gives each field a column whose name differs from all others, even if upper and lower case are the same: `_` is added until it does.
+ * Gives each field a column name that is unique, ignoring case, by adding `_` as often as needed.
  *
- * @param taken names of other columns, and of folders that tools read as columns.
+ * @param taken the names of other columns, and of directories that tools read as columns.
  */
 export function nameColumns(fields: readonly Column[], taken: readonly string[]): Column[] {
   const used = new Set(taken.map((name) => name.toLowerCase()))
@@ -107,7 +110,7 @@ export function checkSchema(schema: OutputSchema): OutputSchema {
       throw wrong(`column ${name} has the precision ${precision}; only a timestamp has one, which is 3, 6 or 9`)
     }
     if (seen.has(name)) {
-      throw wrong(`the schema has two columns ${name}; leave the columns of the place out, or name the fields yourself`)
+      throw wrong(`the schema has two columns ${name}; omit the position columns, or name the fields yourself`)
     }
     if (type === 'binary' && schema.mode === 'json') throw wrong(`column ${name} is binary, which no JSON value fits`)
     seen.add(name)
@@ -147,7 +150,7 @@ function nameIn(quoted: string): string {
   try {
     return String(JSON.parse(quoted))
   } catch {
-    throw wrong(`${quoted} is no name in quotes as JSON has them`)
+    throw wrong(`${quoted} is not a valid JSON-quoted name`)
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * JSON in which no number loses a digit: one that JavaScript would write differently is kept as the text that it was
- * (`JSON.rawJSON`), which `JSON.stringify` writes again. Also: which numbers fit into a column of integers or doubles.
+ * Lossless JSON numbers. A number that JavaScript would write differently is kept as its source text (`JSON.rawJSON`),
+ * which `JSON.stringify` reproduces. Also decides which numbers fit an integer or double column.
  */
 interface RawNumber {
   readonly rawJSON: string
@@ -18,7 +18,7 @@ const EXACT = JSON as unknown as ExactJson
 export const KEEPS_TEXT: boolean = typeof EXACT.rawJSON === 'function'
 /** Finds texts in which a number may change: many digits, a fraction that ends with 0, an exponent, a negative zero, a small fraction. */
 const MAY_CHANGE = /\d[\d.]{15}|0\.0{6}|[:,[\s](?:-0|-?\d+(?:\.\d*0|(?:\.\d+)?[eE][+-]?\d+))[,\]}\s]|^-?\d/
-/** Finds whatever stands where a number can, possibly inside a string. */
+/** Matches anything in a position where a number can occur, possibly inside a string. */
 const NUMBERS = /(?<![^:,[\s])-?\d[\d.eE+-]*(?=[,\]}\s]|$)/g
 const NUMBER = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
 const INTEGER = /^-?\d+$/
@@ -32,7 +32,7 @@ export function parseVerbatim(text: string): unknown {
   return KEEPS_TEXT && MAY_CHANGE.test(text) && changes(text) ? EXACT.parse(text, keepText) : JSON.parse(text)
 }
 
-/** Most texts with many digits are doubles as JavaScript writes them: slow parsing is for the others. */
+/** Most long numbers are doubles in JavaScript's own format, so only the others need the slow parser. */
 function changes(text: string): boolean {
   for (const [number] of text.matchAll(NUMBERS)) if (!isAsWritten(Number(number), number)) return true
   return false
@@ -52,7 +52,7 @@ export function keptNumber(value: unknown): string | null {
   return KEEPS_TEXT && EXACT.isRawJSON(value) ? (value as RawNumber).rawJSON : null
 }
 
-/** The number as an integer of 64 bits, or null if it is none; `5.0` and `5e3` are integers. */
+/** Returns the number as a 64-bit integer, or null if it is not one; `5.0` and `5e3` are integers. */
 export function int64Of(value: number | string): number | bigint | null {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? value : null
   if (!INTEGER.test(value)) {
@@ -63,7 +63,7 @@ export function int64Of(value: number | string): number | bigint | null {
   return integer >= INT64_MIN && integer <= INT64_MAX ? integer : null
 }
 
-/** The double that has all digits of the number, or null. */
+/** Returns the double that represents all digits of the number, or null. */
 export function doubleOf(value: number | string): number | null {
   if (typeof value === 'number') return value
   const double = Number(value)

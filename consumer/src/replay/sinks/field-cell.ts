@@ -42,7 +42,7 @@ export function fieldCell(type: ColumnType, value: unknown): Cell | undefined {
   }
 }
 
-/** What an error or report says of a value that its column does not hold. */
+/** Describes, for an error or report, why a value does not fit its column. */
 export function whyUnfit({ type, precision }: Column, value: unknown): string {
   const text = JSON.stringify(value) ?? 'undefined'
   return `${text.length > 60 ? `${text.slice(0, 57)}...` : text}, the column is ${type}${precision === undefined ? '' : `(${precision})`}`

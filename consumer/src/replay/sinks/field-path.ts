@@ -1,4 +1,4 @@
-/** Paths to nested fields of JSON values, as filters and columns name them, and which of them no record has. */
+/** Resolves paths to nested fields of JSON values, for filters and columns, and finds paths that no record has. */
 import { isJsonObject, ownField } from './exact-json.ts'
 
 const INDEX = /^\d+$/

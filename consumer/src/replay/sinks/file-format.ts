@@ -42,7 +42,7 @@ export type EncoderFactory = (target: ByteTarget, place: TopicPartition, withHea
 /** Errors: UNSUPPORTED_FORMAT naming what would be allowed. */
 export function checkForm(format: FileFormat, compression: FileCompression, mode: ColumnsMode): void {
   if (!Object.hasOwn(COMPRESSIONS, format)) {
-    throw unsupported(`${String(format)} is no format`, `Use one of ${Object.keys(COMPRESSIONS).join(', ')}.`)
+    throw unsupported(`${String(format)} is not a known format`, `Use one of ${Object.keys(COMPRESSIONS).join(', ')}.`)
   }
   const [compressions, modes] = [COMPRESSIONS[format], COLUMN_MODES[format]]
   if (!compressions.includes(compression)) {
@@ -53,7 +53,7 @@ export function checkForm(format: FileFormat, compression: FileCompression, mode
   }
 }
 
-/** Ending of the file's name, with the dot. */
+/** The file name extension, including the dot. */
 export function endingOf({ format, compression }: FileForm): string {
   if (format === 'parquet') return '.parquet'
   if (format === 'arrow') return '.arrows'

@@ -1,6 +1,6 @@
 /**
- * Names in an output folder. They follow from the split alone, so that a second run writes the same files. Readers such as DuckDB
- * and Spark skip names that begin with `_`.
+ * File names in an output directory. They depend only on the split, so that a second run writes the same files. Readers
+ * such as DuckDB and Spark skip names that begin with `_`.
  */
 import { offsetText, type ReplaySplit } from '../manifest.ts'
 
@@ -14,7 +14,7 @@ export const SUCCESS_FILE = '_SUCCESS'
 export const INCOMPLETE_FILE = '_INCOMPLETE'
 /** Records that the columns do not hold in full. */
 export const REJECTS_FOLDER = '_rejected'
-/** Ending of files that are being written. */
+/** Suffix of files that are being written. */
 export const TEMPORARY_ENDING = '.tmp'
 
 /** `topic=T/part=P/<start>-<end>.<ending>` */

@@ -12,7 +12,7 @@ SHORT_ESCAPE[0x0a] = 0x6e
 SHORT_ESCAPE[0x0c] = 0x66
 SHORT_ESCAPE[0x0d] = 0x72
 
-/** Most bytes that `writeJsonString` writes for `length` bytes. */
+/** Maximum bytes that `writeJsonString` writes for `length` bytes. */
 export function jsonStringBytesMax(length: number): number {
   return length * 6 + 2
 }

@@ -1,4 +1,7 @@
-/** Counts values that are not where a reader would look for them, by field and reason, with the place of the first. */
+/**
+ * Counts values that are not stored in their expected column or form, by field and reason, with the position of the
+ * first.
+ */
 import type { TopicPartition } from '@stratalog/proto'
 
 /**
@@ -20,7 +23,7 @@ export interface Misfit {
   readonly topic: string
   readonly partition: number
   readonly firstOffset: number
-  /** What is wrong with the first. */
+  /** Describes the problem with the first such value. */
   readonly detail: string
 }
 

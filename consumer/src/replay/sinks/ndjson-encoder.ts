@@ -1,9 +1,9 @@
 /**
- * A record a line, as `stratalog consume --format json` prints it and `stratalog produce --format jsonl` reads it.
+ * One record per line, as `stratalog consume --format json` prints it and `stratalog produce --format jsonl` reads it.
  *
- * Every record fits: binary data becomes `keyBase64` and `valueBase64`. In `json` mode the value is in the line as JSON,
- * digit for digit as in the record; a value that is not JSON is `valueBase64`. With chosen fields the value is an object of only
- * those, and without the place that object is the whole line.
+ * Every record fits: binary data becomes `keyBase64` and `valueBase64`. In `json` mode the value is embedded as JSON,
+ * with numbers unchanged; a value that is not JSON becomes `valueBase64`. With chosen fields, the value is an object of
+ * only those fields, and without the position columns that object is the whole line.
  */
 import { isUtf8 } from 'node:buffer'
 import { hasBinaryPrefix, messageOf, type TopicPartition } from '@stratalog/proto'
@@ -15,7 +15,7 @@ import { type Misfit, MisfitLog } from './misfits.ts'
 import { NdjsonFields } from './ndjson-fields.ts'
 import { type ByteTarget, ChunkBuffer, type RecordEncoder } from './record-encoder.ts'
 
-/** Most bytes of a line in addition to key, value and headers. */
+/** Maximum bytes of a line in addition to key, value and headers. */
 const FRAME_BYTES = 160
 
 export class NdjsonEncoder implements RecordEncoder {

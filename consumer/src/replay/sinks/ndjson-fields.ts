@@ -22,7 +22,7 @@ export class NdjsonFields {
     this.#hasRest = this.shaper.columns[0] === REST_COLUMN
   }
 
-  /** `left` is what of the record the object does not hold, or null. `_rest` is omitted while it is null. */
+  /** `left` describes the part of the record that the object lacks, or is null. `_rest` is omitted when it is null. */
   shape(record: LogRecord): { readonly text: string; readonly left: string | null } {
     const left = this.shaper.shape(record)
     const { row, columns } = this.shaper

@@ -1,5 +1,5 @@
 /**
- * The file system as a replay uses it: synchronous, because it is called in worker threads or once a split.
+ * The file system interface of a replay. It is synchronous, because it is called in worker threads or once per split.
  * Errors are Node's (`ENOSPC`, `EACCES`, ...); {@link withOutputErrors} turns them into OUTPUT_FAILED.
  */
 import {
@@ -38,7 +38,7 @@ export interface OutputFiles {
   /** Once this returns, the file's bytes survive a power loss. */
   sync(fd: number): void
   close(fd: number): void
-  /** Once this returns, the new name and the folder's other names survive a power loss. */
+  /** Once this returns, the new name and the directory's other entries survive a power loss. */
   rename(from: string, to: string, folder: string): void
   /** No error when the file does not exist. */
   remove(path: string): void
@@ -83,7 +83,7 @@ export function withOutputErrors<T>(path: string, step: () => T): T {
     const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unknown'
     const metadata = { path, code }
     if (code === 'ENOSPC' || code === 'EDQUOT') {
-      const hint = 'Make room, then resume: files that are complete are kept and not written again.'
+      const hint = 'Free some disk space, then resume: complete files are kept and not written again.'
       throw new StratalogError('OUTPUT_FAILED', `the disk of ${path} is full`, { cause, metadata, hint })
     }
     const text = messageOf(cause)

@@ -1,8 +1,9 @@
 /**
- * Carries records from a worker thread to the application in a buffer that changes hands without a copy.
+ * Carries records from a worker thread to the application in a buffer that is transferred without a copy.
  *
- * Layout of a record, little endian: offset float64, timestamp float64, lengths of key, value and headers int32 (-1 = null;
- * headers 0 = none), then their bytes. Headers: for each, lengths of name and value int32 (-1 = null), then their bytes.
+ * Layout of a record, little endian: offset float64, timestamp float64, lengths of key, value and headers int32 (-1 =
+ * null; headers 0 = none), then their bytes. Headers: for each, lengths of name and value int32 (-1 = null), then their
+ * bytes.
  */
 import { invariant } from '@stratalog/proto'
 import type { LogRecord, RecordHeader } from '@stratalog/proto/records'

@@ -55,7 +55,8 @@ class RowGroups implements RowGroupWriter {
   }
 
   finish(): void {
-    // Older readers know JSON by its converted type only. Had the schema it before, the package would encode the text as JSON again.
+    // Older readers recognize JSON only by its converted type. Set it last, or the package would JSON-encode the text
+    // again.
     for (const element of this.#schema) if (element.logical_type?.type === 'JSON') element.converted_type = 'JSON'
     void this.#writer.finish()
   }

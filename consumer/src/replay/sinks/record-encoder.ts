@@ -1,19 +1,22 @@
-/** What encoders have in common: they turn the records of one split into bytes, and write these to a file, a compressor or a thread. */
+/**
+ * The encoder interface. An encoder turns the records of one split into bytes, and writes them to a file, a compressor
+ * or a thread.
+ */
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Misfit } from './misfits.ts'
 
 export interface RecordEncoder {
-  /** Values that are not where a reader would look for them. */
+  /** Values that are not stored in their expected column or form. */
   readonly misfits: readonly Misfit[]
   /** Chosen fields that none of the records has. Missing in encoders without columns. */
   readonly absentFields?: readonly string[]
   /**
-   * Takes a record, whose bytes may be reused once this returns.
+   * Encodes a record, whose bytes may be reused once this returns.
    *
-   * @returns null, or what of the record the output does not hold; the rest is written.
+   * @returns null, or a description of the part of the record that the output cannot hold. The rest is written.
    */
   append(record: LogRecord): string | null
-  /** Writes what is left and what ends the file. */
+  /** Flushes the remaining data and writes the file's trailer. */
   finish(): void
 }
 
@@ -28,7 +31,7 @@ const CHUNK_BYTES = 1024 * 1024
 export class ChunkBuffer {
   readonly #target: ByteTarget
   #chunk = Buffer.allocUnsafe(CHUNK_BYTES)
-  /** Where in the chunk the next byte goes. Who writes into the chunk moves it on. */
+  /** The write position in the chunk. Code that writes to the chunk must advance it. */
   position = 0
 
   constructor(target: ByteTarget) {

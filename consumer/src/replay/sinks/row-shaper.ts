@@ -1,4 +1,7 @@
-/** Turns records into rows. Every record becomes a row; what no column holds is in `_rest` or returned. */
+/**
+ * Converts records to rows. Every record becomes a row; data that fits no column goes to `_rest` or is reported to the
+ * caller.
+ */
 import { isUtf8 } from 'node:buffer'
 import { type JsonMember, messageOf, type TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -60,7 +63,7 @@ export class RowShaper {
     return [...this.#absent]
   }
 
-  /** Fills `row`. @returns null, or what of the record is in no column. */
+  /** Fills `row`. @returns null, or a description of the part of the record that fits no column. */
   shape(record: LogRecord): string | null {
     return this.#schema.mode === 'json' ? this.#shapeJson(record) : this.#shapeBytes(record)
   }
@@ -107,7 +110,7 @@ export class RowShaper {
     const { row } = this
     const isWithRest = this.#schema.rest === true
     row.fill(null, this.#fieldStart)
-    // A tombstone has no fields to lose; `null` tells it from an empty object.
+    // A tombstone has no fields to lose; `null` distinguishes it from an empty object.
     if (value === null) {
       if (isWithRest) row[this.#fieldStart - 1] = 'null'
       return null
@@ -141,7 +144,12 @@ export class RowShaper {
     if (names.length !== presentCount) {
       for (const name of names) {
         if (this.#fieldNames.has(name)) continue
-        this.misfits.add('no-column', name, offset, () => 'it was not among the records that the columns were found by')
+        this.misfits.add(
+          'no-column',
+          name,
+          offset,
+          () => 'it was not in the sample from which the columns were inferred',
+        )
         rest.set(name, [JSON.stringify(object[name])])
       }
     }
@@ -205,7 +213,7 @@ function objectIn(value: Buffer | null): JsonObject | string {
   if (!isUtf8(value)) return 'the value is not UTF-8'
   try {
     const parsed = parseVerbatim(value.toString('utf8'))
-    return isJsonObject(parsed) ? parsed : 'the value is JSON, but no object'
+    return isJsonObject(parsed) ? parsed : 'the value is JSON, but not an object'
   } catch (error) {
     if (error instanceof RangeError) return TOO_DEEP
     return `the value is not JSON: ${messageOf(error)}`

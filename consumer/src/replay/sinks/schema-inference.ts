@@ -7,7 +7,7 @@
 import type { Column, ColumnType } from './columns.ts'
 import { doubleOf, int64Of, isJsonObject, keptNumber } from './exact-json.ts'
 
-/** Most columns, as objects may have other keys in every record. `_rest` holds the other fields. */
+/** Maximum number of columns, because every record may have different keys. `_rest` holds the other fields. */
 export const FOUND_FIELDS_MAX = 1_000
 
 export class SchemaInference {
@@ -19,7 +19,7 @@ export class SchemaInference {
   /** Values that are not objects. */
   otherCount = 0
 
-  /** @param value parsed JSON, or undefined for a value that is none. */
+  /** @param value parsed JSON, or undefined if the value is not JSON. */
   add(value: unknown): void {
     if (!isJsonObject(value)) {
       this.otherCount++

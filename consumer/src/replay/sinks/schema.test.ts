@@ -71,7 +71,7 @@ test('a number is kept as it was written where its column would change it', () =
   assert.match(shape(fields, '{"d":0.12345678901234567891}').reason ?? '', /field d is 0.12345678901234567891/)
 })
 
-test('what no column holds is in _rest, and told with count and first place', () => {
+test('data that fits no column goes to _rest, and is reported with its count and first position', () => {
   const shaper = new RowShaper({ mode: 'json', fields: parseFields('a:int64,b'), place: true, rest: true }, PLACE)
   const values = ['{"a":1,"b":2}', '{"a":"x","late":[1.10]}', null, 'text', '{"a":1.5}', Buffer.from([0xff])]
   const rows = values.map((value, offset) => {
@@ -149,8 +149,8 @@ test('what the columns do not hold says why', () => {
   const fields = parseFields('a:int64,b:boolean,t:timestamp,n:int32')
   const reasons: [string | null, RegExp][] = [
     ['{"a"', /not JSON/],
-    ['[1]', /no object/],
-    ['5', /no object/],
+    ['[1]', /not an object/],
+    ['5', /not an object/],
     ['{"a":1.5}', /field a is 1.5, the column is int64/],
     ['{"a":"1"}', /field a is "1"/],
     ['{"b":0}', /field b is 0, the column is boolean/],

@@ -1,4 +1,4 @@
-/** What becomes of the records of a replay, as applications choose it. */
+/** The sinks to which an application can send the records of a replay. */
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
 import type { Column, ColumnsMode } from './columns.ts'
@@ -9,25 +9,34 @@ export interface FormOptions {
   /** Default: zstd for Parquet, none for the others. */
   readonly compression?: FileCompression | undefined
   /**
-   * `auto` (the default) reads some records: `json` when nine of ten values are JSON objects, `text` when nine of ten are text,
-   * otherwise `raw`. NDJSON is `text`.
+   * `auto` (the default) samples records: `json` if nine of ten values are JSON objects, `text` if nine of ten are
+   * text, otherwise `raw`. For NDJSON it means `text`.
    */
   readonly columns?: ColumnsMode | 'auto' | undefined
-  /** With columns of the kind `json`: only these fields, in order; `a.b` is a nested field. Default: all fields of some records of each split. */
+  /**
+   * With `json` columns: only these fields, in order; `a.b` is a nested field. Default: all fields of a sample from
+   * each split.
+   */
   readonly fields?: readonly Column[] | undefined
   /**
-   * With columns of the kind `json`: whether `_partition`, `_offset`, `_timestamp`, `_key`, `_headers` and `_rest`, which holds what is
-   * in no other column, come first. Default true.
+   * With `json` columns: whether the position columns come first. They are `_partition`, `_offset`, `_timestamp`,
+   * `_key`, `_headers` and `_rest`, which holds what fits no other column. Default true.
    */
   readonly place?: boolean | undefined
-  /** CSV for a spreadsheet: with a byte order mark, and an apostrophe before what it would compute or round. Default false. */
+  /**
+   * Writes CSV for a spreadsheet: with a byte order mark, and an apostrophe before cells that it would evaluate or
+   * round. Default false.
+   */
   readonly spreadsheet?: boolean | undefined
 }
 
-/** One file a split: `<dir>/topic=T/part=P/<start>-<end>.<ending>`, with checkpoint, summary and `_SUCCESS`. */
+/**
+ * Writes one file per split, `<dir>/topic=T/part=P/<start>-<end>.<extension>`, plus a checkpoint, a summary and
+ * `_SUCCESS`.
+ */
 export interface FileSink extends FormOptions {
   readonly kind: 'files'
-  /** A folder that is empty or does not exist; with `resume`, one that holds the same replay. */
+  /** A directory that is empty or does not exist; with `resume`, one that holds the same replay. */
   readonly dir: string
 }
 
@@ -44,10 +53,10 @@ export interface TextSink extends FormOptions {
  */
 export interface RecordSink {
   readonly kind: 'records'
-  /** Identifies the sink in the checkpoint, so that no other resumes it. Default `records`. */
+  /** Identifies the sink in the checkpoint, so that a different sink cannot resume it. Default `records`. */
   readonly name?: string | undefined
   open?(context: RecordSinkContext): void | Promise<void>
-  /** Takes neighbouring records of a split, views on one buffer; more come when the promise is resolved. */
+  /** Receives consecutive records of a split, as views on one buffer. The next call waits for the returned promise. */
   records(records: Iterable<LogRecord>, split: ReplaySplit): void | Promise<void>
   /** Called after the last record of a split. The result (plain JSON) is stored in the checkpoint once the promise is resolved. */
   splitDone?(split: ReplaySplit): unknown

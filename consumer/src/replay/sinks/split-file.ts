@@ -12,7 +12,7 @@ import type { ByteTarget } from './record-encoder.ts'
 const OWN_ENDING = `.${randomBytes(6).toString('hex')}${TEMPORARY_ENDING}`
 
 export interface WrittenFile {
-  /** Relative to the output folder, with `/`. */
+  /** Relative to the output directory, with `/` as the separator. */
   readonly path: string
   readonly bytes: number
   /** In hexadecimal. */

@@ -1,4 +1,4 @@
-/** Compresses text in front of its file, in Node's thread pool, into one gzip member or zstd frame. */
+/** Compresses a text output into one gzip member or zstd frame, in Node's thread pool. */
 import type { Transform } from 'node:stream'
 import { constants, createGzip } from 'node:zlib'
 import { nodeZstd } from '@stratalog/proto/records'
@@ -6,7 +6,7 @@ import type { ByteTarget } from './record-encoder.ts'
 
 export type TextCompression = 'gzip' | 'zstd'
 
-/** Most bytes that wait for the thread pool. */
+/** Maximum bytes that wait for the thread pool. */
 const BACKLOG_BYTES_MAX = 4 * 1024 * 1024
 
 export class StreamCompressor implements ByteTarget {

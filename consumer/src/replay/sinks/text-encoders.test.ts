@@ -183,7 +183,7 @@ test('a CSV line is never empty: most readers would leave it out', () => {
   assert.equal(written.toString(), 'a\n""\n')
 })
 
-test('compressed text is one stream, and a target that fails is told', async () => {
+test('compressed text is one stream, and a failure of the target is reported', async () => {
   const text = `first\nsecond\n${'x'.repeat(9_000_000)}`
   for (const [compression, expand] of [
     ['gzip', gunzipSync],

@@ -1,11 +1,12 @@
 /**
- * A sink that copies records into another topic, with keys, values, headers and timestamps: to the same partitions, or by key to
- * another number of them.
+ * A sink that copies records to another topic, with keys, values, headers and timestamps: to the same partitions, or by
+ * key to a different number of partitions.
  *
- * Invariant: every record is in the destination once. The order of records in each of its partitions follows from the manifest
- * alone, so what an interrupted run wrote is a beginning of that order. A resumed run compares each of those records with its
- * own and does not write it again. Within a run the idempotent producer keeps retries from writing twice.
- * Nobody else may write to the destination or delete or compact it meanwhile: that ends the copy with an error.
+ * Invariant: every record is in the destination exactly once. The order of records in each destination partition
+ * depends only on the manifest, so an interrupted run has written a prefix of that order. A resumed run compares those
+ * records with its own and does not write them again. Within a run, the idempotent producer prevents duplicates from
+ * retries.
+ * No other client may write to, delete or compact the destination meanwhile; that fails the copy.
  */
 import { delay } from '@stratalog/client'
 import { checkOptions, type OptionNames, partitionForKey, StratalogError } from '@stratalog/proto'
@@ -62,7 +63,7 @@ interface CopyState {
   readonly ends: Readonly<Record<string, number>>
 }
 
-/** Most chunks of records that are sent and not acknowledged. */
+/** Maximum chunks of records in flight. */
 const IN_FLIGHT_MAX = 4
 /** Records that an earlier run sent before it was killed may still arrive for a moment. */
 const SETTLE_INTERVAL_MS = 500
@@ -205,7 +206,7 @@ function notEmpty(topic: string, partition: number): StratalogError {
 }
 
 function foreign(topic: string, partition: number, split: ReplaySplit, { offset }: LogRecord): StratalogError {
-  const message = `${topic}-${partition} holds something else where ${split.topic}-${split.partition} at ${offset} was to be`
+  const message = `${topic}-${partition} holds a different record where ${split.topic}-${split.partition} at ${offset} was expected`
   return partitionError('CHECKPOINT_MISMATCH', { topic, partition }, message, {
     hint: 'Another program wrote to the destination, or it lost records. Delete it and copy again.',
   })

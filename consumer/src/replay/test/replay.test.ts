@@ -112,7 +112,7 @@ describe('replay over worker threads', () => {
     await assert.rejects(run({ sink: { kind: 'files', dir, format: 'ndjson' } }), { code: 'OUTPUT_EXISTS' })
   })
 
-  it('goes on where it was stopped, however often', async () => {
+  it('resumes where it was stopped, any number of times', async () => {
     const dir = folder()
     let runs = 0
     let summary: ReplaySummary | null = null
@@ -249,7 +249,7 @@ describe('replay over worker threads', () => {
     assert.ok(existsSync(join(dir, '_SUCCESS')))
   })
 
-  it('a topic that was created anew since the plan is an error by name, and what was done stays', async () => {
+  it('a topic that was re-created since the plan is a named error, and finished splits are kept', async () => {
     const topic = 'again'
     await client.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 1 })
     await produceRaw(client, { topic, batches: [orders(0, 0)] })

@@ -79,7 +79,7 @@ it('of the client under it ends at once too, in a handler and in a loop', async 
   }
 })
 
-it('waits for a loop that somebody else is in', async () => {
+it('waits for a loop that the caller is not part of', async () => {
   const [consumer, subscription] = await open('outside')
   let finish = (): void => {}
   const gate = new Promise<void>((resolve) => {

@@ -120,7 +120,7 @@ describe('a loop that is left', () => {
       await subscription.close()
     })
 
-    it(`over ${view} by hand: the next one goes on behind, or begins with it when asked to`, async () => {
+    it(`over ${view} with manual assignment: the next loop continues after it, or starts with it on request`, async () => {
       const ways: [IterationOptions, number, number[]][] = [
         [{}, BATCH_LAST, range(0, COUNT)],
         [{ onLeave: 'done' }, BATCH_LAST, range(0, COUNT)],

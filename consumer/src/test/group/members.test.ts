@@ -15,7 +15,7 @@ async function take(records: AsyncIterable<ConsumerRecord>, count: number): Prom
 }
 
 describe('one member', () => {
-  it('gets all partitions, commits what it has processed, and the next one goes on behind it', async () => {
+  it('gets all partitions and commits what it has processed, and the next member resumes there', async () => {
     await using world = await GroupWorld.start(2)
     await world.write(0, range(0, 10))
     await world.write(1, range(10, 20))
@@ -252,7 +252,7 @@ describe('several members', () => {
     const records = member.subscription.records()
     await records.next()
     await records.next()
-    // Somebody else says that it leaves.
+    // Another client sends a leave request on its behalf.
     const { memberId } = member.subscription
     await world.client.groups.call('g', GroupsService.heartbeat, { groupId: 'g', memberId, memberEpoch: -1 })
     await until(() => events.length === 3, 'it has them again')
@@ -279,7 +279,7 @@ describe('several members', () => {
     assert.equal(failing.consumer.subscription, null)
   })
 
-  it('stay through a restart of the broker, and go on where they were', async () => {
+  it('survive a restart of the broker, and resume where they were', async () => {
     await using world = await GroupWorld.start(2)
     const events: string[] = []
     const member = await world.join({

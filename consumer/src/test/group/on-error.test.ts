@@ -67,7 +67,7 @@ describe('what cannot succeed', () => {
   it('is not tried again: errors that say so, aborts, and records that cannot be deserialised', async () => {
     await using world = await GroupWorld.start(1)
     const errors = [
-      Object.assign(new Error('refused for good'), { retriable: false }),
+      Object.assign(new Error('permanently rejected'), { retriable: false }),
       new DOMException('given up', 'AbortError'),
       new DOMException('took too long', 'TimeoutError'),
       new Error('who knows'),

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { GroupWorld, range, until } from './group-world.ts'
 
-test('a group goes on at the end of a topic that was emptied while it was away', async () => {
+test('a group resumes at the end of a topic that was emptied while it was away', async () => {
   await using world = new GroupWorld(await startTestBroker({ settings: { 'retention.check.ms': 100 } }))
   await world.client.admin.createTopic({ name: 't', partitionCount: 1 })
   await world.write(0, range(0, 10))
@@ -16,7 +16,7 @@ test('a group goes on at the end of a topic that was emptied while it was away',
   }
   await first.subscription.close()
   assert.deepEqual(await world.committed(1), [10])
-  // Its next leader begins with a batch of its own, which nobody reads.
+  // Its next leader starts with a control batch, which consumers do not receive.
   await world.broker.restart()
   const start = async (): Promise<number> => {
     const [answer] = await world.client.admin.listOffsets([{ topic: 't', partition: 0, position: 'earliest' }])

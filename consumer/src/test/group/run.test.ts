@@ -183,7 +183,7 @@ describe('a run', () => {
     assert.deepEqual(await world.committed(1), [10])
   })
 
-  it('ends by its signal, and the next one goes on', async () => {
+  it('ends by its signal, and the next run resumes', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 10))
     const { subscription } = await world.join()

@@ -1,4 +1,4 @@
-/** Jobs of a key one after the other, whoever does them, while other keys go on. */
+/** Jobs of one key run sequentially across workers, while other keys continue. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -71,7 +71,7 @@ test('a key whose job takes long holds up only its own', async () => {
   assert.equal((await queue.take({ waitMs: 10_000 }))?.value, 'other')
   assert.equal(await queue.take({ waitMs: 200 }), null)
   await broker.restart()
-  // The coordinator that comes next knows nobody who has the job.
+  // The next coordinator does not know that any worker holds the job.
   const again = await queue.take()
   assert.equal(again.value, 'slow')
   await again.done()

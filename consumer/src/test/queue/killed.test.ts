@@ -27,7 +27,7 @@ async function kill(child: ChildProcess): Promise<void> {
   await exited
 }
 
-test('each job has its output once, whoever is killed with -9', async () => {
+test('each job has its output exactly once, whichever process is killed with -9', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-killed-jobs-'))
   let bootstrap = '127.0.0.1:0'
   const startBroker = async (): Promise<ChildProcess> => {

@@ -140,7 +140,7 @@ test('a job that was done right before a failover stays done, and saying so agai
 })
 
 // redis#13314
-test('jobs that somebody has are purged, and others go on', async () => {
+test('jobs that a worker holds are purged, and others continue', async () => {
   await using queue = createQueue<number>(client, 'purged')
   await queue.putMany(numbers(20))
   const taken = await queue.take({ count: 3 })

@@ -1,4 +1,4 @@
-/** Jobs of high priority first, none waits for ever; and one worker at a time where that is wanted. */
+/** High-priority jobs come first without starving others, and exclusive workers run one at a time. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'

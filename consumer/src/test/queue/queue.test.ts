@@ -132,7 +132,7 @@ test('jobs survive a restart: done ones stay done, others come again', async () 
   assert.equal(await jobs.take({ waitMs: 20 }), null)
 })
 
-test('a queue of limited length makes its producers wait, and goes on as jobs are done and deleted', async () => {
+test('a bounded queue blocks its producers until jobs are done and deleted', async () => {
   await using jobs = createQueue<number>(client, 'short')
   await jobs.put(0)
   await (await jobs.take()).done()
@@ -182,7 +182,7 @@ test('takes that were given up get no jobs', async () => {
   await job.done()
 })
 
-test('a worker that stops keeps nothing but the job under way from others', async () => {
+test('a stopping worker withholds only the job in progress from other workers', async () => {
   await using jobs = createQueue<string>(client, 'stopping')
   const stop = new AbortController()
   const slow = withResolvers<void>()

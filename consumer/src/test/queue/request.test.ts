@@ -56,7 +56,7 @@ test('nothing, null and what is no JSON are answers, too', async () => {
   await stop()
 })
 
-test('a handler that fails for good rejects the caller with the reason, and the job is with the dead letters', async () => {
+test('a handler that fails permanently rejects the caller with the reason, and the job becomes a dead letter', async () => {
   await using queue = createQueue<string>(client, 'refused')
   const stop = work<string>('refused', {
     onError: 'fail',
@@ -69,7 +69,7 @@ test('a handler that fails for good rejects the caller with the reason, and the 
   await stop()
 })
 
-test('without a worker in time the caller is told so, and the job is done later', async () => {
+test('without a worker in time the request times out, and the job is done later', async () => {
   await using queue = createQueue<string>(client, 'late')
   await assert.rejects(queue.request('x', { timeoutMs: 200 }), { code: 'REQUEST_TIMED_OUT', message: /within 200 ms/ })
   const job = await queue.take()

@@ -82,7 +82,7 @@ test('a job that the worker has lost fences the transaction', async () => {
   assert.deepEqual(await outputsOf('lost'), [])
 })
 
-test('while its transaction may be committed nobody else gets a job, and that ends soon after its lock', async () => {
+test('a job is not redelivered while its transaction may commit, which ends soon after its lock expires', async () => {
   await using held = createQueue<number>(client, 'held')
   await held.put(1)
   const { transactions } = await client.call(TransactionsService.init, { count: 1, timeoutMs: 60_000 })

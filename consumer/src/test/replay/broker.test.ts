@@ -127,7 +127,7 @@ describe('a replay of a broker', () => {
       await assert.rejects(count(source, { offset: 9_999_999 }), { code: 'OFFSET_OUT_OF_RANGE' })
     }
     assert.equal(await count(cluster, { group: 'readers' }), TOTAL - 777)
-    await assert.rejects(count(folder, { group: 'readers' }), { code: 'INVALID_REQUEST', message: /a folder/ })
+    await assert.rejects(count(folder, { group: 'readers' }), { code: 'INVALID_REQUEST', message: /a directory/ })
   })
 })
 
@@ -177,7 +177,7 @@ describe('a topic that changes after the plan', () => {
   })
 })
 
-describe('a folder beside a running broker', () => {
+describe('the data directory of a running broker', () => {
   it('gives what was committed while more is written, trimmed and rolled, and never anything else', async () => {
     await using broker = await startTestBroker({ settings: { 'retention.check.ms': 1_000 } })
     await using client = createClient({ bootstrap: broker.bootstrap })

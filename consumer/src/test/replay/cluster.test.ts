@@ -55,7 +55,7 @@ describe('a split of a cluster', () => {
 
   after(() => world[Symbol.asyncDispose]())
 
-  it('is exactly what was planned, and everything else is told', async () => {
+  it('is exactly what was planned, and all gaps are reported', async () => {
     const end = log.at(-1)!.lastOffset + 1
     for (let start = 0; start < end; start++) {
       for (let stop = start + 1; stop <= end; stop++) {
@@ -89,7 +89,7 @@ describe('a split of a cluster', () => {
 })
 
 describe('a reader of a split', () => {
-  it('goes on where it was after lost streams, with the epoch of its last batch, and repeats nothing', async () => {
+  it('resumes after lost streams, with the epoch of its last batch, and repeats nothing', async () => {
     await using world = await World.start(LONG)
     const offsets: number[] = []
     for await (const batch of readSplit(world.source(), splitOf(0, 200), SMALL)) {
@@ -159,7 +159,7 @@ describe('a topic that is not what was planned', () => {
     await assert.rejects(read(world.source(), splitOf(0, 200)), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
   })
 
-  it('is an error when the log was cut back and written anew', async () => {
+  it('is an error when the log was truncated and rewritten', async () => {
     await using world = await World.start(LONG)
     await assert.rejects(read(world.source(), splitOf(0, 200, { leaderEpoch: 4 })), {
       code: 'OFFSET_OUT_OF_RANGE',
@@ -194,15 +194,15 @@ describe('a topic that is not what was planned', () => {
   })
 })
 
-describe('a batch that is damaged on its way', () => {
-  it('is an error with its offset, or passed over and told', async () => {
+describe('a batch that is corrupted in transit', () => {
+  it('is an error with its offset, or is skipped and reported', async () => {
     const log = buildLog([{ data: 3 }, { data: 4 }, { data: 2 }])
     const damaged = log[1]!
     damaged.bytes[damaged.bytes.length - 3]! ^= 1
     await using world = await World.start(log)
     await assert.rejects(read(world.source(), splitOf(0, 9)), {
       code: 'CORRUPT_MESSAGE',
-      message: 'the batch at offset 3 of t-0 is damaged: its CRC does not match',
+      message: 'the batch at offset 3 of t-0 is corrupt: its CRC does not match',
       metadata: { offset: '3', reason: 'its CRC does not match' },
     })
     const { records, gaps } = await read(world.source(), splitOf(0, 9), { skipCorrupt: true })

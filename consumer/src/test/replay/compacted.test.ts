@@ -1,4 +1,4 @@
-/** Replays of a topic that compaction has been through: offsets stay, and what is gone is told. */
+/** Replays of a compacted topic: offsets are preserved, and removed records are reported. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'

@@ -11,7 +11,7 @@ import { readAll } from './replay-reading.ts'
 import { anyEpoch, checkpoint, simpleFolder, TOPICS } from './simple-folder.ts'
 
 describe('damage in a folder', () => {
-  it('stops with place, file and position, or is passed over and told; what is sound is all read', async () => {
+  it('stops with offset, file and position, or is skipped and reported; all valid records are read', async () => {
     const property = fc.asyncProperty(fc.nat(), fc.integer({ min: 1, max: 255 }), async (seed, mask) => {
       await using folder = await simpleFolder()
       const batch = folder.batches[seed % folder.batches.length]!
@@ -21,14 +21,14 @@ describe('damage in a folder', () => {
       await writeFile(batch.path, bytes)
       const source = folderSource(folder.dataDir)
       const manifest = await planReplay(source, { ...TOPICS, to: { offset: 303 }, splits: 1 })
-      const told = await readAll(source, manifest).then(
+      const reported = await readAll(source, manifest).then(
         () => null,
         (error: Error & { code: string; metadata: Record<string, string>; partition: number }) => error,
       )
       // An epoch lies outside of the CRC: what shows it is the batches around it. It costs no records.
       const place = at - batch.position
       const isEpoch = place >= 12 && place < 16 && bytes[batch.position + 12]! < 128
-      if (told === null) {
+      if (reported === null) {
         assert.ok(isEpoch && batch === folder.batches.at(-1), `byte ${place} of ${batch.baseOffset}`)
         return
       }
@@ -41,8 +41,8 @@ describe('damage in a folder', () => {
         assert.deepEqual(records, folder.records)
         return
       }
-      assert.deepEqual([told.code, told.partition], ['CORRUPT_MESSAGE', 0], told.message)
-      const { offset, file, position } = told.metadata
+      assert.deepEqual([reported.code, reported.partition], ['CORRUPT_MESSAGE', 0], reported.message)
+      const { offset, file, position } = reported.metadata
       assert.deepEqual([offset, file, position], [String(batch.baseOffset), batch.path, String(batch.position)])
       const { records, gaps } = await readAll(source, manifest, { skipCorrupt: true })
       const sound = folder.records.filter(
@@ -73,7 +73,7 @@ describe('damage in a folder', () => {
     await unlink(second!)
     await assert.rejects(readAll(source, manifest), {
       code: 'CORRUPT_MESSAGE',
-      message: /at offset 101 of t-0 is damaged: the file ends/,
+      message: /at offset 101 of t-0 is corrupt: the file ends/,
     })
     const { records, gaps } = await readAll(source, manifest, { skipCorrupt: true })
     assert.deepEqual(records.length, 200 - 10)

@@ -10,7 +10,7 @@ import { read, readAll } from './replay-reading.ts'
 import { CODECS, checkpoint, simpleFolder, TOPICS } from './simple-folder.ts'
 
 describe('a folder', () => {
-  it('is planned and read whatever is in its log: each record once, everything else told with its cause', async () => {
+  it('is planned and read for any log content: each record once, and every gap reported with its cause', async () => {
     const step = fc.oneof(
       {
         weight: 6,
@@ -276,7 +276,7 @@ describe('a topic that is not the one planned', () => {
     await assert.rejects(planReplay(source, TOPICS), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
     await assert.rejects(planReplay(folderSource('/nowhere'), TOPICS), {
       code: 'STORAGE_ERROR',
-      message: /no data folder/,
+      message: /not a data directory/,
     })
   })
 })

@@ -1,4 +1,4 @@
-/** Reads splits for tests, and checks what they give against a model: every record once, every other offset told. */
+/** Reads splits for tests, and checks them against a model: every record once, and every other offset reported. */
 import assert from 'node:assert/strict'
 import {
   type ReadSplitOptions,
@@ -48,9 +48,9 @@ export async function readAll(
     all.gaps.push(...gaps)
     assert.equal(stats.position, split.endOffset)
     assert.equal(stats.recordCount, records.length)
-    const told = gaps.reduce((sum, { missingCount }) => sum + missingCount, 0)
-    assert.equal(stats.missingCount, told)
-    const accounted = stats.recordCount + stats.filteredCount + told
+    const gapCount = gaps.reduce((sum, { missingCount }) => sum + missingCount, 0)
+    assert.equal(stats.missingCount, gapCount)
+    const accounted = stats.recordCount + stats.filteredCount + gapCount
     assert.equal(accounted, split.endOffset - split.startOffset, `every offset of ${split.id} is accounted for`)
     let last = split.startOffset - 1
     for (const { offset } of records) {
