@@ -1,8 +1,9 @@
 /**
- * Joins the files of schema/http to one OpenAPI document, and writes its schemas and operations as TypeScript.
+ * Merges the files of schema/http into one OpenAPI document, and writes its schemas and operations as TypeScript.
  *
- * In the files a reference is only a name. Here it becomes a whole one: to a parameter in lists of parameters, to a JSON body in requests and
- * answers, else to a schema. Each operation gets the answer for errors. What requests contain may have no further fields.
+ * In those files a reference is only a name, which is expanded here: to a parameter in parameter lists, to a JSON body
+ * in requests and responses, and otherwise to a schema. Each operation gets the error response. Request schemas allow
+ * no additional properties.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,7 +13,7 @@ import { parse } from 'yaml'
 const METHODS = ['get', 'put', 'post', 'patch', 'delete']
 const SCHEMAS = '#/components/schemas/'
 
-/** @param folder with api.yaml, which has all but paths, and a file for each area. */
+/** @param folder the directory with api.yaml, which has everything but the paths, and one file per area. */
 export function joinDescription(folder) {
   const { schemas: common, ...head } = parse(readFileSync(join(folder, 'api.yaml'), 'utf8'))
   const areas = readdirSync(folder)
@@ -81,7 +82,7 @@ function reachable(names, schemas) {
   return found
 }
 
-/** All schemas, and for each area an interface with the parameters, body and answer of its operations. */
+/** Renders all schemas, and for each area an interface with the parameters, body and response of its operations. */
 export async function renderApiTypes({ paths, components }) {
   const operations = operationsOf(paths).map((each) => typesOfOperation(each, components.parameters))
   const definitions = { ...components.schemas }

@@ -1,7 +1,8 @@
 /**
- * Makes src/generated from schema/messages.txt: for each message its type, and straight code that reads and writes it.
+ * Generates src/generated from schema/messages.txt: for each message, its type and straight-line code that reads and
+ * writes it.
  *
- * `node generate.mjs` writes; `node generate.mjs --check` writes nothing and exits 1 when what is committed is stale.
+ * `node generate.mjs` writes; `node generate.mjs --check` writes nothing and exits 1 if the committed files are stale.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -21,7 +22,7 @@ const apis = requests.map((request) => ({
   response: messages.find((each) => each.kind === 'response' && each.apiKey === request.apiKey),
 }))
 const records = messages.filter(({ kind }) => kind !== 'request' && kind !== 'response')
-/** Few files, as a broker loads all of them; the types are apart, as nobody loads them. */
+/** Few files, because a broker loads all of them. The types are separate because they are never loaded at run time. */
 const files = new Map([
   ['api-types.ts', typesModule(apis.flatMap(({ request, response }) => [request, response]))],
   ['apis.ts', codeModule('api-types.ts', apis.map(apiCode))],

@@ -1,8 +1,9 @@
 /**
- * Makes schema/messages.txt from the message descriptions of a Kafka release: `node import-schema.mjs FOLDER RELEASE`.
+ * Generates schema/messages.txt from the message descriptions of a Kafka release: `node import-schema.mjs FOLDER
+ * RELEASE`.
  *
- * FOLDER holds the `*.json` files of `common/message` in kafka-clients.jar and of the same folders in the jars of the group,
- * transaction and share coordinators. Only facts are taken: names, types, versions, tags, defaults.
+ * FOLDER holds the `*.json` files of `common/message` in kafka-clients.jar and of the same directories in the jars of
+ * the group, transaction and share coordinators. Only facts are imported: names, types, versions, tags, defaults.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,7 @@
-/** What ACLs and users are made of, by name. The numbers are those of the schema and of Kafka's protocol alike. */
+/**
+ * The enumerations used by ACLs and users, by name. The numbers are the same in the gRPC schema and in Kafka's
+ * protocol.
+ */
 
 export const RESOURCE_TYPES = {
   topic: 2,
@@ -9,7 +12,7 @@ export const RESOURCE_TYPES = {
   user: 7,
 } as const
 
-/** `match`, only to look for ACLs: whatever counts for a name. */
+/** `match` is only for ACL filters: it selects every ACL that applies to a name. */
 export const PATTERN_TYPES = { match: 2, literal: 3, prefixed: 4 } as const
 
 export const ACL_OPERATIONS = {
@@ -32,7 +35,7 @@ export const ACL_PERMISSIONS = { deny: 2, allow: 3 } as const
 
 export const SCRAM_MECHANISMS = { 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 2 } as const
 
-/** The name with a number; null if none has it. */
+/** Returns the name for a number; null if there is none. */
 export function nameOfCode<Name extends string>(
   codes: { readonly [Each in Name]: number },
   code: number | null | undefined,

@@ -1,15 +1,16 @@
 /**
- * The file `committed-offset-checkpoint`: up to which offset the replicas in a data folder are committed, for programs
- * that read the folder without its broker.
+ * The file `committed-offset-checkpoint`: the committed offsets of the replicas in a data directory, for programs that
+ * read the directory without its broker.
  *
- * Text like Kafka's `replication-offset-checkpoint`: a version, the number of lines, and a line for each replica:
+ * A text file like Kafka's `replication-offset-checkpoint`: a version, the number of entries, and one line per replica:
  * ```
  *  0
  *  1
  *  orders 6f1d2c3b4a5968778695a4b3c2d1e0f0 3 1000 52000        topic, topic id, partition, log start, committed end
  * ```
- * Committed records never change, so a line stays true: it may lag, and the log may start later by now, or belong to a
- * younger, shorter replica. A reader takes the lesser of the committed end and the end of the valid data in the files.
+ * Committed records never change, so a line stays true. It may lag, though, and the log may now start later or belong
+ * to a newer, shorter replica. A reader uses the lesser of the committed end and the end of the valid data in the
+ * files.
  */
 import { invariant } from './invariant.ts'
 
@@ -29,7 +30,7 @@ export interface CommittedOffsets {
 const VERSION = '0'
 const LINE = /^(\S+) ([0-9a-f]{32}) (\d{1,10}) (\d{1,16}) (\d{1,16})$/
 
-/** Without the line's end. */
+/** Returns the line without its line break. */
 export function encodeCommittedOffsetsLine(offsets: CommittedOffsets): string {
   const { topic, topicId, partition, logStartOffset, committedEnd } = offsets
   invariant(logStartOffset <= committedEnd, 'a log begins where it ends, at the latest')

@@ -10,17 +10,17 @@ interface Decimal {
 
 const DECIMAL = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
 
-/** Whether the text is a number as JSON has them. */
+/** Whether the text is a JSON number. */
 export function isDecimal(text: string): boolean {
   return DECIMAL.test(text)
 }
 
-/** @param a and `b`: numbers as JSON has them. @returns less than 0, 0, or more than 0, as `a` is below, equal to or above `b`. */
+/** Compares two JSON numbers. @returns less than 0, 0, or more than 0, if `a` is below, equal to or above `b`. */
 export function compareDecimals(a: string, b: string): number {
   const [first, second] = [decimalOf(a), decimalOf(b)]
   if (first.sign !== second.sign) return first.sign - second.sign
   if (first.exponent !== second.exponent) return first.sign * (first.exponent < second.exponent ? -1 : 1)
-  // From the first digit on, texts are ordered as the fractions that they are.
+  // With equal exponents, the digit strings sort like the fractions that they represent.
   if (first.digits === second.digits) return 0
   return first.sign * (first.digits < second.digits ? -1 : 1)
 }

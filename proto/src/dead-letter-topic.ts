@@ -1,2 +1,2 @@
-/** Appended to the name of a queue, it names the topic of the queue's dead letters. */
+/** The suffix that turns a queue's name into the name of its dead-letter topic. */
 export const DEAD_SUFFIX = '.dead'

@@ -1,4 +1,4 @@
-/** Memory of buffers: given back without waiting for the garbage collector, and kept for the next ones. */
+/** Buffer memory: frees it without waiting for the garbage collector, and retains freed memory for reuse. */
 
 /** In ES2024; the workspace compiles for ES2023. */
 interface TransferableBuffer extends ArrayBuffer {
@@ -14,11 +14,12 @@ export function freeMemory(buffer: ArrayBufferLike): void {
 const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
 
 /**
- * Has the process keep up to 64 MiB of freed memory for its next buffers.
+ * Makes the process retain up to 64 MiB of freed memory for its next buffers.
  *
- * glibc returns memory to the kernel as soon as 128 KiB are free at the end of its heap, and the kernel clears every page that is requested
- * again. It raises this threshold to twice the largest block that was ever freed, so one of the largest size that counts is freed here. The
- * block is never written to and uses no memory. Other allocators are not affected.
+ * glibc returns memory to the kernel as soon as 128 KiB are free at the end of its heap, and the kernel clears every
+ * page that is requested again. glibc raises this threshold to twice the largest block ever freed, so this frees a
+ * block of the largest size that counts. The block is never written to and uses no memory. Other allocators are not
+ * affected.
  */
 export function keepFreedMemory(): void {
   freeMemory(new ArrayBuffer(FREED_BLOCK_BYTES))

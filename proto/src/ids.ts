@@ -54,7 +54,7 @@ export interface TopicPartition {
   readonly partition: number
 }
 
-/** `topic-partition`: name of the partition's folder, and its key in logs and maps. */
+/** Returns `topic-partition`: the name of the partition's directory, and its key in logs and maps. */
 export function topicPartitionKey(topic: string, partition: number): string {
   return `${topic}-${partition}`
 }

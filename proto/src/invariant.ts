@@ -1,8 +1,8 @@
 /**
  * Assertions that are always on, in production too.
  *
- * After a broken invariant the process can no longer vouch for its data. The error is never caught and turned into an
- * answer: it stops the partition or the process.
+ * After a broken invariant, the process's data can no longer be trusted. The error is never converted into a response:
+ * it stops the partition or the process.
  */
 
 export class InvariantError extends Error {

@@ -1,13 +1,13 @@
 /**
- * Limits the bytes in flight on a network line: enough to keep it busy, and no more, so that later messages need not
- * wait long. Pure: time comes in as a number.
+ * Limits the bytes in flight on a network link to just enough to keep it busy, so that later messages do not queue for
+ * long. Pure: time is a parameter.
  *
- * The bytes answered between the sending of a message and its own answer give the rate, whatever the delay; the least
- * delay seen is that of the line itself. Their product fills the line. The bound allows QUEUE_MS more, which shows
- * whether the line takes more: on a fast network the bound doubles many times in the first milliseconds, and is soon far
- * above anything that is sent.
+ * The bytes acknowledged between sending a message and its own response give the rate, independently of the delay. The
+ * smallest delay seen is that of the link itself. Their product (the bandwidth-delay product) fills the link. The bound
+ * allows QUEUE_MS more, to probe for more capacity: on a fast network it doubles many times in the first milliseconds,
+ * and soon exceeds anything that is sent.
  *
- * Invariant: only a message that had to wait, or met the bound, can show that the line is slow: an idle sender
+ * Invariant: only a message that had to queue, or reached the bound, can show that the link is slow; an idle sender
  * cannot.
  * Source: the delivery rate of BBR (draft-cardwell-iccrg-bbr-congestion-control), for messages instead of packets.
  */
@@ -23,39 +23,41 @@ export interface UnderWay {
   readonly isFull: boolean
 }
 
-/** How long a message may wait for the line to be free. */
+/** How long a message may queue for the link. */
 const QUEUE_MS = 1_000
-/** In flight, and in a message, until the line has proved slow: two seconds at 1 Mbit/s. */
+/** The limit for bytes in flight, and per message, until the link has proved slow: two seconds at 1 Mbit/s. */
 export const UNKNOWN_LINE_BYTES: number = 256 * 1024
 /** Lowest bound on the bytes in flight. */
 const LEAST_BYTES = 32 * 1024
-/** A message's share of the bound: answers come evenly, and the next message is ready when one does. */
+/** A message's fraction of the bound, so that responses arrive evenly and the next message is ready when one does. */
 const MESSAGE_SHARE = 0.25
-/** The best rate of the last one to two periods counts, so that a pause of the peer does not make the line slow. */
+/**
+ * The best rate of the last one to two periods is used, so that a pause of the peer does not make the link look slow.
+ */
 const PERIOD_MS = 5_000
-/** Longest delay that counts as the line's own; the rest of a longer one is waiting. */
+/** The longest delay that is attributed to the link itself; any excess is queueing. */
 const DELAY_MS_MAX = 2_000
-/** Assumed before the first answer, bytes a millisecond: a quarter of a Mbit/s. */
+/** The rate assumed before the first response, in bytes per ms: a quarter of a Mbit/s. */
 const UNKNOWN_RATE = 32
 
 export class LineRate {
   #underWayBytes = 0
   #deliveredBytes = 0
   #deliveredMs = 0
-  /** Bytes a millisecond: the best rate of this period, and of the last one. */
+  /** The best rate of this period, and of the previous one, in bytes per ms. */
   #rate = 0
   #lastRate = 0
   #periodStartMs = 0
   #leastDelayMs = DELAY_MS_MAX
   #isMeasured = false
 
-  /** Bytes a millisecond; `null` before the first answer. */
+  /** Bytes per ms; `null` before the first response. */
   get bytesPerMs(): number | null {
     const rate = Math.max(this.#rate, this.#lastRate)
     return rate === 0 ? null : rate
   }
 
-  /** Whether a message has had to wait for the line; before that the rate only shows how much there was to send. */
+  /** Whether a message has had to queue for the link. Until then, the rate only reflects how much there was to send. */
   get isMeasured(): boolean {
     return this.#isMeasured
   }
@@ -115,7 +117,7 @@ export class LineRate {
     this.#rate = Math.max(this.#rate, rate)
   }
 
-  /** No answer is expected any more. */
+  /** Records that no response to the message is expected. */
   lost(message: UnderWay): void {
     this.#underWayBytes -= message.bytes
   }

@@ -1,4 +1,7 @@
-/** Refuses a Node that is too old, before a missing function would. Loaded before everything else. */
+/**
+ * Rejects a Node version that is too old, before a missing function causes an obscure error. Loaded before everything
+ * else.
+ */
 const LOWEST = [20, 12] as const
 
 export function checkNodeVersion(version: string): void {

@@ -1,14 +1,17 @@
 /**
- * Refuses unknown options: a misspelt one would silently mean its default.
+ * Rejects unknown options, because a misspelled one would silently take its default.
  *
- * The names stand beside the type of the options, as a constant of type {@link OptionNames}: the compiler refuses a
- * missing or superfluous name.
+ * The valid names are declared next to the options type, as a constant of type {@link OptionNames}, so the compiler
+ * rejects a missing or superfluous name.
  */
 import { nearestName } from './nearest-name.ts'
 import { shortText } from './short-text.ts'
 import { StratalogError } from './stratalog-error.ts'
 
-/** All option names of T, or of all members of a union. `list`: a text there would be split into characters. */
+/**
+ * All option names of T, or of all members of a union. `list` marks options where a string would be split into
+ * characters.
+ */
 export type OptionNames<T> = { readonly [Name in NameIn<T>]: IsList<ValueIn<T, Name>> extends true ? 'list' : true }
 
 type NameIn<T> = T extends object ? keyof T : never
@@ -19,14 +22,15 @@ type IsList<Value> = [NonNullable<Value>] extends [never]
     ? true
     : false
 
-/** Names that people try, each with the advice for them. */
+/** Commonly tried option names, each with a hint. */
 export type Advice = Readonly<Record<string, string>>
 
 /**
- * An option whose value is `undefined` counts as not given.
+ * Validates option names. An option whose value is `undefined` counts as omitted.
  *
- * @param taker who takes the options, for the message: `createClient`, `onError.retry of run`.
- * Errors: INVALID_CONFIG naming the option, the nearest one, and all that exist; or an option that must be a list.
+ * @param taker the function that takes the options, for the message: `createClient`, `onError.retry of run`.
+ * Errors: INVALID_CONFIG naming the option, the closest match and all valid names; or naming an option that must be a
+ * list.
  */
 export function checkOptions(
   taker: string,
@@ -75,7 +79,7 @@ export function unknownOption(
   })
 }
 
-/** Whether one is the beginning of the other: `groupId` and `group`. */
+/** Whether one name is a prefix of the other, as with `groupId` and `group`. */
 function beginsLike(known: string, name: string): boolean {
   const [a, b] = [known.toLowerCase(), name.toLowerCase()]
   return Math.min(a.length, b.length) > 3 && (a.startsWith(b) || b.startsWith(a))

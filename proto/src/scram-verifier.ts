@@ -1,11 +1,11 @@
-/** What is kept of a password (RFC 5802, RFC 7677): it checks the password and does not tell it. */
+/** The stored form of a password (RFC 5802, RFC 7677), which verifies the password without revealing it. */
 import { createHash, createHmac, pbkdf2, randomBytes } from 'node:crypto'
 import { promisify } from 'node:util'
 import type { SCRAM_MECHANISMS } from './access-codes.ts'
 
 type Mechanism = keyof typeof SCRAM_MECHANISMS
 
-/** With it and one overheard login somebody can log in as the user: it is a secret. */
+/** Must be kept secret: together with one intercepted exchange, it lets an attacker authenticate as the user. */
 export interface ScramVerifier {
   readonly salt: Buffer
   readonly storedKey: Buffer

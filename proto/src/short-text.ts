@@ -1,8 +1,9 @@
 /**
- * Limits the length of error texts: they quote what users send, and travel in the trailers of calls, which clients
- * refuse beyond 8 KiB.
+ * Limits the length of error messages. They quote user input and travel in gRPC trailers, which clients reject beyond 8
+ * KiB.
  *
- * The middle is cut out, with a note of its length: the beginning of an error says what failed, its end why.
+ * The middle is replaced by a note of its length, because the start of a message names what failed and its end the
+ * reason.
  */
 
 /** Halves of surrogate pairs have no UTF-8, and decoders of other languages refuse the whole message. */

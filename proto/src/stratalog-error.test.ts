@@ -14,7 +14,7 @@ test('an error of another copy of the package is known as one', async () => {
   assert.ok(!isStratalogError(error, 'CANCELLED'))
 })
 
-test('subclasses and other values are told apart', () => {
+test('subclasses are distinguished from other values', () => {
   const corrupt: unknown = new CorruptMessageError('cut', 0)
   assert.ok(corrupt instanceof StratalogError && corrupt instanceof CorruptMessageError)
   assert.ok(!((new StratalogError('CORRUPT_MESSAGE') as unknown) instanceof CorruptMessageError))

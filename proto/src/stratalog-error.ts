@@ -1,8 +1,8 @@
 /**
- * The error class of the public API: brokers answer with it, clients throw it.
+ * The error class of the public API, returned by brokers and thrown by clients.
  *
- * `code` is a name of the error table (docs/errors.md); the rest is for the reader. Broken invariants are
- * InvariantErrors and never become one of these.
+ * `code` is a name from the error table (docs/errors.md); the rest is for people. Broken invariants are InvariantErrors
+ * and are never converted to this class.
  */
 import { ERRORS, type ErrorName } from './error-codes.ts'
 
@@ -10,7 +10,7 @@ import { ERRORS, type ErrorName } from './error-codes.ts'
 export interface LeaderHint {
   /** `null` when no leader is known. */
   readonly leaderId: number | null
-  /** 0 = no leader ever. */
+  /** 0 if the partition has never had a leader. */
   readonly leaderEpoch: number
   readonly host: string | null
   readonly port: number | null
@@ -21,9 +21,9 @@ export interface StratalogErrorOptions {
   readonly topic?: string
   readonly partition?: number
   readonly leader?: LeaderHint
-  /** Replaces the table's advice where the caller knows better. */
+  /** Overrides the error table's hint with a more specific one. */
   readonly hint?: string
-  /** For programs, such as field, limit, logStartOffset, visibleEnd. */
+  /** Machine-readable details, such as field, limit, logStartOffset, visibleEnd. */
   readonly metadata?: Readonly<Record<string, string>>
 }
 
@@ -38,7 +38,7 @@ export class StratalogError extends Error {
   readonly topic: string | null
   readonly partition: number | null
   readonly leader: LeaderHint | null
-  /** What to do about it. */
+  /** The suggested action. */
   readonly hint: string
   readonly metadata: Readonly<Record<string, string>>
 
@@ -53,7 +53,9 @@ export class StratalogError extends Error {
     this.metadata = options.metadata ?? {}
   }
 
-  /** Without a stack trace, which costs more than all else: for errors that a broker answers by the thousand. */
+  /**
+   * Creates an error without a stack trace, which is its main cost. For errors that a broker returns by the thousand.
+   */
   static answer(code: ErrorName, message?: string, options?: StratalogErrorOptions): StratalogError {
     const { stackTraceLimit } = Error
     Error.stackTraceLimit = 0
@@ -89,13 +91,13 @@ export function isStratalogError(value: unknown, code?: ErrorName): value is Str
   return value instanceof StratalogError && (code === undefined || value.code === code)
 }
 
-/** Whatever was thrown as a StratalogError: as it is, or as the cause of UNKNOWN_SERVER_ERROR. */
+/** Returns a StratalogError unchanged, and wraps any other thrown value as the cause of UNKNOWN_SERVER_ERROR. */
 export function asStratalogError(thrown: unknown): StratalogError {
   if (thrown instanceof StratalogError) return thrown
   return new StratalogError('UNKNOWN_SERVER_ERROR', String(thrown), { cause: thrown })
 }
 
-/** The message of whatever was thrown. */
+/** Returns the message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown)
 }

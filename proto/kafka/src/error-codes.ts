@@ -139,7 +139,7 @@ export const KAFKA_ERRORS = {
 
 export type KafkaErrorName = keyof typeof KAFKA_ERRORS
 
-/** Those after which a client tries again by itself. */
+/** The errors that clients retry automatically. */
 export const RETRIABLE_ERRORS: ReadonlySet<KafkaErrorName> = new Set<KafkaErrorName>([
   'CORRUPT_MESSAGE',
   'UNKNOWN_TOPIC_OR_PARTITION',

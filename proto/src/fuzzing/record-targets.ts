@@ -43,7 +43,7 @@ export function sampleBatches(): Buffer[] {
   ]
 }
 
-/** Makes magic, length and CRC of a batch right. */
+/** Fixes the magic, length and CRC of a batch. */
 export function repairBatch(input: Buffer): Buffer {
   if (input.length < RECORD_BATCH_OVERHEAD_BYTES) return input
   input[16] = 2
@@ -52,7 +52,7 @@ export function repairBatch(input: Buffer): Buffer {
   return input
 }
 
-/** What brokers and consumers do with a batch: one that is accepted can be read to its end, and filtered. */
+/** Processes a batch as brokers and consumers do. An accepted batch must be readable to its end, and filterable. */
 function parseBatch(input: Buffer): void {
   for (const { position } of iterateBatches(input)) void position
   const header = validateBatch(input, { ...LIMITS, source: 'log' })
@@ -92,7 +92,10 @@ function expandsTo(codec: BlockCodec | null, input: Buffer, expanded: Buffer): b
   }
 }
 
-/** @param other another implementation, which must read and refuse the same: brokers and consumers may differ in theirs. */
+/**
+ * @param other a second implementation, which must accept and reject the same input, because brokers and consumers may
+ * use different ones.
+ */
 function codecTarget(name: string, codec: () => BlockCodec, other: () => BlockCodec | null = () => null): FuzzTarget {
   const texts = ['', 'a', 'abc '.repeat(60), Array.from({ length: 300 }, (_, index) => `word${index % 37}`).join(' ')]
   return {

@@ -1,4 +1,4 @@
-/** Tells which batches belong to aborted transactions. */
+/** Identifies the batches that belong to aborted transactions. */
 import { baseOffsetOf, isControl, isTransactional, producerIdOf } from './header-fields.ts'
 import type { AbortedTransaction } from './transaction-marker.ts'
 

@@ -1,4 +1,7 @@
-/** What compression codecs have in common; snappy and lz4 both divide a section into blocks compressed on their own. */
+/**
+ * The interface and helpers shared by the compression codecs. Snappy and lz4 both divide a section into independently
+ * compressed blocks.
+ */
 import { messageOf } from '../stratalog-error.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 
@@ -42,7 +45,7 @@ export function joinParts(parts: readonly Buffer[]): Buffer {
   return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
 }
 
-/** The error for whatever a library threw. */
+/** Converts any error of a compression library to CORRUPT_MESSAGE. */
 export function corruptSection(codec: string, cause: unknown): CorruptMessageError {
   if (cause instanceof CorruptMessageError) return cause
   return new CorruptMessageError(`${codec} section does not decompress: ${messageOf(cause)}`, 0, cause)

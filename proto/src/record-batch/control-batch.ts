@@ -1,10 +1,11 @@
 /**
- * Raft's own control batches in the partition log, which readers are never shown; transaction-marker.ts has the others.
+ * Raft's own control batches in the partition log, which readers never see. Transaction markers are in
+ * transaction-marker.ts.
  *
  * A control batch holds one record, with its type in the key. Stratalog writes Kafka's LEADER_CHANGE and KRAFT_VOTERS,
- * which Kafka's DumpLogSegments prints; what Raft's joint consensus needs in addition stands in tagged fields, which
- * other readers skip. RECORDS_DELETED is Stratalog's own: it tells a partition's replicas that the oldest records are
- * deleted. Batches are made without offset and leader epoch, which the log assigns.
+ * which Kafka's DumpLogSegments prints. The extra data for Raft's joint consensus is in tagged fields, which other
+ * readers skip. RECORDS_DELETED is Stratalog's own: it notifies a partition's replicas that the oldest records are
+ * deleted. Batches are built without offset and leader epoch, which the log assigns.
  * Source: Kafka LeaderChangeMessage.json, VotersRecord.json; docs/log-format.md "Control records".
  */
 import { ControlRecordType } from './control-record-type.ts'
@@ -18,7 +19,7 @@ export interface LeaderChange {
   /** int32 >= 0. */
   readonly leaderId: number
   readonly voterIds: readonly number[]
-  /** Who voted for the leader; may be empty. */
+  /** The voters that granted their vote to the leader; may be empty. */
   readonly grantingVoterIds?: readonly number[]
 }
 
@@ -53,7 +54,7 @@ export type ControlRecord =
 
 const KEY_VERSION = 0
 const VALUE_VERSION = 0
-/** Stratalog's tagged fields of VotersRecord, far above the numbers that Kafka gives out. */
+/** Stratalog's tagged fields of VotersRecord, far above the numbers that Kafka assigns. */
 const Tag = {
   outgoingVoters: 10_000,
   learners: 10_001,

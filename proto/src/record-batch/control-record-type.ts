@@ -7,6 +7,6 @@ export const ControlRecordType = {
   snapshotFooter: 4,
   kraftVersion: 5,
   kraftVoters: 6,
-  /** Stratalog's own, far above the numbers that Kafka gives out. */
+  /** Stratalog's own, far above the numbers that Kafka assigns. */
   recordsDeleted: 10_000,
 } as const

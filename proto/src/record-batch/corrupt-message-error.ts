@@ -1,15 +1,15 @@
 /**
  * The error for bytes that are not a well-formed batch.
  *
- * Invariant: for bad bytes no function of this folder throws anything else, except `UnsupportedCompressionError` for an
- * unknown codec and `MessageTooLargeError` for a valid batch over the caller's limit.
+ * Invariant: for bad bytes, no function in this directory throws anything else, except `UnsupportedCompressionError`
+ * for an unknown codec and `MessageTooLargeError` for a valid batch over the caller's limit.
  */
 import { StratalogError } from '../stratalog-error.ts'
 
 /** Not retriable: the same bytes fail again. */
 export class CorruptMessageError extends StratalogError {
   override readonly name = 'CorruptMessageError'
-  /** What is wrong, with the value. */
+  /** The problem, including the offending value. */
   readonly reason: string
   /** In the buffer that was read; for compressed records in the decompressed section. */
   readonly position: number

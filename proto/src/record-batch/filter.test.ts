@@ -108,7 +108,7 @@ test('the timestamp of the append stays with the records that have it', () => {
   )
 })
 
-test('the mark of tombstones that went stays for good', () => {
+test('the mark for removed tombstones is permanent', () => {
   const batch = build([
     { key: 'a', value: null },
     { key: 'b', value: '2' },

@@ -1,11 +1,11 @@
 /**
- * Removes records from a batch, as compaction does, and leaves it the same entry of the log.
+ * Removes records from a batch for compaction, while it remains the same log entry.
  *
  * Invariant: base offset, last offset, leader epoch, producer, sequence, codec, base timestamp and every byte of the
- * remaining records stay as they are; their deltas still hold. Only sizes, the count, the largest timestamp and the CRC
+ * remaining records are unchanged, so their deltas still hold. Only sizes, the count, the largest timestamp and the CRC
  * change.
- * A batch that loses all its records is its header alone. The CRC of the input is not verified: a damaged batch would
- * look valid afterwards. Source: Kafka MemoryRecords.filterTo, RecordBatch retention.
+ * A batch that loses all its records becomes a bare header. The CRC of the input is not verified, so a corrupt batch
+ * would look valid afterwards. Source: Kafka MemoryRecords.filterTo, RecordBatch retention.
  */
 import { invariant } from '../invariant.ts'
 import { compressSync } from './compression.ts'

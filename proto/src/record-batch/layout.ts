@@ -17,7 +17,7 @@ export const RECORD_BATCH_OVERHEAD_BYTES = 61
 /** baseOffset and batchLength, which batchLength does not count. */
 export const LOG_OVERHEAD_BYTES = 12
 export const RECORD_BATCH_MAGIC = 2
-/** Upper bound of every configured limit; a larger size on the wire or disk is damage. */
+/** Upper bound of every configured limit; a larger size on the wire or on disk is corruption. */
 export const BATCH_BYTES_MAX: number = 256 * 1024 * 1024
 /** No timestamp. It is not turned into null, as batches of other clients carry it. */
 export const NO_TIMESTAMP = -1

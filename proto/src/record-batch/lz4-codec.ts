@@ -63,7 +63,7 @@ export const nativeLz4Codec: () => Lz4Codec | null = onFirstCall(() => {
 
 const generalCodec = (): Lz4Codec => nativeLz4Codec() ?? jsLz4Codec
 
-/** What WebAssembly does not expand is left to the others, which also say what is wrong with it. */
+/** Frames that WebAssembly does not expand fall back to the other implementations, which also report the errors. */
 export const lz4Codec: BlockCodec = {
   compressSync: (input, level) => generalCodec().compressSync(input, level),
   compress: (input, level) => generalCodec().compress(input, level),

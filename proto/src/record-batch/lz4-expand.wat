@@ -20,7 +20,7 @@
         (local.set $token (i32.load8_u (local.get $at)))
         (local.set $at (i32.add (local.get $at) (i32.const 1)))
 
-        ;; Literals. A length of 15 goes on in the next bytes, up to one below 255.
+        ;; Literals. A length of 15 continues in the next bytes, up to one below 255.
         (local.set $length (i32.shr_u (local.get $token) (i32.const 4)))
         (if (i32.lt_u (local.get $length) (i32.const 15))
           (then (v128.store (local.get $to) (v128.load (local.get $at))))
@@ -48,7 +48,7 @@
             (br_if $broken (i32.gt_u (local.get $to) (local.get $limit)))
             (return (local.get $to))))
 
-        ;; The match: its distance, and a length from 4 on, which goes on in the next bytes at 19.
+        ;; The match: its distance, and a length from 4 on, which continues in the next bytes at 19.
         (local.set $from (i32.sub (local.get $to) (i32.load16_u (local.get $at))))
         (local.set $at (i32.add (local.get $at) (i32.const 2)))
         (br_if $broken (i32.lt_s (local.get $from) (local.get $history)))

@@ -12,7 +12,7 @@ const random = testRandom('lz4-wasm')
 
 const wasm = new WasmLz4()
 
-/** Most are short; some go on in one or more further bytes. */
+/** Most are short; some continue in one or more further bytes. */
 const length = fc.oneof({ arbitrary: fc.nat(20), weight: 4 }, fc.constantFrom(269, 270, 271), fc.nat(700))
 const literals = length.chain((count) => fc.uint8Array({ minLength: count, maxLength: count }))
 const sequence = fc.record({ literals, distance: fc.nat(70), matchRest: length })

@@ -8,7 +8,7 @@ import { LZ4_EXPAND_WASM } from '../generated/lz4-expand.ts'
 import type { Lz4Frame } from './lz4-frame.ts'
 import { onFirstCall } from './native-module.ts'
 
-/** What lz4-expand.wat exports. */
+/** The exports of lz4-expand.wat. */
 interface Exports {
   readonly memory: { readonly buffer: ArrayBuffer }
   expand(at: number, end: number, to: number, history: number, limit: number): number
@@ -20,7 +20,7 @@ declare const WebAssembly: {
   readonly Instance: new (module: object) => { readonly exports: Exports }
 }
 
-/** So far its copies run past their ends. */
+/** The maximum by which its copies overrun their ends. */
 const OVERRUN_BYTES = 64
 
 export class WasmLz4 {

@@ -130,7 +130,7 @@ test('a small batch does not keep a large slab alive, a full one is not copied',
   assert.equal(large.buffer.byteLength, 10_000)
 })
 
-test('a builder goes on in the slabs that it is given, and takes a compressed batch out of its own', async () => {
+test('a builder continues in the slabs that it is given, and takes a compressed batch out of its own', async () => {
   const slab = Buffer.alloc(4_000)
   const asked: number[] = []
   const takeSlab = (bytesMin: number): Buffer | null => {

@@ -61,7 +61,7 @@ function writeField(target: Buffer, position: number, bytes: RecordBytes, length
   const start = writeVarint(target, position, length)
   if (bytes === null) return start
   if (typeof bytes === 'string') return writeString(target, start, bytes, length)
-  // Memory may be taken away from a view between its measuring and its writing; what is in the slab must not go out.
+  // A view's memory may be detached between measuring and writing, and stale slab contents must not be sent.
   invariant(bytes.length === length, 'a key or value changed its length after it was measured')
   if (length > LOOP_BYTES_MAX) {
     target.set(bytes, start)

@@ -1,10 +1,10 @@
 /**
- * A quick look at uncompressed records: it recognises those that are plainly sound, several times faster than RecordCheck, which
- * has to judge all others.
+ * A fast path for validating uncompressed records. It accepts simple, clearly valid records several times faster than
+ * RecordCheck, which must decide all others.
  */
 import { NO_TIMESTAMP, RECORD_BATCH_OVERHEAD_BYTES } from './layout.ts'
 
-/** What the look needs to know of the batch's header. */
+/** The fields of the batch header that the check needs. */
 export interface SkimmedBatch {
   readonly sizeBytes: number
   readonly baseTimestamp: number
@@ -15,15 +15,16 @@ export interface SkimmedBatch {
 const LAST_SHIFT = 21
 
 /**
- * The greatest timestamp of the records, whose offsets follow one another without a gap. Null if any of them has headers, lacks a
- * key that it needs, or is not plainly sound.
+ * Returns the largest timestamp of the records, whose offsets must be consecutive. Returns null if any record has
+ * headers, lacks a required key, or is not clearly valid.
  */
 export function skimRecords(batch: Buffer, header: SkimmedBatch, needsKeys: boolean): number | null {
   const { sizeBytes, baseTimestamp, recordCount } = header
   let greatestDelta = Number.NEGATIVE_INFINITY
   let at = RECORD_BATCH_OVERHEAD_BYTES
   for (let index = 0; index < recordCount; index++) {
-    // Each loop reads a zigzag varint. Beyond the end of the batch there are no bytes to be found, and the sums do not match.
+    // Each loop reads a zigzag varint. Reading past the end of the batch yields no bytes, so the sums then do not
+    // match.
     let byte = batch[at++]!
     let length = byte & 0x7f
     for (let shift = 7; byte > 0x7f; shift += 7) {

@@ -24,7 +24,7 @@ export function addSequence(sequence: number, recordCount: number): number {
   return (sequence + recordCount) % 2 ** 31
 }
 
-/** For the leader. The CRC stays valid. */
+/** Sets base offset and leader epoch, on the leader. The CRC stays valid. */
 export function stampBatch(buffer: Buffer, position: number, baseOffset: number, leaderEpoch: number): void {
   invariant(Number.isSafeInteger(baseOffset) && baseOffset >= 0, () => `base offset out of range: ${baseOffset}`)
   invariant((leaderEpoch | 0) === leaderEpoch && leaderEpoch >= 0, () => `leader epoch out of range: ${leaderEpoch}`)
@@ -41,7 +41,7 @@ export function stampAppendTime(buffer: Buffer, position: number, timestampMs: n
   stampCrc(buffer, position)
 }
 
-/** For a batch whose encoder has left out the greatest timestamp. */
+/** Sets the max timestamp of a batch whose encoder omitted it. */
 export function stampMaxTimestamp(buffer: Buffer, position: number, timestampMs: number): void {
   writeInt64(buffer, position + layout.MAX_TIMESTAMP_POSITION, timestampMs)
   stampCrc(buffer, position)
@@ -55,13 +55,16 @@ export function shiftTimestamps(buffer: Buffer, position: number, deltaMs: numbe
   stampCrc(buffer, position)
 }
 
-/** For a batch that is sent again under another epoch. One that is part of a transaction stays so. */
+/** Restamps a batch that is resent under another epoch. A transactional batch stays transactional. */
 export function patchProducer(buffer: Buffer, stamp: ProducerStamp): void {
   writeProducer(buffer, 0, stamp)
   stampCrc(buffer, 0)
 }
 
-/** For a batch that comes to a cluster that has not given out its producer id. It is part of no transaction then. */
+/**
+ * Removes the producer id, for a batch that enters a cluster that did not assign it. The batch becomes
+ * non-transactional.
+ */
 export function removeProducer(buffer: Buffer, position: number): void {
   const flags = position + layout.ATTRIBUTES_POSITION + 1
   buffer[flags] = buffer[flags]! & ~layout.TRANSACTIONAL_BIT

@@ -5,8 +5,9 @@
  *  key    version int16 = 0 | type int16: 0 abort, 1 commit
  *  value  version int16 = 0 | coordinatorEpoch int32 | firstOffset int64
  * ```
- * Producer id and epoch are in the batch's header. Kafka's markers end before `firstOffset`, and its clients and tools read no further. It
- * makes a segment self-contained: what its markers abort is known without the segments before it.
+ * Producer id and epoch are in the batch's header. Kafka's markers end before `firstOffset`, and its clients and tools
+ * read no further. That field makes a segment self-contained: the ranges that its markers abort are known without the
+ * earlier segments.
  */
 import { ControlRecordType } from './control-record-type.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
@@ -19,20 +20,22 @@ import { stampCrc } from './stamp.ts'
 
 export interface TransactionMarker {
   readonly producerId: number
-  /** Of the producer from now on: batches with an earlier one are refused. */
+  /** The producer's epoch from now on; batches with an earlier one are rejected. */
   readonly producerEpoch: number
   readonly isCommit: boolean
   /** Term of the coordinator that decided. */
   readonly coordinatorEpoch: number
-  /** Of the transaction's first batch in this partition; null = it has none here, or Kafka wrote the marker. */
+  /**
+   * The offset of the transaction's first batch in this partition; null if it has none here, or Kafka wrote the marker.
+   */
   readonly firstOffset: number | null
 }
 
-/** Records that a transaction has left in a partition, and that readers of committed records do not get. */
+/** The records of an aborted transaction in one partition, which read-committed consumers skip. */
 export interface AbortedTransaction {
   readonly producerId: number
   readonly firstOffset: number
-  /** Of its marker (inclusive). */
+  /** The offset of its marker (inclusive). */
   readonly lastOffset: number
 }
 
@@ -86,13 +89,16 @@ export function transactionMarkerIn(buffer: Buffer, position: number): Transacti
   }
 }
 
-/** What the marker at `position` aborts; null for other batches, and for markers that end nothing. Errors: CORRUPT_MESSAGE. */
+/**
+ * Returns the transaction that the marker at `position` aborts; null for other batches, and for markers that end
+ * nothing. Errors: CORRUPT_MESSAGE.
+ */
 export function abortedTransactionIn(buffer: Buffer, position: number): AbortedTransaction | null {
   const marker = transactionMarkerIn(buffer, position)
   return marker === null ? null : abortedBy(marker, lastOffsetOf(buffer, position))
 }
 
-/** What a marker at that offset aborts; null for a commit, and if it ends nothing. */
+/** Returns the transaction that a marker at that offset aborts; null for a commit, or if it ends nothing. */
 export function abortedBy(marker: TransactionMarker, markerOffset: number): AbortedTransaction | null {
   const { producerId, isCommit, firstOffset } = marker
   return isCommit || firstOffset === null ? null : { producerId, firstOffset, lastOffset: markerOffset }

@@ -61,7 +61,7 @@ test('sizes that cannot be are refused before memory is taken for them', () => {
   assert.throws(() => reader().push(Buffer.alloc(4)), refused)
   assert.throws(() => reader().push(Buffer.from([0, 0, 0, 1, 0xff])), {
     code: 'CORRUPT_MESSAGE',
-    message: /no FetchResponse/,
+    message: /not a FetchResponse/,
   })
   const tooLarge = dataFrame({ data: [{ handle: 1, recordBatches: Buffer.alloc(BATCH_BYTES_MAX + 1) }] })
   assert.throws(() => reader().push(Buffer.concat(tooLarge)), refused)

@@ -1,13 +1,14 @@
 /**
- * What a data connection carries: the responses of one fetch stream, with their record batches beside the messages, and its credit; or
- * the requests of one produce stream.
+ * The framing of a data connection. It carries either the responses of one fetch stream, with record batches outside
+ * the messages, and its credit; or the requests of one produce stream.
  *
  * ```
  *  `data/1\n` ticket | length (4 bytes) | FetchRequest | length | FetchRequest | ... ─►
  *                   ◄─ length (4 bytes) | FetchResponse | batches of its first data | of its second | ...
  *  `data/1\n` ticket | length (4 bytes) | ProduceRequest | length | ProduceRequest | ... ─►
  * ```
- * Batches are neither copied nor joined on their way: they are written from where they are, and read to where they stay.
+ * Batches are never copied or concatenated: they are written from their own buffers, and read directly into their final
+ * ones.
  */
 import type { Writable } from 'node:stream'
 import { stratalog } from '../../generated/messages.js'
@@ -22,7 +23,7 @@ export const DATA_CONNECTION_START = 'data/1\n'
 export const DATA_TICKET_BYTES = 16
 export const DATA_LENGTH_BYTES = 4
 
-/** Of a message without its batches. */
+/** Maximum size of a message without its batches. */
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024
 
 /** The pieces of a frame; the batches are not copied. */
@@ -71,20 +72,20 @@ function decodeMessage(bytes: Buffer): stratalog.v1.FetchResponse {
   try {
     return stratalog.v1.FetchResponse.decode(bytes)
   } catch (cause) {
-    throw new StratalogError('CORRUPT_MESSAGE', 'a message on a data connection is no FetchResponse', { cause })
+    throw new StratalogError('CORRUPT_MESSAGE', 'a message on a data connection is not a FetchResponse', { cause })
   }
 }
 
-/** Puts the responses together again. Errors of all methods: CORRUPT_MESSAGE, after which nothing more can be read. */
+/** Reassembles the responses. All methods may throw CORRUPT_MESSAGE, after which nothing more can be read. */
 export class DataFrameReader {
   readonly #batchBytesMax: number
   readonly #onResponse: (response: FetchResponse) => void
   /** Each is a length, a message, or batches. */
   readonly #parts = new PartReader(DATA_LENGTH_BYTES, (part) => this.#onPart(part))
-  /** Its message is read; null before. */
+  /** The response whose batches are being read; null until its message is read. */
   #response: { readonly data: FetchData[] } | null = null
   #isLength = true
-  /** In `data` of the response. */
+  /** The index in the response's `data`. */
   #place = 0
 
   /** @param batchBytesMax of one partition in one response. */

@@ -1,12 +1,15 @@
-/** Reads what comes on a data connection in parts of known size, each into memory of its own, and large ones right into it. */
+/**
+ * Reads a data connection in parts of known size, each into its own buffer. Large parts are read directly into it,
+ * without a copy.
+ */
 
-/** What is left of a part, from which on it is read right into it. */
+/** The minimum remaining size of a part for it to be read directly. */
 const DIRECT_BYTES_MIN = 16 * 1024
 const SHARED_BYTES = 64 * 1024
 
 export class PartReader {
   readonly #onPart: (part: Buffer) => number | null
-  /** For all that is not read right into its place. */
+  /** The buffer for all bytes that are not read directly. */
   readonly #shared = Buffer.allocUnsafeSlow(SHARED_BYTES)
   /** Null when all that follows is dropped. */
   #part: Buffer | null
@@ -19,14 +22,14 @@ export class PartReader {
     this.#part = memoryOf(firstBytes)
   }
 
-  /** Where the next bytes are to be read to. */
+  /** Returns the buffer into which to read the next bytes. */
   place(): Buffer {
     const part = this.#part
     this.#isDirect = part !== null && part.length - this.#filledBytes >= DIRECT_BYTES_MIN
     return this.#isDirect ? part!.subarray(this.#filledBytes) : this.#shared
   }
 
-  /** @param count of the bytes that are in the last {@link place}. */
+  /** @param count the number of bytes that were read into the last {@link place}. */
   placed(count: number): void {
     if (this.#isDirect) this.#filled(this.#part!, count)
     else this.push(this.#shared.subarray(0, count))

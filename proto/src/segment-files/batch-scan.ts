@@ -59,7 +59,7 @@ export function placeFault(buffer: Buffer, at: number, expectedBaseOffset: numbe
   }
 }
 
-/** What the codec found wrong. Rethrows other errors. */
+/** Returns the reason of a codec error. Rethrows other errors. */
 export function reasonOf(error: unknown): string {
   if (error instanceof CorruptMessageError) return error.reason
   if (isStratalogError(error)) return error.message

@@ -1,4 +1,4 @@
-/** Names of the files in a partition's folder. Those of segments are Kafka's; docs/log-format.md lists them all. */
+/** Names of the files in a partition's directory. Segment file names are Kafka's; docs/log-format.md lists them all. */
 import { type Offset, toOffset } from '../ids.ts'
 
 /** Epochs and their start offsets, in Kafka's text form. */
@@ -17,7 +17,7 @@ export function segmentFileName(offset: number, kind: SegmentFileKind): string {
   return `${String(offset).padStart(20, '0')}.${kind}`
 }
 
-/** @param name without a folder. @returns null for other files. */
+/** @param name without a directory. @returns null for other files. */
 export function parseSegmentFileName(name: string): { offset: Offset; kind: SegmentFileKind } | null {
   const match = SEGMENT_FILE.exec(name)
   if (match === null) return null

@@ -75,7 +75,7 @@ export function writeAbortedIndexEntry(bytes: Buffer, at: number, entry: Aborted
   writeInt64(bytes, at + 18, entry.lastOffset)
 }
 
-/** Beyond 2^53 it is rounded: only damaged entries hold such numbers. */
+/** Values beyond 2^53 are rounded; only corrupt entries hold them. */
 function int64At(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at) * TWO_32 + bytes.readUInt32BE(at + 4)
 }

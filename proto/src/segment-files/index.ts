@@ -1,4 +1,7 @@
-/** `@stratalog/proto/segment-files`: the files of a partition's folder. Their bytes are described in docs/log-format.md. */
+/**
+ * `@stratalog/proto/segment-files`: the files of a partition's directory. Their format is described in
+ * docs/log-format.md.
+ */
 export { batchFault, nextBatch, placeFault, reasonOf } from './batch-scan.ts'
 export {
   LEADER_EPOCH_CHECKPOINT_FILE,

@@ -1,4 +1,4 @@
-/** Which leader epoch wrote which offsets, in the text form of Kafka's LeaderEpochCheckpointFile. */
+/** The offset ranges of leader epochs, in the text format of Kafka's LeaderEpochCheckpointFile. */
 import { type LeaderEpoch, type Offset, toLeaderEpoch, toOffset } from '../ids.ts'
 
 /** The leader of `epoch` wrote the batches from `startOffset` (inclusive) up to the next entry's. */

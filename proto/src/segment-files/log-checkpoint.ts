@@ -1,11 +1,11 @@
 /**
- * `log-checkpoint`: what a broker may trust at start without reading the log.
+ * `log-checkpoint`: the state that a broker can trust at startup without reading the log.
  *
  * ```
  *  log  [ sealed ... | sealed | active:  trusted | scanned at start after a crash ]
  *                                                ^ scan.offset, scan.position
  * ```
- * Form: CRC-32C of the rest as 8 hexadecimal digits, a newline, JSON.
+ * Format: CRC-32C of the rest as 8 hexadecimal digits, a newline, JSON.
  */
 import { crc32c } from '../record-batch/crc32c.ts'
 
@@ -20,7 +20,7 @@ export interface SealedSegment {
   readonly sizeBytes: number
   /** Largest timestamp of its records, ms; -1 if they have none. */
   readonly maxTimestamp: number
-  /** When it was sealed, ms; 0 if unknown, as in a folder that was copied from Kafka. */
+  /** When it was sealed, ms; 0 if unknown, as in a directory that was copied from Kafka. */
   readonly sealedAtMs: number
   /** When its newest record counts as written, ms; missing in checkpoints of the first releases. */
   readonly newestMs?: number
@@ -34,14 +34,14 @@ export interface SealedSegment {
   readonly abortedFrom?: number
 }
 
-/** What differs in the compacted file of a segment. */
+/** The properties that differ in the compacted file of a segment. */
 export interface SegmentReplacement {
   /** Never that of the file that it replaces. */
   readonly sizeBytes: number
   readonly maxTimestamp: number
 }
 
-/** What is known of a segment that was compacted. */
+/** The state of a compacted segment. */
 export interface CleanedSegment {
   /** End of the first compaction that processed it, ms: the retention of tombstones begins then. */
   readonly atMs: number
@@ -56,7 +56,7 @@ export interface StoredDeletionRequests {
   readonly requests: readonly (readonly [number, number, number])[]
 }
 
-/** Where the scan at start begins, and what need not be read again of the segment there. */
+/** The position at which the startup scan begins, and the state of that segment up to there. */
 export interface ScanStart {
   /** The first segment that is not sealed. */
   readonly segmentBaseOffset: number
@@ -110,7 +110,7 @@ export interface LogCheckpoint {
   readonly cleanedEnd?: number
   /** Deletion requests up to the scan offset; missing in checkpoints of earlier releases. */
   readonly deletions?: StoredDeletionRequests
-  /** Those that were open, or whose end was not known to be committed; missing when there were none. */
+  /** Transactions that were open, or whose end was not known to be committed; missing when there were none. */
   readonly transactions?: readonly StoredTransaction[]
   readonly redo: RedoOperation | null
 }
@@ -123,7 +123,7 @@ export function encodeLogCheckpoint(checkpoint: LogCheckpoint): Buffer {
   return Buffer.concat([Buffer.from(crc), body])
 }
 
-/** Null when the file is damaged or of another version. */
+/** Returns null if the file is corrupt or of another version. */
 export function decodeLogCheckpoint(bytes: Buffer): LogCheckpoint | null {
   const body = bytes.subarray(CRC_DIGITS)
   if (bytes.length < CRC_DIGITS + 1) return null

@@ -1,4 +1,7 @@
-/** `partition.metadata`: which topic a partition's folder belongs to. Kafka's two lines, the id in URL-safe base 64. */
+/**
+ * `partition.metadata`: the id of the topic that a partition's directory belongs to. Kafka's two lines, with the id in
+ * URL-safe base64.
+ */
 
 /** @param topicId 32 hexadecimal digits. */
 export function encodePartitionMetadata(topicId: string): Buffer {

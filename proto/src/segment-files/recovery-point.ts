@@ -21,7 +21,7 @@ const VERSION = 1
 const DIGEST_POSITION = 32
 const CRC_POSITION = 36
 const EPOCH_BYTES = 12
-/** Written anew for each epoch, as the digest is needed after every flush. */
+/** A scratch buffer, reused for each epoch because the digest is needed after every flush. */
 const EPOCH = Buffer.alloc(EPOCH_BYTES)
 const FIRST_APPEND_POSITION = SLOT_BYTES
 const NEWEST_POSITION = SLOT_BYTES + 8

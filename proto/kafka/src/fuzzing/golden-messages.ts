@@ -6,7 +6,7 @@ import type { Api } from '../wire/message-type.ts'
 const apis = new Map(Object.entries(generated).map(([name, api]) => [name, api as Api<unknown, unknown>]))
 
 export interface GoldenMessage {
-  /** Who sent it, with its version. */
+  /** The sender's name and version. */
   readonly sender: string
   readonly api: Api<unknown, unknown>
   readonly version: number

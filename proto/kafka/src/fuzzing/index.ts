@@ -1,4 +1,4 @@
-/** `@stratalog/kafka/fuzzing`: what arrives from clients, and from brokers, for `npm run fuzz`. */
+/** `@stratalog/kafka/fuzzing`: fuzz targets for Kafka requests and responses, for `npm run fuzz`. */
 import { isDeepStrictEqual } from 'node:util'
 import * as generated from '../generated/apis.ts'
 import { decodeResponse, readRequest, readRequestHeader } from '../wire/frame.ts'
@@ -25,7 +25,7 @@ function apiOf(key: number): Api<unknown, unknown> {
   return api
 }
 
-/** What was accepted can be written, and is then read as the same. */
+/** Checks that an accepted message survives an encode and decode round trip. */
 function checkAgain<Message>(type: MessageType<Message>, version: number, message: Message): void {
   const writer = new KafkaWriter()
   type.write(writer, version, message as Draft<Message>)
@@ -45,7 +45,7 @@ const requests: Target = {
   isRefusal,
 }
 
-/** The key of the API and the version stand before the response. */
+/** The API key and version precede the response. */
 const responses: Target = {
   name: 'network/kafka-response',
   samples: () =>

@@ -5,7 +5,10 @@ import { KafkaReader } from './reader.ts'
 import { KafkaWriter } from './writer.ts'
 
 export const SIZE_BYTES = 4
-/** ApiVersions, whose responses always have the first header: the client does not know yet what the broker speaks. */
+/**
+ * ApiVersions responses always use the first header version, because the client does not yet know what the broker
+ * supports.
+ */
 const API_VERSIONS_KEY = 18
 
 export interface RequestHeader {
@@ -25,8 +28,10 @@ export function readRequestHeader(reader: KafkaReader): RequestHeader {
 }
 
 /**
- * Errors: KafkaMessageError, also when bytes are left over. @param reader after {@link readRequestHeader}.
- * @param ignoresRest takes such a request, as Kafka does: librdkafka sends three bytes too many when it asks for all topics.
+ * Reads the rest of a request. Errors: KafkaMessageError, also for trailing bytes.
+ * @param reader positioned after {@link readRequestHeader}.
+ * @param ignoresRest accepts trailing bytes, as Kafka does: librdkafka sends three extra bytes when it requests all
+ * topics.
  */
 export function readRequest<Request>(
   { request, name }: Pick<Api<Request, unknown>, 'request' | 'name'>,

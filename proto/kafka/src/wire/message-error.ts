@@ -1,4 +1,4 @@
-/** Why bytes are no valid message, or a message cannot be written in a version. */
+/** The error for bytes that are not a valid message, or a message that cannot be encoded in the requested version. */
 export class KafkaMessageError extends Error {
   override readonly name = 'KafkaMessageError'
 }

@@ -1,4 +1,4 @@
-/** What the generated code offers for each message. */
+/** The interface that the generated code implements for each message. */
 import type { KafkaReader } from './reader.ts'
 import type { KafkaWriter } from './writer.ts'
 
@@ -30,7 +30,7 @@ export interface MessageType<Message> {
 /** First and last, both inclusive. */
 export type VersionRange = readonly [number, number]
 
-/** A request that clients send, and its answer. */
+/** A request type and its response type. */
 export interface Api<Request, Response> {
   readonly key: number
   readonly name: string

@@ -10,7 +10,7 @@ type ReadItem<Item> = (reader: KafkaReader, version: number) => Item
 
 /** Objects take many times the bytes of their encoding, so their number is limited for a whole message. */
 const ITEMS_MAX = 1_000_000
-/** Kafka refuses longer ones, whatever their encoding has room for. */
+/** Kafka rejects longer strings, even where the encoding allows them. */
 const STRING_BYTES_MAX = 0x7fff
 const NO_BYTES: Buffer = Buffer.alloc(0)
 const INT64_MAX = 2n ** 63n - 1n
@@ -166,7 +166,7 @@ export class KafkaReader {
     return value
   }
 
-  /** Skips the tagged fields of a structure that has none by this release. */
+  /** Skips the tagged fields of a structure for which this release knows none. */
   skipTags(): void {
     if (!this.isFlexible) return
     for (let left = this.uvarint(); left > 0; left--) {

@@ -5,9 +5,9 @@ type WriteItem<Item> = (writer: KafkaWriter, version: number, item: Item) => voi
 export type Pieces = Uint8Array | readonly Uint8Array[]
 
 const SIZE_START = 512
-/** Shorter bytes are copied: a piece of its own costs more. */
+/** Shorter byte fields are copied, because a separate piece costs more. */
 const COPIED_BYTES_MAX = 1024
-/** Kafka refuses longer ones, whatever their encoding has room for. */
+/** Kafka rejects longer strings, even where the encoding allows them. */
 const STRING_BYTES_MAX = 0x7fff
 
 export class KafkaWriter {
@@ -15,7 +15,7 @@ export class KafkaWriter {
   isFlexible = false
   #buffer: Buffer = Buffer.allocUnsafe(SIZE_START)
   #position = 0
-  /** Where the part of the buffer begins that is not among the pieces yet. */
+  /** The start of the part of the buffer that is not yet among the pieces. */
   #start = 0
   readonly #pieces: Uint8Array[] = []
   #piecesLength = 0
@@ -127,7 +127,7 @@ export class KafkaWriter {
     if (value !== null) write(this, version, value)
   }
 
-  /** Writes a tagged field: its length stands before it. */
+  /** Writes a tagged field, prefixed with its length. */
   tagged<Value>(tag: number, value: Value, version: number, write: WriteItem<Value>): void {
     this.uvarint(tag)
     const start = this.#position - this.#start
@@ -177,7 +177,7 @@ export class KafkaWriter {
     this.#buffer[at] = value
   }
 
-  /** Moves what the buffer has into the pieces. */
+  /** Moves the buffered bytes into the pieces. */
   #cut(): void {
     if (this.#position === this.#start) return
     this.#pieces.push(this.#buffer.subarray(this.#start, this.#position))
