@@ -39,7 +39,7 @@ test('room is granted in order of asking, never beyond the capacity, and all of 
   )
 })
 
-test('nobody overtakes one who waits; an abort lets those behind in', async () => {
+test('waiters are served in order; an abort unblocks those behind it', async () => {
   const memory = new BufferMemory(10)
   await memory.reserve(6)
   const controller = new AbortController()

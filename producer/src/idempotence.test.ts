@@ -63,7 +63,7 @@ test('a renewal asks for the next epoch, once for all partitions; an id the brok
   assert.deepEqual(asked, [null, first, second, null])
 })
 
-test('a refusal for good is reported', async () => {
+test('a non-retriable error is reported', async () => {
   const { idempotence, refused } = setUp([new StratalogError('INVALID_REQUEST')])
   idempotence.request()
   await turn()

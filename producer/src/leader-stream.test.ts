@@ -15,7 +15,7 @@ const RECORDS_PER_BATCH = 3
 
 const ignore = (): void => {}
 
-/** A link on a stream that the test plays; `log` tells what the link told its sender and its stream. */
+/** A link on a stream that the test scripts. `log` records the calls that the link makes to its sender and its stream. */
 class Harness {
   readonly log: string[] = []
   readonly written: (() => void)[] = []

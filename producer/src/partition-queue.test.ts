@@ -79,7 +79,7 @@ function sequences(batches: readonly ProducerBatch[]): number[] {
   return batches.map(({ baseSequence }) => baseSequence)
 }
 
-test('the first batch travels alone; then up to maxInFlight, while the open one goes on filling', () => {
+test('the first batch is sent alone; then up to maxInFlight, while the open one keeps filling', () => {
   const harness = new Harness({ maxInFlight: 3 })
   harness.add(6)
   const [first, ...none] = harness.send()
@@ -150,7 +150,7 @@ test('a duplicate that cannot be one is no success', () => {
   assert.deepEqual(harness.log, ['0 ok', '1 DUPLICATE_SEQUENCE_NUMBER'])
 })
 
-test('a batch refused for good fails alone: those behind it go again under a new epoch from sequence 0', () => {
+test('a permanently rejected batch fails alone: later ones are resent under a new epoch from sequence 0', () => {
   const { harness, flight } = Harness.busy()
   harness.error(flight[0]!, 'INVALID_RECORD')
   for (const batch of flight.slice(1)) harness.error(batch, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
@@ -197,7 +197,7 @@ test('parts of a batch that was written after all fail instead of being written 
   assert.deepEqual(harness.log, ['0 ok', '1 OUT_OF_ORDER_SEQUENCE_NUMBER', '1.5 OUT_OF_ORDER_SEQUENCE_NUMBER'])
 })
 
-test('a limit that is told decides into how many parts', () => {
+test('a limit reported by the broker determines the number of parts', () => {
   const harness = new Harness()
   harness.add(1, 40)
   const [batch] = harness.send()
@@ -219,7 +219,7 @@ test('data the broker has lost fails the batch that finds out', () => {
   assert.equal(harness.queue.identityToRenew, ID)
 })
 
-test('a producer that the broker forgot begins anew; what may have been written fails instead', () => {
+test('a producer that the broker forgot restarts its sequence; batches that may have been written fail instead', () => {
   const { harness, flight } = Harness.busy()
   harness.error(flight[0]!, 'UNKNOWN_PRODUCER_ID')
   for (const batch of flight.slice(1))
@@ -247,7 +247,7 @@ test('another identity is adopted when nothing of the old one is outstanding, no
   assert.deepEqual([next?.identity, next?.baseSequence], [NEXT_ID, 0])
 })
 
-test('a topic created anew takes the batches from sequence 0', () => {
+test('a re-created topic receives the batches from sequence 0', () => {
   const { harness, flight } = Harness.busy()
   for (const batch of flight) harness.error(batch, 'UNKNOWN_TOPIC_ID')
   harness.identity = NEXT_ID

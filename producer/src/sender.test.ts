@@ -155,7 +155,7 @@ test('an answer makes room for the batch of another partition, without a timer',
 })
 
 for (const waiting of [null, 'for-all'] as const) {
-  test(`a slow broker is not flooded with batches, and none waits for ever (callers wait: ${waiting})`, () => {
+  test(`a slow broker is not flooded with batches, and none is starved (callers wait: ${waiting})`, () => {
     const bench = new Bench()
     bench.waiting = waiting
     for (let partition = 0; partition < 1000; partition++) bench.append(partition)

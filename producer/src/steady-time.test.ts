@@ -4,7 +4,7 @@ import { SteadyTime } from './steady-time.ts'
 
 const HOUR_MS = 3_600_000
 
-test('time goes on evenly when the system time is set, and dates follow it', (context) => {
+test('time advances steadily when the system time is set, and dates follow the system time', (context) => {
   let [setByMs, passedMs] = [0, 0]
   const [dateMs, monotonicMs] = [Date.now(), performance.now()]
   context.mock.method(Date, 'now', () => dateMs + passedMs + setByMs)

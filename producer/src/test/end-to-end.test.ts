@@ -192,10 +192,10 @@ test('sendBatch tells what became of each record', async () => {
   assert.deepEqual(await producer.sendBatch([]), [])
 })
 
-test('a timestamp in another unit is sent as it is, and told of once', async () => {
+test('a timestamp in another unit is sent unchanged, with one warning', async () => {
   const name = await topic('units', 1)
-  const told: string[] = []
-  await using producer = createProducer(client, { onWarning: ({ code, hint }) => told.push(`${code} ${hint}`) })
+  const reported: string[] = []
+  await using producer = createProducer(client, { onWarning: ({ code, hint }) => reported.push(`${code} ${hint}`) })
   const seconds = Math.floor(Date.now() / 1000)
   const acks = await producer.sendBatch(
     [seconds, seconds * 1e6].map((timestamp) => ({ topic: name, value: 'x', timestamp })),
@@ -204,8 +204,8 @@ test('a timestamp in another unit is sent as it is, and told of once', async () 
     acks.map(({ timestamp }) => timestamp),
     [seconds, seconds * 1e6],
   )
-  assert.equal(told.length, 1)
-  assert.match(told[0]!, /^TIMESTAMP_UNIT It looks like seconds/)
+  assert.equal(reported.length, 1)
+  assert.match(reported[0]!, /^TIMESTAMP_UNIT It looks like seconds/)
   await assert.rejects(producer.send({ topic: name, value: 'x', timestamp: Date.now() / 1000 + 0.1 }), {
     hint: /seconds/,
   })

@@ -5,16 +5,16 @@ import { createClient } from '@stratalog/client'
 import { createProducer, type DeliveryFailure } from '../index.ts'
 
 /** Messages of warnings, from here on. */
-function keptWarnings(): { readonly told: string[] } & Disposable {
-  const told: string[] = []
+function keptWarnings(): { readonly reported: string[] } & Disposable {
+  const reported: string[] = []
   const keep = (warning: Error & { code?: string }): void => {
-    if (warning.code === 'RECORDS_NOT_DELIVERED') told.push(warning.message)
+    if (warning.code === 'RECORDS_NOT_DELIVERED') reported.push(warning.message)
   }
   process.on('warning', keep)
-  return { told, [Symbol.dispose]: () => void process.off('warning', keep) }
+  return { reported, [Symbol.dispose]: () => void process.off('warning', keep) }
 }
 
-test('records given to enqueue that fail are told by a warning of the process where nobody listens', async () => {
+test('failed records of enqueue are reported as a process warning when there is no listener', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'small', configs: { 'max.message.bytes': '2000' } })
@@ -28,13 +28,13 @@ test('records given to enqueue that fail are told by a warning of the process wh
   producer.enqueue({ topic: 'misspelt', value: 'x' })
   await producer.flush()
   await new Promise((resolve) => setImmediate(resolve))
-  const { told } = warnings
-  assert.equal(told.length, 2, told.join('\n'))
-  assert.match(told[0]!, /topic small.*MESSAGE_TOO_LARGE/)
-  assert.match(told[1]!, /topic misspelt.*UNKNOWN_TOPIC_OR_PARTITION/)
+  const { reported } = warnings
+  assert.equal(reported.length, 2, reported.join('\n'))
+  assert.match(reported[0]!, /topic small.*MESSAGE_TOO_LARGE/)
+  assert.match(reported[1]!, /topic misspelt.*UNKNOWN_TOPIC_OR_PARTITION/)
 })
 
-test('a batch without acknowledgement that the broker refuses is told as well', async () => {
+test('a batch without acknowledgement that the broker rejects is reported as well', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'small', configs: { 'max.message.bytes': '2000' } })
@@ -42,8 +42,8 @@ test('a batch without acknowledgement that the broker refuses is told as well', 
   const producer = createProducer(client, { acks: 'none' })
   await producer.send({ topic: 'small', value: Buffer.alloc(10_000) })
   await producer.close()
-  assert.equal(warnings.told.length, 1, warnings.told.join('\n'))
-  assert.match(warnings.told[0]!, /a record for topic small could not be delivered: MESSAGE_TOO_LARGE/)
+  assert.equal(warnings.reported.length, 1, warnings.reported.join('\n'))
+  assert.match(warnings.reported[0]!, /a record for topic small could not be delivered: MESSAGE_TOO_LARGE/)
 })
 
 test("flush with acks 'none' resolves after each record is stored or reported, and the producer continues", async () => {
@@ -73,6 +73,6 @@ test("close with acks 'none' reports the records that it did not wait for", asyn
   const producer = createProducer(client, { acks: 'none' })
   for (const value of ['a', 'b', 'c']) await producer.send({ topic: 'clicks', value })
   await producer.close({ timeoutMs: 0 })
-  assert.equal(warnings.told.length, 1, warnings.told.join('\n'))
-  assert.match(warnings.told[0]!, /3 records for topic clicks .*CLIENT_CLOSED: some or all may be lost/)
+  assert.equal(warnings.reported.length, 1, warnings.reported.join('\n'))
+  assert.match(warnings.reported[0]!, /3 records for topic clicks .*CLIENT_CLOSED: some or all may be lost/)
 })

@@ -22,9 +22,9 @@ export interface FaultRates {
   readonly move: number
   /** A broker crashes: its streams break, it cannot be reached for a while, and its partitions are led by the other one. */
   readonly crash: number
-  /** A broker stands still for a while: it takes everything, does nothing, and later goes on with what it took. */
+  /** A broker hangs for a while: it receives everything, does nothing, and later processes what it received. */
   readonly freeze: number
-  /** The broker refuses for good. */
+  /** The broker rejects with a non-retriable error. */
   readonly fatal: number
 }
 
@@ -252,7 +252,7 @@ export class ModelCluster {
       readable = false
       this.#time.after(this.#latencyMs(), () => end(new StratalogError('BROKER_NOT_AVAILABLE')))
     }
-    /** What a frozen broker's kernel has taken is read when it goes on, whether or not the client still waits. */
+    /** Data that a frozen broker's kernel has received is read when it resumes, even if the client no longer waits. */
     const thaw = (): void => {
       for (;;) {
         const message = backlog[0]

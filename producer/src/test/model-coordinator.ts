@@ -1,6 +1,6 @@
 /**
  * A model of what decides about transactions, for the model of a cluster: one outcome each, which raises the producer's epoch, and markers that
- * take a while. Partitions ask about transactions that stay open; those that nobody has decided about are aborted.
+ * take a while. Partitions ask about transactions that stay open; undecided ones are aborted.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { ProducerIdentity } from '../idempotence.ts'
@@ -12,7 +12,7 @@ interface Row {
   /** Of the next transaction. */
   epoch: number
   committedEpoch: number
-  /** Of the last transaction that was aborted although nobody had asked for it. */
+  /** The epoch of the last transaction that was aborted without a request from its client. */
   abandonedEpoch: number
   /** Partitions that do not know of the last commit. */
   readonly owed: Set<ModelPartition>

@@ -1,4 +1,4 @@
-/** What subscribers of `stratalog:producer:send` are told, and what they can add, by each way to send. */
+/** The events that subscribers of `stratalog:producer:send` receive, and the headers they can add, for each send method. */
 import assert from 'node:assert/strict'
 import { tracingChannel } from 'node:diagnostics_channel'
 import { after, before, test } from 'node:test'
@@ -23,12 +23,12 @@ after(async () => {
 })
 
 /** Subscribes: adds a `traceparent` to every record, and keeps the names of the events of each. */
-function trace(): { readonly told: string[]; end(): void } {
-  const told: string[] = []
+function trace(): { readonly reported: string[]; end(): void } {
+  const reported: string[] = []
   const numbers = new Map<SendTrace, number>()
   const tell = (event: string) => (message: SendTrace) => {
     if (!numbers.has(message)) numbers.set(message, numbers.size)
-    told.push(`${numbers.get(message)} ${event}`)
+    reported.push(`${numbers.get(message)} ${event}`)
   }
   const handlers = {
     start: (message: SendTrace) => {
@@ -42,12 +42,12 @@ function trace(): { readonly told: string[]; end(): void } {
     error: tell('error'),
   }
   channel.subscribe(handlers as never)
-  return { told, end: () => channel.unsubscribe(handlers as never) }
+  return { reported, end: () => channel.unsubscribe(handlers as never) }
 }
 
-test('each record is told by send, sendBatch and enqueue, and takes the headers that a subscriber adds', async () => {
+test('each record is traced by send, sendBatch and enqueue, and gets the headers that a subscriber adds', async () => {
   await client.admin.createTopic({ name: 'traced', partitionCount: 1 })
-  const { told, end } = trace()
+  const { reported, end } = trace()
   const mine: ProducerRecord = { topic: 'traced', value: 'a', headers: { own: 'x' } }
   try {
     await using producer = createProducer(client)
@@ -60,7 +60,7 @@ test('each record is told by send, sendBatch and enqueue, and takes the headers 
   }
   for (const number of [0, 1, 2, 3]) {
     assert.deepEqual(
-      told.filter((line) => line.startsWith(`${number} `)),
+      reported.filter((line) => line.startsWith(`${number} `)),
       [`${number} start`, `${number} asyncEnd`],
     )
   }
@@ -72,9 +72,9 @@ test('each record is told by send, sendBatch and enqueue, and takes the headers 
   )
 })
 
-test('a record that fails is told with its error, by each way', async () => {
+test('a record that fails is traced with its error, by each method', async () => {
   const failures: unknown[] = []
-  const { told, end } = trace()
+  const { reported, end } = trace()
   try {
     await using producer = createProducer(client, { onError: (failure) => failures.push(failure) })
     const record = { topic: 'missing', value: 'x' }
@@ -87,12 +87,12 @@ test('a record that fails is told with its error, by each way', async () => {
   }
   assert.equal(failures.length, 1)
   assert.deepEqual(
-    told.toSorted(),
+    reported.toSorted(),
     [0, 1, 2].flatMap((number) => [`${number} asyncEnd`, `${number} error`, `${number} start`]),
   )
 })
 
-test('an enqueue that finds no room is told as taken nothing', async () => {
+test('an enqueue that finds the buffer full is traced as not accepted', async () => {
   await client.admin.createTopic({ name: 'full', partitionCount: 1 })
   const results: unknown[] = []
   const handlers = { asyncEnd: ({ result }: SendTrace) => void results.push(result) }

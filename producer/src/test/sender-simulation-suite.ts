@@ -186,7 +186,7 @@ const CALM: FaultRates = { refuse: 0, doubt: 0, dropBefore: 0, dropAfter: 0, mov
 /** Longest time between a new leader and the first record that it takes. */
 const GAP_AFTER_ELECTION_MS = 400
 
-/** After a leader's crash or freeze records go on soon after the election, without a repeat. */
+/** After a leader crashes or freezes, delivery resumes soon after the election, without duplicates. */
 async function afterFault(fault: 'crash' | 'freeze', numRuns: number): Promise<void> {
   await fc.assert(
     fc.asyncProperty(fc.integer(), fc.integer({ min: 1, max: 3 }), async (seed, partitionCount) => {

@@ -10,8 +10,8 @@ const PROPERTIES = {
     'under random refusals, doubts, breaks, moves and expiry, order holds and nothing is lost or written twice',
   withoutFatalErrors: 'without fatal errors and expiry every record is acknowledged',
   withoutIdempotence: 'without idempotence nothing is written twice either: what is in doubt fails instead',
-  afterCrash: "after a leader's crash records go on soon after the election, without a repeat",
-  afterFreeze: "after a leader's freeze records go on soon after the election, without a repeat",
+  afterCrash: "after a leader's crash delivery resumes soon after the election, without a repeat",
+  afterFreeze: "after a leader's freeze delivery resumes soon after the election, without a repeat",
 }
 
 for (const [property, title] of Object.entries(PROPERTIES)) {

@@ -1,6 +1,6 @@
 /**
  * Members of a group that read, compute and write on virtual time, with models of the brokers and the coordinator: what each input causes is there
- * once, whatever fails and whoever owns its partition. SIM_RUNS=n.
+ * once, whatever fails and whichever member owns its partition. SIM_RUNS=n.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -76,7 +76,7 @@ class ModelGroup {
     this.#staged.push({ producerId, producerEpoch, offsets })
   }
 
-  /** Where a new owner begins. Transactions that nobody has decided about are aborted first. */
+  /** The position at which a new owner starts. Undecided transactions are aborted first. */
   async begin(lane: number): Promise<number> {
     for (;;) {
       const staged = this.#staged.find(({ offsets }) => offsets.has(lane))

@@ -83,7 +83,7 @@ export class TransactionWorld {
     promise.then(done, done)
     let idleTurns = 0
     for (let steps = 0; !isOver; steps++) {
-      assert.ok(steps < 200_000, 'it takes for ever')
+      assert.ok(steps < 200_000, 'it does not terminate')
       idleTurns = (await this.time.step()) ? 0 : idleTurns + 1
       assert.ok(idleTurns < 5, 'nothing will happen any more')
       await turn()
@@ -91,7 +91,7 @@ export class TransactionWorld {
     return await promise
   }
 
-  /** Lets all happen that is due, such as the end of transactions that nobody has ended. */
+  /** Runs everything that is due, such as the timeout of abandoned transactions. */
   async rest(): Promise<void> {
     while (await this.time.step()) await turn()
   }

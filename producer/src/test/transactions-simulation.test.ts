@@ -1,4 +1,4 @@
-/** Transactions against a model of a cluster on virtual time: each is there as a whole or not at all, as its caller was told. SIM_RUNS=n. */
+/** Transactions against a model cluster on virtual time: each is atomic and matches its reported outcome. SIM_RUNS=n. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
@@ -130,7 +130,7 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
   }),
 })
 
-test('under faults of brokers and coordinators each transaction is whole or absent, as its caller is told', async () => {
+test('under broker and coordinator faults each transaction is atomic and matches its reported outcome', async () => {
   await fc.assert(
     fc.asyncProperty(scenarios, async (scenario) => {
       const { attempted, cluster } = await simulate(scenario)

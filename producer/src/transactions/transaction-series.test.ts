@@ -106,7 +106,7 @@ describe('a series of transactions', () => {
     assert.ok(all.committed.flat().length >= count + 500)
   })
 
-  it('does not wait for more when somebody waits for an input', async () => {
+  it('does not wait for more inputs when a caller waits for one', async () => {
     const all = await NumberSeries.open()
     const beginningsMs: number[] = []
     all.onBegin = () => beginningsMs.push(all.world.time.nowMs)
@@ -147,7 +147,7 @@ describe('a series of transactions', () => {
     )
   })
 
-  it('finds the input whose records the cluster refuses, and goes on when that is settled', async () => {
+  it('isolates the input whose records the cluster rejects, and continues once it is settled', async () => {
     const all = await NumberSeries.open()
     all.poison = 5
     for (let item = 0; item < 20; item++) all.add(item)
@@ -167,7 +167,7 @@ describe('a series of transactions', () => {
     )
   })
 
-  it('asks what became of a transaction until somebody knows, and commits nothing twice', async () => {
+  it('queries the outcome of a transaction until it is known, and commits nothing twice', async () => {
     let isDown = true
     const all = await NumberSeries.open({
       deliveryTimeoutMs: 3_000,

@@ -200,7 +200,7 @@ describe('a transaction', () => {
         await everywhere(1)(tx)
         controller.abort()
         await world.pause(10)
-        // Nobody awaits it, and the process goes on.
+        // It is not awaited, and must not crash the process.
         void tx.send({ topic: TOPIC, value: '2' })
       },
       { signal: controller.signal },
@@ -290,7 +290,7 @@ describe('misuse', () => {
     await assert.rejects(late!.send({ topic: TOPIC, value: '1' }), { message: /send was called after the function/ })
   })
 
-  it('that nobody awaits or that is caught fails the transaction', async () => {
+  it('that is not awaited or is caught fails the transaction', async () => {
     const { world } = watched()
     const run = world.transactions.run(async (tx) => {
       void tx.send({ topic: TOPIC, value: '1', partition: 9 })
