@@ -1,4 +1,4 @@
-/** What the parts of a broker share. A class takes a `Pick` of it, and so says what it needs. */
+/** Dependencies shared by a broker's components. Each class declares what it needs with a `Pick` of this type. */
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
@@ -9,7 +9,7 @@ export interface BrokerContext {
   readonly brokerId: number
   readonly clock: Clock
   readonly logger: EventLog
-  /** The metadata, as far as this broker has applied it. */
+  /** The metadata that this broker has applied so far. */
   readonly image: () => MetadataImage
   readonly registry: ReplicaRegistry
   readonly requests: PeerRequests

@@ -1,9 +1,10 @@
 /**
- * The addresses of the other brokers, and which of those that connect are the registered ones.
+ * Resolves the addresses of other brokers, and checks that connecting peers are the registered ones.
  *
- * Addresses come from the registrations in the metadata, and from this broker's settings, which are tried first, so that an
- * operator can route around what the others advertise. But settings become outdated: hosts are replaced, swapped and renumbered.
- * So all addresses of a broker are tried, and none of one that has left the cluster, whatever the settings say.
+ * Addresses come from the registrations in the metadata and from this broker's settings. The settings are tried first,
+ * so that an operator can override what other brokers advertise. Settings become outdated when hosts are replaced,
+ * swapped or renumbered, so all addresses of a broker are tried. A broker that has left the cluster is never contacted,
+ * even if the settings list it.
  */
 import { invariant } from '@stratalog/proto'
 import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
@@ -20,12 +21,12 @@ export interface BrokerDirectoryOptions {
   readonly brokerId: number
   /** From this broker's settings. */
   readonly configured: ReadonlyMap<number, PeerAddress>
-  /** Addresses that came with this broker's registration, until the image is as new: then none. */
+  /** Addresses from the response to this broker's registration; empty once the image has caught up with it. */
   readonly introduced: () => ReadonlyMap<number, PeerRoute>
   readonly image: () => MetadataImage
   /** Null while this broker belongs to no cluster. */
   readonly clusterId: () => string | null
-  /** Null while this broker does not know it. */
+  /** Null while it is unknown. */
   readonly foundingId: () => string | null
 }
 
@@ -36,7 +37,7 @@ export class BrokerDirectory {
     this.#options = options
   }
 
-  /** All other brokers that this one should be connected with. */
+  /** Returns the addresses of all other brokers that this one should be connected to. */
   addresses(): Map<number, PeerRoute> {
     const { brokerId, configured, introduced, image } = this.#options
     const { brokers, removedBrokers } = image()
@@ -57,7 +58,7 @@ export class BrokerDirectory {
     return new Map([...found].map(([id, known]) => [id, routeTo(known)]))
   }
 
-  /** Brokers that the settings name and that have left the cluster. */
+  /** Returns the brokers in the settings that have left the cluster. */
   departed(): number[] {
     const { configured, image } = this.#options
     const { brokers, removedBrokers } = image()
@@ -79,10 +80,11 @@ export class BrokerDirectory {
   }
 
   /**
-   * Whether a peer's Raft messages are accepted. A folder that was wiped, or restored from an old backup, has lost its votes and
-   * acknowledged records: its broker must register first, which gives its replicas new ids. A broker that has only restarted
-   * knows the run that is in the image here. One that has registered later than this image is trusted, as its messages may
-   * carry that very part of the metadata log. Offsets of another founding mean nothing here: its brokers are never accepted.
+   * Whether a peer's Raft messages are accepted. A data directory that was wiped or restored from an old backup has
+   * lost votes and acknowledged records, so its broker must register first, which gives its replicas new ids. A broker
+   * that has only restarted knows the run that is recorded in this image. One that registered after this image is
+   * trusted, because its messages may carry that part of the metadata log. Brokers of another founding are never
+   * accepted, because their offsets are not comparable.
    */
   mayReplicate(peer: PeerIdentity): boolean {
     const foundingId = this.#options.foundingId()
@@ -99,7 +101,7 @@ function isSame(left: PeerAddress, right: PeerAddress): boolean {
   return left.host === right.host && left.port === right.port
 }
 
-/** @param known addresses, the first choice first; at least one. */
+/** @param known at least one address, in order of preference. */
 function routeTo(known: readonly PeerAddress[]): PeerRoute {
   const useful = known.filter(isReachable)
   const [first, ...alternatives] = useful.length > 0 ? useful : known

@@ -17,14 +17,14 @@ import type {
 } from './cluster-types.ts'
 import { wantedReplicas } from './replica-reconciler.ts'
 
-/** Further problems are counted. */
+/** Problems beyond this number are only counted. */
 const PROBLEMS_MAX = 100
 
 export type ProcessInfo = Pick<BrokerReport, 'isStopping' | 'pid' | 'version' | 'startedAtMs' | 'disk' | 'notices'>
 
-/** What is wrong with a broker apart from its partitions. */
+/** A broker's problems that do not concern a partition. */
 export interface BrokerTroubles extends Pick<BrokerHealth, 'room' | 'rebuild' | 'others'> {
-  /** About the room on its disk, each a sentence. */
+  /** Disk space problems, one sentence each. */
   readonly disk: readonly string[]
 }
 
@@ -45,7 +45,7 @@ export function reportBroker(
   for (const { topic, partition, error } of replicaProblems) {
     const reason = `${error.code}: ${error.message}`
     add(`partition ${topic}-${partition} is not served: ${reason}`)
-    // Without a leader a replica is as good as before: what is wrong is elsewhere.
+    // A missing leader does not mean that this replica is corrupt.
     if (error.code !== 'LEADER_NOT_AVAILABLE') damaged.push({ topic, partition, reason })
   }
   for (const problem of [...disk, ...(rebuild === null ? [] : [rebuild]), ...others]) add(problem)
@@ -95,7 +95,7 @@ export function reportLed(registry: ReplicaRegistry, image: MetadataImage, filte
   return statuses
 }
 
-/** A partition whose leader is unknown or does not answer. */
+/** Returns the status of a partition whose leader is unknown or does not respond. */
 export function statusWithoutLeader(
   name: { readonly topic: string; readonly topicId: string; readonly partition: number },
   wanted: PartitionImage,
@@ -113,7 +113,7 @@ export function statusWithoutLeader(
   }
 }
 
-/** Members of a Raft group as their leader sees them, and replicas that should be members and are not. */
+/** Describes the members of a Raft group as the leader sees them, plus the replicas that are missing from it. */
 export function replicaStatuses(
   states: readonly ReplicaState[],
   wanted: readonly ReplicaId[],
@@ -181,7 +181,7 @@ function missing({ brokerId, generation }: ReplicaId, isLive: boolean): ReplicaS
   return { brokerId, generation, role: 'missing', logEndOffset: null, lagOffsets: null, isLive, isCaughtUp: false }
 }
 
-/** The replicas of the partition, then those that it will have after a move. */
+/** Returns the partition's current replicas, followed by the target replicas of a move. */
 function replicasOf({ replicas, target }: PartitionImage): ReplicaId[] {
   const present = new Set(replicas.map(nodeOfReplica))
   return [...replicas, ...(target ?? []).filter((replica) => !present.has(nodeOfReplica(replica)))]

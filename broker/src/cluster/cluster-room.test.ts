@@ -15,7 +15,7 @@ class Brokers {
   readonly rooms = new Map<number, ClusterRoom>()
   readonly disks = new Map<number, FakeFileSystem>()
   readonly logged: string[] = []
-  /** Brokers that know no such request, or are not there. */
+  /** Brokers that do not support the request or are unreachable. */
   readonly deaf = new Set<number>()
 
   constructor(ids: readonly number[]) {
@@ -42,7 +42,7 @@ class Brokers {
     }
   }
 
-  /** Leaves so much free of a disk of 20 GiB. */
+  /** Sets the free space of a 20 GiB disk. */
   free(brokerId: number, freeBytes: number): void {
     const disk = this.disks.get(brokerId)!
     disk.resizeDisk(20 * GIB)
@@ -59,7 +59,10 @@ test('all brokers know whose disk is full, and that it is so no longer', async (
   brokers.free(2, 1.8 * GIB)
   await brokers.clock.advance(1000)
   assert.ok(one.isAmple && two.isAmple)
-  assert.match(two.problems()[0]!, /1843 of 20480 MiB free, 1024 MiB of them in reserve: once only the reserve is left/)
+  assert.match(
+    two.problems()[0]!,
+    /1843 of 20480 MiB free, 1024 MiB of them in reserve: it will reject writes once only the reserve is left/,
+  )
   brokers.free(2, 0.9 * GIB)
   await brokers.clock.advance(1000)
   assert.deepEqual([one.takesRecords(2), one.takesReplicatedRecords(2), one.takesRecords(3)], [false, true, true])
@@ -72,9 +75,9 @@ test('all brokers know whose disk is full, and that it is so no longer', async (
   assert.ok(one.isAmple && two.isAmple)
   assert.deepEqual(brokers.logged, [
     '2: the disk is nearly full',
-    '2: the disk is full: it takes no records until there is room',
-    '2: the disk is full: it takes neither records nor replicas of them until there is room',
-    '2: the disk has room again',
+    '2: the disk is full: it rejects writes until space is freed',
+    '2: the disk is full: it rejects writes and replication until space is freed',
+    '2: the disk has space again',
   ])
 })
 

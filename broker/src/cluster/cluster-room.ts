@@ -1,9 +1,9 @@
 /**
- * Which brokers have room on their disks: this one measures its own, the others report theirs.
+ * Tracks which brokers have free disk space. This broker measures its own disk, and the others report theirs.
  *
- * A broker whose disk is short of room reports that to all others every two seconds. A report is valid until the next one, or
- * for seven seconds: a broker that is gone, or runs a release that sends no reports, counts as one with room. While all
- * disks have room no reports are sent.
+ * A broker that is low on space reports it to all others every two seconds. A report is valid until the next one or for
+ * seven seconds, so a broker that is down or whose release sends no reports counts as having space. No reports are sent
+ * while all disks have space.
  * Owner: the broker's core.
  */
 import { isStratalogError } from '@stratalog/proto'
@@ -19,9 +19,9 @@ import { ROOM } from './peer-requests.ts'
 export interface ClusterRoomOptions {
   readonly brokerId: number
   readonly fileSystem: FileSystem
-  /** A folder on the disk that is measured. */
+  /** A directory on the disk to measure. */
   readonly directory: string
-  /** Free space that only requests which make room may use; null for a share of the disk. */
+  /** Space reserved for requests that free space; null for a fraction of the disk. */
   readonly reserveBytes: number | null
   readonly clock: Clock
   readonly peers: Pick<Peers, 'isUp'>
@@ -71,17 +71,17 @@ export class ClusterRoom implements Room {
     return this.#isAmple
   }
 
-  /** This broker's disk, as last measured; null where nothing is known. */
+  /** The last measurement of this broker's disk; null if it is unknown. */
   get space(): DiskSpace | null {
     return this.#own.space
   }
 
-  /** Of this broker's disk, and since when there has been less than ample room, ms since 1970. */
+  /** The space level of this broker's disk, and since when it has been below `ample`, in ms since 1970. */
   get level(): { readonly level: RoomLevel; readonly sinceMs: number | null } {
     return { level: this.#own.level, sinceMs: this.#shortSinceMs }
   }
 
-  /** What this broker's disk has free beyond the reserve is for records; 0 until it was measured. */
+  /** Free space that records cannot use; 0 until the disk was measured. */
   get reserveBytes(): number {
     return this.#own.limits?.reserveBytes ?? 0
   }
@@ -112,7 +112,7 @@ export class ClusterRoom implements Room {
     return this.#levelOf(brokerId) !== 'exhausted'
   }
 
-  /** What is wrong with this broker's disk, each a sentence. */
+  /** Returns this broker's disk problems, one sentence each. */
   problems(): readonly string[] {
     const { level } = this.#own
     return level === 'ample' ? [] : [`${this.#figures()}: ${MEANINGS[level]}`]
@@ -128,7 +128,7 @@ export class ClusterRoom implements Room {
     const fields = { freeBytes: unclaimedBytes, totalBytes: space?.totalBytes, reserveBytes: limits?.reserveBytes }
     this.#shortSinceMs = level === 'ample' ? null : (this.#shortSinceMs ?? this.#options.clock.nowMs())
     const isWorse = ROOM_LEVELS.indexOf(level) > ROOM_LEVELS.indexOf(before)
-    if (!isWorse) logger.info(fields, isShort(level) ? 'the disk has a little more room' : 'the disk has room again')
+    if (!isWorse) logger.info(fields, isShort(level) ? 'the disk has a little more space' : 'the disk has space again')
     else if (level === 'low') logger.warn({ ...fields, hint: HINT }, 'the disk is nearly full')
     else logger.error({ ...fields, hint: HINT }, `the disk is full: ${MEANINGS[level]}`)
     this.#updateIsAmple()
@@ -141,7 +141,7 @@ export class ClusterRoom implements Room {
     for (const id of brokerIds()) {
       if (id === brokerId || !peers.isUp(id)) continue
       requests.ask(id, ROOM, { level: this.#own.level }).catch((error: unknown) => {
-        // It is gone, or runs a release that does not know this request.
+        // The peer is down, or its release does not support this request.
         if (!isStratalogError(error)) throw error
       })
     }
@@ -176,13 +176,13 @@ export class ClusterRoom implements Room {
   }
 }
 
-const HINT = 'Delete records or topics, lower retention, or add room; see docs/operations.md, "A full disk".'
+const HINT = 'Delete records or topics, lower retention, or add space; see docs/operations.md, "A full disk".'
 
 const MEANINGS: Readonly<Record<RoomLevel, string>> = {
-  ample: 'it takes records',
-  low: 'once only the reserve is left it takes no records',
-  reserve: 'it takes no records until there is room',
-  exhausted: 'it takes neither records nor replicas of them until there is room',
+  ample: 'it accepts writes',
+  low: 'it will reject writes once only the reserve is left',
+  reserve: 'it rejects writes until space is freed',
+  exhausted: 'it rejects writes and replication until space is freed',
 }
 
 function isShort(level: RoomLevel): boolean {

@@ -1,8 +1,8 @@
-/** What one broker knows of the cluster in addition to the metadata: leaders, live brokers, the state of replicas. */
+/** Types for the cluster state that is not in the metadata: leaders, live brokers and replica status. */
 import type { RoomLevel } from '../storage/disk-room.ts'
 import type { DiskSpace } from '../storage/file-system.ts'
 
-/** A partition, whatever its topic is called by now. */
+/** Identifies a partition by topic id instead of name. */
 export interface TopicIdPartition {
   /** 32 hexadecimal digits. */
   readonly topicId: string
@@ -10,36 +10,40 @@ export interface TopicIdPartition {
 }
 
 export interface DeletionOrder extends TopicIdPartition {
-  /** First offset that stays; null for the visible end. */
+  /** First offset to keep; null for the visible end. */
   readonly beforeOffset: number | null
-  /** Changes nothing. */
+  /** Validates the request without deleting anything. */
   readonly validateOnly: boolean
 }
 
 export interface PartitionLeader {
   /** Null when no leader is known. */
   readonly leaderId: number | null
-  /** 0 when there was never one. */
+  /** 0 if the partition never had a leader. */
   readonly leaderEpoch: number
 }
 
-/** Who leads the partitions, as far as this broker knows. */
+/** This broker's view of partition leadership. */
 export interface PartitionLeaders {
   /**
-   * From Raft where this broker holds a replica, else as the leaders have announced. O(1). Epochs of a partition never go back.
+   * Uses Raft if this broker holds a replica, and the leaders' announcements otherwise. O(1). A partition's epoch never
+   * decreases.
    */
   leaderOf(topicId: string, partition: number): PartitionLeader
-  /** Calls `listener` whenever an answer of {@link leaderOf} may have changed; must be cheap. Returns how to stop it. */
+  /**
+   * Calls `listener`, which must be cheap, whenever a result of {@link leaderOf} may have changed. Returns the
+   * unsubscribe function.
+   */
   onChange(listener: () => void): () => void
 }
 
-/** What is known of a registered broker without asking it. */
+/** The locally known state of a registered broker. */
 export interface BrokerLiveness {
-  /** This broker itself, or one that it has a connection with. */
+  /** True for this broker and for brokers that it is connected to. */
   readonly isUp: boolean
   /** In maintenance. */
   readonly isDrained: boolean
-  /** Being emptied for good. */
+  /** Being emptied for permanent removal. */
   readonly isDecommissioning: boolean
 }
 
@@ -54,27 +58,27 @@ export interface BrokerReport {
   readonly replicaCount: number
   /** Bytes of segment files. */
   readonly logBytes: number
-  /** Each a sentence. */
+  /** One sentence each. */
   readonly problems: readonly string[]
-  /** The disk of its data folder; left out by release 0.1.0. */
+  /** The disk of its data directory; omitted by release 0.1.0. */
   readonly disk?: DiskSpace | undefined
-  /** What should be known and is no problem, each a sentence; left out by release 0.1.0. */
+  /** Informational messages, one sentence each; omitted by release 0.1.0. */
   readonly notices?: readonly string[] | undefined
-  /** The problems again, as facts; left out by release 0.1.0. */
+  /** The problems in structured form; omitted by release 0.1.0. */
   readonly health?: BrokerHealth | undefined
 }
 
-/** What a broker knows of its own trouble, and of brokers that it has lost. */
+/** A broker's own problems, and the brokers that it has lost contact with. */
 export interface BrokerHealth {
   readonly lost: readonly LostBroker[]
   /** Null until the disk was measured. */
   readonly room: DiskOutlook | null
-  /** Replicas that it should serve and cannot; the first of them. */
+  /** Replicas that it should serve but cannot; truncated if there are many. */
   readonly damaged: readonly DamagedReplica[]
   readonly damagedCount: number
-  /** Why all of its replicas are being rebuilt, as a sentence; null when they are not. */
+  /** A sentence on why all of its replicas are being rebuilt; null if they are not. */
   readonly rebuild: string | null
-  /** Sentences about anything else. */
+  /** Other problems, one sentence each. */
   readonly others: readonly string[]
 }
 
@@ -86,9 +90,9 @@ export interface LostBroker {
 
 export interface DiskOutlook {
   readonly level: RoomLevel
-  /** Since when there has been less than ample room, ms since 1970; null while there is. */
+  /** Since when the space level has been below `ample`, in ms since 1970; otherwise null. */
   readonly sinceMs: number | null
-  /** When the broker will take no more records if the disk goes on filling up, ms since 1970; null when it does not. */
+  /** Estimated time at which the broker will reject writes, in ms since 1970; null if the disk is not filling up. */
   readonly fullAtMs: number | null
 }
 
@@ -101,22 +105,22 @@ export interface DamagedReplica {
 
 export interface BrokerStatus extends BrokerLiveness {
   readonly brokerId: number
-  /** The highest feature level that it knows; null while it is not up. */
+  /** The highest feature level that it supports; null while it is down. */
   readonly featureLevelMax: number | null
-  /** Null when it did not answer in time. */
+  /** Null if it did not respond in time. */
   readonly report: BrokerReport | null
 }
 
 /** A replica of a partition, or of the metadata log. */
 export interface ReplicaStatus {
   readonly brokerId: number
-  /** 0 for the first replica on that broker, one more for each that was lost. */
+  /** 0 for the first replica on that broker, incremented each time the replica is lost. */
   readonly generation: number
-  /** `missing`: it should be a member of the Raft group and is not, or there is no leader to ask. */
+  /** `missing`: it should be a member of the Raft group but is not, or there is no leader to query. */
   readonly role: 'leader' | 'voter' | 'learner' | 'missing'
-  /** As the leader knows it (exclusive); null when unknown. */
+  /** Exclusive, as known to the leader; null if unknown. */
   readonly logEndOffset: number | null
-  /** Offsets that it is behind the leader; null when unknown. */
+  /** Lag behind the leader, in offsets; null if unknown. */
   readonly lagOffsets: number | null
   readonly isLive: boolean
   /** Has all of the log except what is being replicated now. */
@@ -124,11 +128,11 @@ export interface ReplicaStatus {
 }
 
 /**
- * What is wrong with a partition.
- * - `leaderless`: it has no leader; none can be elected with more than half of its replicas away.
- * - `under-replicated`: fewer live, caught-up voters than replicas in the metadata.
- * - `damaged`: a replica is damaged.
- * - `disk-full`: the leader's disk has no room.
+ * The kinds of partition problems.
+ * - `leaderless`: it has no leader; none can be elected without a majority of its replicas.
+ * - `under-replicated`: it has fewer live, caught-up voters than replicas in the metadata.
+ * - `damaged`: a replica is corrupt.
+ * - `disk-full`: the leader's disk is full.
  */
 export type PartitionProblemKind = 'leaderless' | 'under-replicated' | 'damaged' | 'disk-full'
 
@@ -137,12 +141,12 @@ export interface PartitionStatus extends PartitionLeader {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly partition: number
-  /** All replicas that there are or should be, the preferred leader first. */
+  /** All actual and assigned replicas, the preferred leader first. */
   readonly replicas: readonly ReplicaStatus[]
-  /** Its brokers after the move that is under way, the preferred leader first; null for none. */
+  /** Target brokers of the move in progress, the preferred leader first; null if there is no move. */
   readonly target: readonly number[] | null
   readonly problems: readonly PartitionProblemKind[]
-  /** Null where the leader does not answer. */
+  /** Null if the leader does not respond. */
   readonly log: PartitionLogStatus | null
 }
 
@@ -155,18 +159,18 @@ export interface PartitionLogStatus {
   /** Bytes of segment files. */
   readonly logBytes: number
   readonly segmentCount: number
-  /** Over the last hour or longer; left out by release 0.1.0. */
+  /** Averaged over the last hour or longer; omitted by release 0.1.0. */
   readonly writtenBytesPerSecond?: number | undefined
 }
 
 export interface PartitionFilter {
-  /** Names; all topics when left out. */
+  /** Topic names. Default: all topics. */
   readonly topics?: ReadonlySet<string>
 }
 
 /** The replicas of the metadata log. */
 export interface QuorumStatus extends PartitionLeader {
-  /** End of what is committed (exclusive). */
+  /** End of the committed log (exclusive). */
   readonly highWatermark: number
   readonly voters: readonly ReplicaStatus[]
   readonly learners: readonly ReplicaStatus[]

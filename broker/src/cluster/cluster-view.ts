@@ -1,8 +1,8 @@
 /**
- * The cluster as this broker sees it.
+ * This broker's view of the cluster.
  *
- * Leaders and live brokers are known without asking. Reports are fetched from all brokers at once when a client asks, for about a
- * second at most; a broker that does not answer is reported instead of awaited.
+ * Leaders and live brokers are known locally. Reports are fetched on demand from all brokers concurrently, with a
+ * timeout of about a second; a broker that does not respond in time is reported as such.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionImage } from '../metadata/metadata-image.ts'
@@ -48,26 +48,26 @@ export interface ClusterViewOptions {
   readonly groups: RaftGroupTable
   readonly peers: Pick<Peers, 'isUp'>
   readonly leaders: LeaderTable
-  /** The highest feature level that a broker knows, this one too; null for one that is not up. */
+  /** Returns the highest feature level that a broker (including this one) supports; null if it is down. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
   readonly replicaProblems: () => readonly PartitionProblem[]
   readonly foundingId: () => string | null
   readonly process: () => ProcessInfo
-  /** What is wrong with this broker apart from its partitions. */
+  /** Returns this broker's problems that do not concern a partition. */
   readonly troubles: () => BrokerTroubles
 }
 
-/** Longer than that of the request type: no client waits for it, and links may be slow. */
+/** Longer than the request type's timeout, because no client waits for it and links may be slow. */
 const APPLIED_OFFSET_TIMEOUT_MS = 5000
 
-/** One for each broker. */
+/** Each broker has one instance. */
 export class ClusterView implements PartitionLeaders {
   readonly leaderRequests: LeaderRequests
   readonly #context: BrokerContext
   readonly #options: ClusterViewOptions
   readonly #listeners = new Listeners()
   readonly #lost = new LostBrokers()
-  /** {@link changed} is about to be called. */
+  /** Whether a call of {@link changed} is scheduled. */
   #isChanging = false
 
   constructor(context: BrokerContext, options: ClusterViewOptions) {
@@ -96,7 +96,10 @@ export class ClusterView implements PartitionLeaders {
     return this.#ifUp(known)
   }
 
-  /** The last leader that has announced itself: it takes requests, which a leader that Raft names may not do yet. */
+  /**
+   * Returns the last leader that announced itself. It serves requests, which a newly elected Raft leader may not do
+   * yet.
+   */
   servingLeaderOf(topicId: string, partition: number): PartitionLeader {
     return this.#ifUp(this.#options.leaders.get(topicId, partition))
   }
@@ -107,8 +110,8 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /**
-   * Whom clients are to ask: the leader, or while an idle partition has none, the replica that will stand for election when it is
-   * asked.
+   * Returns the broker that clients should contact: the leader or, for a dormant partition without one, the replica
+   * that will start an election on the first request.
    */
   contactOf(topicId: string, placed: PartitionImage): PartitionLeader {
     const { partition } = placed
@@ -117,12 +120,13 @@ export class ClusterView implements PartitionLeaders {
     const { groups } = this.#options
     const group = groups.get(raftGroupKey(topicId, partition))
     if (group !== undefined) groups.inform(group)
-    // Without a replica here that is not known: the other broker knows more in any case.
+    // Without a local replica it is unknown whether the partition is dormant; the other broker knows more in either
+    // case.
     if (group?.isDormant === false) return leader
     return { leaderId: standInOf(topicId, placed, (id) => this.#isUp(id)), leaderEpoch: leader.leaderEpoch }
   }
 
-  /** How often a partition went from one leader to another, as far as this broker knows. */
+  /** Number of leader changes that this broker has observed. */
   get takeoverCount(): number {
     return this.#options.leaders.takeoverCount
   }
@@ -131,7 +135,7 @@ export class ClusterView implements PartitionLeaders {
     return this.#listeners.add(listener)
   }
 
-  /** As {@link changed}, once for all partitions of a turn of the event loop: after a failure there are thousands. */
+  /** Like {@link changed}, but coalesced per event loop turn, because a failure changes thousands of partitions. */
   leadersChanged(): void {
     if (this.#isChanging) return
     this.#isChanging = true
@@ -141,7 +145,7 @@ export class ClusterView implements PartitionLeaders {
     })
   }
 
-  /** A leader, a connection or the metadata changed. */
+  /** Notifies listeners that a leader, a connection or the metadata changed. */
   changed(): void {
     const { image, clock } = this.#context
     this.#lost.update(image().brokers.keys(), (id) => this.#isUp(id), clock.nowMs())
@@ -153,7 +157,7 @@ export class ClusterView implements PartitionLeaders {
     return this.#options.foundingId()
   }
 
-  /** The disk of this broker's data folder; null until it was measured. */
+  /** The disk of this broker's data directory; null until it was measured. */
   get disk(): DiskSpace | null {
     return this.#options.process().disk ?? null
   }
@@ -178,8 +182,8 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /**
-   * Resolves when this broker has applied all metadata that was committed when it was called, but after about a second at the
-   * latest. Never rejects.
+   * Resolves when this broker has applied all metadata that was committed at the time of the call, or after about a
+   * second. Never rejects.
    */
   async catchUp(): Promise<void> {
     const { image, clock, brokerId } = this.#context
@@ -195,7 +199,7 @@ export class ClusterView implements PartitionLeaders {
     return (await this.#ask(brokerId, METADATA_END, null, APPLIED_OFFSET_TIMEOUT_MS))?.metadataOffset ?? null
   }
 
-  /** Asks every broker for its report. By id. Never rejects. */
+  /** Queries every broker for its report. Sorted by id. Never rejects. */
   async brokerStatuses(): Promise<readonly BrokerStatus[]> {
     const brokers = [...this.liveness()].sort(([a], [b]) => a - b)
     return await Promise.all(
@@ -206,14 +210,17 @@ export class ClusterView implements PartitionLeaders {
     )
   }
 
-  /** Asks the leaders. By topic name and partition. Never rejects. @param timeoutMs for answers of other brokers. */
+  /**
+   * Queries the leaders. Sorted by topic name and partition. Never rejects. @param timeoutMs for other brokers'
+   * responses.
+   */
   async partitionStatuses(filter: PartitionFilter = {}, timeoutMs?: number): Promise<readonly PartitionStatus[]> {
     const { image } = this.#context
     const request = { topics: filter.topics === undefined ? null : [...filter.topics] }
     const answers = await Promise.all(
       [...this.liveness().keys()].map((id) => this.#ask(id, LED_PARTITIONS, request, timeoutMs)),
     )
-    // Of two brokers that both report a partition, the one with the later epoch leads it.
+    // If two brokers report the same partition, the one with the higher epoch is the leader.
     const led = new Map<string, PartitionStatus>()
     for (const status of answers.flatMap((each) => each ?? [])) {
       const key = raftGroupKey(status.topicId, status.partition)
@@ -234,9 +241,9 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /**
-   * Transfers leadership to another replica; resolves when {@link leaderOf} names it.
+   * Transfers leadership to another replica, and resolves when {@link leaderOf} returns it.
    *
-   * @param toBrokerId null: the preferred leader, or if that is the leader already or cannot lead, any that can.
+   * @param toBrokerId null selects the preferred leader or, if that already leads or cannot lead, any eligible replica.
    * Errors: INELIGIBLE_REPLICA, ELIGIBLE_LEADERS_NOT_AVAILABLE, LEADER_NOT_AVAILABLE, REQUEST_TIMED_OUT.
    */
   transferLeadership(topicId: string, partition: number, toBrokerId: number | null): Promise<void> {
@@ -248,11 +255,11 @@ export class ClusterView implements PartitionLeaders {
     return this.leaderRequests.deleteRecords(order)
   }
 
-  /** Errors: LEADER_NOT_AVAILABLE when no leader of the controllers answers. */
+  /** Errors: LEADER_NOT_AVAILABLE if no active controller responds. */
   async quorum(): Promise<QuorumStatus> {
     const controllerId = this.controllerId()
     const answer = controllerId === null ? null : await this.#ask(controllerId, QUORUM, null)
-    if (answer === null) throw new StratalogError('LEADER_NOT_AVAILABLE', 'no leader of the controllers answers')
+    if (answer === null) throw new StratalogError('LEADER_NOT_AVAILABLE', 'no active controller responds')
     return answer
   }
 
@@ -275,7 +282,7 @@ export class ClusterView implements PartitionLeaders {
     return brokerId === this.#context.brokerId || this.#options.peers.isUp(brokerId)
   }
 
-  /** Asks a broker, which may be this one; null when it is not up or does not answer in time. */
+  /** Queries a broker, which may be this one. Returns null if it is down or does not respond in time. */
   async #ask<Request, Answer>(
     brokerId: number,
     type: PeerRequestType<Request, Answer>,

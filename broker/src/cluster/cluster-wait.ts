@@ -1,8 +1,8 @@
-/** Waits for a condition that changes with the cluster. */
+/** Waits for a condition on the cluster state. */
 import type { Clock } from '../runtime/clock.ts'
 import type { PartitionLeaders } from './cluster-types.ts'
 
-/** Resolves with true once `isSo` does, checked now and at each change; with false after the time. */
+/** Resolves with true once `isSo` returns true, or with false on timeout. Checks immediately and after each change. */
 export function waitForCluster(
   cluster: Pick<PartitionLeaders, 'onChange'>,
   clock: Pick<Clock, 'schedule'>,

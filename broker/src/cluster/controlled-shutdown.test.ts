@@ -6,7 +6,7 @@ import type { ReplicaState } from '../replication/group-members.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { transferAllLeaderships } from './controlled-shutdown.ts'
 
-/** Partitions of three replicas, of which this broker, 1, leads what `leads` says. */
+/** Partitions with three replicas. `leads` determines which of them broker 1 leads. */
 class Led {
   isLed = true
   leaderEpoch = 1

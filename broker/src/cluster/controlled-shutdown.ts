@@ -1,5 +1,6 @@
 /**
- * Before a broker stops, it transfers the partitions that it leads, so that clients find the next leader at once instead of after an election.
+ * Transfers a broker's leaderships before it stops, so that clients find the next leader without waiting for an
+ * election.
  */
 import type { Partition } from '../partition/partition.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
@@ -7,20 +8,20 @@ import type { BrokerContext } from './broker-context.ts'
 import { bestSuccessor } from './eligible-leaders.ts'
 
 const CHECK_INTERVAL_MS = 20
-/** Lowest that still stands for election if no other replica does. */
+/** The lowest priority at which a replica still runs for election if no other does. */
 const LEAVING_PRIORITY = 1
 
-/** A leadership that this broker had in an epoch, and transferred. */
+/** A leadership that this broker transferred, with the epoch in which it led. */
 interface Transfer {
   readonly to: number
   readonly leaderEpoch: number
 }
 
 /**
- * Resolves when this broker leads nothing that another could, or after `timeoutMs`.
+ * Resolves when this broker has no transferable leadership left, or after `timeoutMs`.
  *
- * @param served the partitions that this broker serves now.
- * @param mayLead whether a broker should lead.
+ * @param served the partitions that this broker currently serves.
+ * @param mayLead whether a broker is a suitable leader.
  */
 export async function transferAllLeaderships(
   { brokerId, clock }: Pick<BrokerContext, 'brokerId' | 'clock'>,
@@ -29,7 +30,7 @@ export async function transferAllLeaderships(
   timeoutMs: number,
 ): Promise<void> {
   const transfers = new Map<Partition, Transfer>()
-  /** Brokers that transferred a partition back: they are stopping, too. */
+  /** Brokers that transferred a partition back, which means that they are stopping too. */
   const stopping = new Set<number>()
   const deadlineMs = clock.monotonicMs() + timeoutMs
   /** @returns whether nothing is left to transfer. */

@@ -1,9 +1,10 @@
 /**
- * Background work of the active controller: writes the cluster's first records, adjusts the members of the metadata quorum,
- * removes decommissioned brokers once they hold no replica, and transfers leadership when this broker should not lead.
+ * Background work of the active controller: writes the cluster's first records, adjusts the members of the metadata
+ * quorum, removes decommissioned brokers once they hold no replica, and transfers leadership when this broker should
+ * not lead.
  *
- * Every broker has one, which does nothing while another broker leads. Each round checks again what is left to do, so that a new
- * leader continues where the last one was.
+ * Every broker has an instance, which is idle while another broker leads. Each round recomputes the remaining work, so
+ * a new leader resumes where the previous one stopped.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../controller/controller-client.ts'
@@ -17,13 +18,13 @@ export interface ControllerDutiesOptions {
   readonly controller: ControllerClient
   /** This broker's replica of the metadata log. */
   readonly partition: () => Partition
-  /** The first controllers of the cluster, from the settings. */
+  /** The cluster's initial controllers, from the settings. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
   readonly identity: () => PeerIdentity
   readonly newClusterId: () => string
-  /** The feature level that a new cluster needs to serve as this broker is set; default 1. */
+  /** The feature level that a new cluster needs for this broker's settings. Default: 1. */
   readonly neededLevel?: number
-  /** The highest feature level that a broker knows, this one too; null for one that is not up. */
+  /** Returns the highest feature level that a broker (including this one) supports; null if it is down. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
   /** The founding id of another broker; null if it has none or is not up. */
   readonly foundingIdOf: (brokerId: number) => string | null
@@ -41,7 +42,7 @@ export class ControllerDuties {
   readonly #cancel: () => void
   /** When this broker first tried to write the cluster's first records. */
   #foundingSinceMs: number | null = null
-  /** The same at each attempt: an earlier one may have succeeded without an answer. */
+  /** Reused across attempts, because an earlier one may have succeeded without a response. */
   #newClusterId: string | null = null
   #hasReportedEarlierFounding = false
   #isBusy = false
@@ -58,8 +59,8 @@ export class ControllerDuties {
   }
 
   /**
-   * Writes the cluster's first records: its id, its feature level, and who its controllers are. Does nothing while it has to
-   * wait for some of them (see {@link foundingLevel}), or while one of them has the metadata of an earlier founding.
+   * Writes the cluster's first records: its id, feature level and controllers. Does nothing while it has to wait for
+   * some controllers (see {@link foundingLevel}), or while one of them has the metadata of an earlier founding.
    */
   async foundCluster(): Promise<void> {
     const { controller, controllers, identity, newClusterId, featureLevelMaxOf, neededLevel } = this.#options
@@ -108,7 +109,7 @@ export class ControllerDuties {
     this.#attempt(`broker ${brokerId} could not be emptied`, () => controller.maybeRemoveBroker(brokerId))
   }
 
-  /** One at a time; what fails is tried again in a later round. */
+  /** Runs one step at a time. A failed step is retried in a later round. */
   #attempt(failure: string, step: () => Promise<unknown>): void {
     if (this.#isBusy) return
     this.#isBusy = true

@@ -1,8 +1,8 @@
 /**
- * Estimates when a disk will be full, from what it has lost of its free room.
+ * Estimates when a disk will be full, from the trend of its free space.
  *
- * Retention deletes whole segments, so free room goes up and down. The disk counts as filling only if it has less room than an hour
- * ago and less than at the oldest sample, and the slower of the two rates counts.
+ * Retention deletes whole segments, so free space fluctuates. The disk counts as filling only if it has less space than
+ * both an hour ago and at the oldest sample, and the slower of the two rates is used.
  */
 interface Sample {
   readonly atMs: number
@@ -12,19 +12,22 @@ interface Sample {
 export const SAMPLE_INTERVAL_MS: number = 60_000
 const RECENT_MS = 60 * 60_000
 const KEPT_MS = 6 * RECENT_MS
-/** A shorter time says nothing: a single import would look like a trend. */
+/** Minimum observation time. Over a shorter one, a single import would look like a trend. */
 const OBSERVED_MS_MIN = 10 * 60_000
 
 export class DiskForecast {
   /** The oldest first. */
   #samples: Sample[] = []
 
-  /** To be called once a minute. @param atMs by a clock that never goes back. */
+  /** Adds a sample; call it once a minute. @param atMs monotonic time. */
   add(atMs: number, freeBytes: number): void {
     this.#samples = [...this.#samples.filter((sample) => atMs - sample.atMs <= KEPT_MS), { atMs, freeBytes }]
   }
 
-  /** Ms until only `reserveBytes` are left; null when the disk is not filling up, or was not observed for long enough. */
+  /**
+   * Returns the ms until only `reserveBytes` are left; null if the disk is not filling up or was not observed for long
+   * enough.
+   */
   fullInMs(reserveBytes: number): number | null {
     const last = this.#samples.at(-1)
     const oldest = this.#samples[0]

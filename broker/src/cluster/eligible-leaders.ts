@@ -1,10 +1,10 @@
-/** Which replicas could take over a partition at once, as its leader sees them. */
+/** Determines, on the leader, which replicas could take over a partition immediately. */
 import type { NodeId } from 'raft-ts'
 import type { Partition } from '../partition/partition.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 
-/** A voter that is alive and has all of the log. */
+/** Whether the replica is a live, caught-up voter. */
 export function isEligibleLeader({ role, isLive, isCaughtUp }: ReplicaState): boolean {
   return role === 'voter' && isLive && isCaughtUp
 }

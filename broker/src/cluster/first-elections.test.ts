@@ -1,6 +1,6 @@
 /**
- * Partitions whose first replicas go down before they have opened, and are moved or replaced meanwhile: whole brokers,
- * simulated, under a chosen schedule.
+ * Partitions whose initial replicas go down before they have opened, and are moved or replaced meanwhile. Uses
+ * simulated brokers with a fixed schedule.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,7 +9,9 @@ import type { PartitionImage } from '../metadata/metadata-image.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { Schedule } from '../testing/simulation/schedule.ts'
 
-/** So many that some partition has one controller at most among its brokers: the others decide while those are down. */
+/**
+ * Enough that some partition has at most one controller among its brokers, so the quorum survives while those are down.
+ */
 const PARTITION_COUNT = 10
 const CONTROLLER_COUNT = 3
 

@@ -1,6 +1,6 @@
 /**
- * What a broker can be short of on its host: room on the disk, file handles, memory. Measures it, waits where that helps, makes
- * room where it can, and reports the problem.
+ * Monitors the host resources that a broker can run out of: disk space, file handles and memory. It waits where that
+ * helps, frees what it can, and reports the shortage.
  */
 import type { FileSystem, Shortage } from '../storage/file-system.ts'
 import { RetryingFileSystem } from '../storage/retrying-file-system.ts'
@@ -11,13 +11,13 @@ import { DiskForecast, SAMPLE_INTERVAL_MS } from './disk-forecast.ts'
 import { RoomMaker, type RoomMakerOptions } from './room-maker.ts'
 
 export interface HostResourcesOptions extends ClusterRoomOptions {
-  /** Closes files that are open only to be read faster. */
+  /** Closes files that are kept open only as a cache. */
   readonly closeIdleFiles: () => void
 }
 
 const SHORTAGES: Readonly<Record<Exclude<Shortage, 'disk'>, string>> = {
   files: 'it has too few file handles and waits for some: raise the limit of open files (`ulimit -n`, LimitNOFILE)',
-  memory: 'the operating system refuses it memory, and it waits for some: give the host or its container more',
+  memory: 'the operating system denies it memory and it is waiting for some: give the host or its container more',
 }
 
 export class HostResources {
@@ -70,12 +70,12 @@ export class HostResources {
     return { ...this.room.level, fullAtMs: fullInMs === null ? null : this.#options.clock.nowMs() + fullInMs }
   }
 
-  /** Of file handles or memory, each a sentence. */
+  /** Returns shortages of file handles or memory, one sentence each. */
   shortages(): readonly string[] {
     return this.#shortage === null ? [] : [this.#shortage]
   }
 
-  /** From now on opening a file fails at once when there is no free handle. Otherwise a stop could wait for one for ever. */
+  /** Makes opening a file fail immediately if no handle is free, so that a shutdown cannot wait indefinitely. */
   endWaiting(): void {
     this.#retryingFiles.close()
   }

@@ -1,4 +1,4 @@
-/** How this broker enters its cluster at start, and what it answers to others that do. */
+/** Joins this broker to its cluster at startup, and serves the requests of other brokers that join. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
@@ -18,16 +18,16 @@ type Context = Pick<BrokerContext, 'clock' | 'logger' | 'image' | 'requests'>
 
 export interface JoinClusterOptions {
   readonly identity: () => PeerIdentity
-  /** The first controllers of the cluster and their peer addresses, from the settings. */
+  /** The cluster's initial controllers and their peer addresses, from the settings. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
   /** Peer addresses of brokers of a cluster to join, from the settings. */
   readonly join: readonly PeerAddress[]
   readonly rack: string
-  /** Where clients reach this broker. */
+  /** The address advertised to clients. */
   readonly clientAddress: PeerAddress
-  /** Where brokers reach this broker. */
+  /** The address advertised to brokers. */
   readonly peerAddress: PeerAddress
-  /** Addresses of the other brokers that are known, by id. */
+  /** The known addresses of other brokers, by id. */
   readonly addresses: () => ReadonlyMap<number, PeerRoute>
   /** Called when the registration of a broker of another cluster is refused. */
   readonly onForeign: (peer: ForeignPeer) => void
@@ -54,8 +54,8 @@ export class JoinCluster {
       directoryId: image().brokers.get(brokerId)?.directoryId ?? null,
       controllerIds: image().controllers.map((each) => each.brokerId),
     }))
-    // The level is in the hello and not in the request: a leader of release 0.1.0 would write one more field into the metadata
-    // log, and could not read it again.
+    // The feature level comes from the hello instead of the request, because a 0.1.0 leader would write an extra
+    // request field to the metadata log and then fail to read it.
     requests.serve(REGISTER, async (registration, from) => {
       this.#checkFoundingKnown(from)
       const answer = await controller()
@@ -81,7 +81,7 @@ export class JoinCluster {
     })
   }
 
-  /** Addresses that came with the registration, for as long as the image is behind it. */
+  /** Addresses from the registration response, until the image has caught up with it. */
   get introduced(): ReadonlyMap<number, PeerRoute> {
     const { metadataOffset, peers } = this.#introduction
     return this.#context.image().metadataOffset < metadataOffset ? peers : NOBODY
@@ -104,8 +104,8 @@ export class JoinCluster {
     const { host, port } = clientAddress
     const { host: peerHost, port: peerPort } = peerAddress
     const request = { brokerId, host, port, rack, peerHost, peerPort, directoryId, runs, clusterId }
-    // Any other broker asks one of the others, though it may know the leader: its own answer would wait until its replica has
-    // caught up, and a replica from an old backup never does.
+    // A non-leader registers through another broker even if it knows the leader. A local response would wait until its
+    // replica has caught up, which a replica from an old backup never does.
     const registration = await this.#client.register(request, () =>
       isLeader() ? () => this.#context.requests.ask(brokerId, REGISTER, request) : null,
     )
@@ -119,7 +119,7 @@ export class JoinCluster {
     return this.#client.renewMetadataReplica({ brokerId: this.#options.identity().brokerId, generation })
   }
 
-  /** What waits for other brokers rejects with `reason`, by default SHUTTING_DOWN. */
+  /** Rejects operations that wait for other brokers with `reason` (default: SHUTTING_DOWN). */
   close(reason?: StratalogError): void {
     this.#client.close(reason)
   }
@@ -131,7 +131,7 @@ export class JoinCluster {
     throw new StratalogError('LEADER_NOT_AVAILABLE', `broker ${brokerId} has no metadata of the cluster`)
   }
 
-  /** Null when the other controller does not answer. */
+  /** Returns null if the other controller does not respond. */
   async #whoAmI(address: PeerAddress): Promise<KnownBroker | null> {
     try {
       return await this.#context.requests.askAt(address, WHO_AM_I, null)

@@ -1,18 +1,19 @@
 /**
- * How a broker becomes a member of the metadata quorum at start: as a first controller, as the member it was, or as a new one.
+ * Decides how a starting broker enters the metadata quorum: as an initial controller, as an existing member, or as a
+ * new one.
  *
  * ```
- *  kept a replica of the metadata log? ── yes ──> resume with that replica
+ *  has a replica of the metadata log? ── yes ──> resume with that replica
  *        │ no
- *  one of the configured controllers? ── no ──> join: register with any broker, begin an empty replica of the answer's generation
+ *  one of the configured controllers? ── no ──> join: register with any broker, start an empty replica of the assigned generation
  *        │ yes
- *  do the others know this broker by another data folder? ── yes ──> join (its disk was lost), unless so many controllers
- *        │ no                                                        have lost theirs that none could register it
- *  found: a voter of the first configuration
+ *  known to the others with another data directory? ── yes ──> join (its disk was lost), unless too many controllers
+ *        │ no                                                  have lost theirs to register it
+ *  found: a voter of the initial configuration
  * ```
- * A controller whose disk was lost while none of the others could be asked begins like a first one. That does no harm: the
- * others ignore its Raft messages (BrokerDirectory.mayReplicate), and its registration, which comes next, gives it another
- * generation. If a majority begins like that, it founds another cluster, which brokers of the first one refuse (founding.ts).
+ * A controller that lost its disk and cannot reach any other starts as an initial controller. This is safe: the others
+ * ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new generation.
+ * If a majority starts this way, it founds another cluster, which the brokers of the first one reject (founding.ts).
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
@@ -32,11 +33,14 @@ export interface JoinPlanInputs {
   readonly storedGeneration: number | null
   /** From the settings. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
-  /** Asks another controller what it knows of this broker; null when it does not answer. */
+  /** Queries another controller for its record of this broker; null if it does not respond. */
   readonly ask: (address: PeerAddress) => Promise<KnownBroker | null>
 }
 
-/** Decides; see the file's header. Errors: QUORUM_WOULD_BE_LOST when a majority of the controllers has lost its disks. */
+/**
+ * Implements the decision tree above. Errors: QUORUM_WOULD_BE_LOST if a majority of the controllers have lost their
+ * disks.
+ */
 export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
   const { identity, storedGeneration, controllers, ask } = inputs
   if (storedGeneration !== null) return { kind: 'resume', generation: storedGeneration }
@@ -59,7 +63,10 @@ function isEmpty(controller: KnownBroker | null | undefined): boolean {
   return controller?.clusterId === null || controller?.foundingId === null
 }
 
-/** Controllers that have lost their disks must not wait for one another: only a majority of them can register a broker. */
+/**
+ * Fails instead of letting controllers without their disks wait for each other, because registering a broker requires a
+ * majority.
+ */
 function checkControllersLeft(
   { brokerId, directoryId }: PeerIdentity,
   knowing: KnownBroker,
@@ -69,8 +76,8 @@ function checkControllersLeft(
   const emptied = controllerIds.filter((id) => id === brokerId || isEmpty(answers.get(id)))
   if (!emptied.includes(brokerId) || controllerIds.length - emptied.length >= quorumOf(controllerIds.length)) return
   const text =
-    `broker ${brokerId} comes with a new data folder, ${directoryId}, in place of ${knowing.directoryId}, and too few ` +
-    `controllers are left that have theirs: ${emptied.join(', ')} of ${controllerIds.join(', ')} have not. Mount their disks ` +
+    `broker ${brokerId} has a new data folder, ${directoryId}, in place of ${knowing.directoryId}, and too few ` +
+    `controllers still have theirs: ${emptied.join(', ')} of ${controllerIds.join(', ')} have not. Mount their disks ` +
     'and start them again'
   throw new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }

@@ -1,8 +1,8 @@
 /**
  * Announces to the other brokers which partitions this one leads, and receives their announcements.
  *
- * The changes of one turn of the event loop are one announcement; a broker that comes up is sent everything. An announcement is lost only
- * with its connection, and the next connection has it.
+ * Changes within one event loop turn form one announcement, and a broker that connects receives the full list. An
+ * announcement can be lost only with its connection, so reconnecting repairs the loss.
  */
 import type { Peers } from '../peer/peer-port.ts'
 import type { LeaderEntry, LeaderTable } from './leader-table.ts'
@@ -11,12 +11,12 @@ import { LEADERS, type LeaderRow } from './peer-requests.ts'
 export interface LeaderAnnouncementsOptions {
   readonly table: LeaderTable
   readonly peers: Pick<Peers, 'broadcast'>
-  /** What this broker leads, and serves, now. */
+  /** Returns the partitions that this broker currently leads and serves. */
   readonly led: () => Iterable<LeaderEntry>
   readonly onChange: () => void
 }
 
-/** One for each broker. */
+/** Each broker has one instance. */
 export class LeaderAnnouncements {
   readonly #options: LeaderAnnouncementsOptions
   #pending: LeaderRow[] = []
@@ -25,7 +25,7 @@ export class LeaderAnnouncements {
     this.#options = options
   }
 
-  /** This broker leads a partition from now on. */
+  /** Announces that this broker now leads a partition. */
   leadershipGained(entry: LeaderEntry): void {
     const { table, onChange, peers } = this.#options
     if (table.note(entry)) onChange()
@@ -37,13 +37,13 @@ export class LeaderAnnouncements {
     })
   }
 
-  /** Sends everything to a broker that can be reached (again). */
+  /** Sends the full list to a broker that has become reachable. */
   sendAllTo(brokerId: number): void {
     const rows = Array.from(this.#options.led(), rowOf)
     if (rows.length > 0) this.#options.peers.broadcast(LEADERS.kind, LEADERS.body.encode(rows), brokerId)
   }
 
-  /** An announcement of another broker. @returns what is wrong with it, else null. */
+  /** Applies another broker's announcement. @returns why it is invalid, or null. */
   receive(body: Buffer, leaderId: number): string | null {
     const { table, onChange } = this.#options
     let rows: readonly LeaderRow[]

@@ -1,9 +1,9 @@
 /**
- * Transfers leadership of the partitions that this broker leads: to the preferred leader, or away from here if this broker is being
- * drained or its disk is full.
+ * Transfers leadership of the partitions that this broker leads: to the preferred leader, or to any other replica if
+ * this broker is drained or its disk is full.
  *
- * Only to a voter that is alive and has all of the log, so that a transfer takes a message or two; and a few at a time, as the
- * clients have to look up each new leader.
+ * The target must be a live, caught-up voter, so a transfer takes only a message or two. Only a few run at a time,
+ * because clients have to look up each new leader.
  */
 import type { TransferResult } from 'raft-ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
@@ -17,18 +17,18 @@ export interface BalancedPartition {
   /** 16 bytes. */
   readonly topicId: Buffer
   readonly partition: number
-  /** None when this broker does not lead. */
+  /** Empty if this broker is not the leader. */
   replicaStates(): readonly ReplicaState[]
   transferLeadership(nodeId: number): TransferResult
 }
 
-/** Between two checks for partitions whose preferred leader is another broker. */
+/** Interval between checks for partitions whose preferred leader is another broker. */
 const BALANCE_INTERVAL_MS = 5000
-/** Between two checks of a broker that is drained. */
+/** Check interval while this broker is drained. */
 const DRAIN_INTERVAL_MS = 200
-/** Between two checks of a broker whose disk is full. */
+/** Check interval while this broker's disk is full. */
 const FULL_DISK_INTERVAL_MS = 1000
-/** At most, in one check. */
+/** Maximum number of transfers per check. */
 const TRANSFERS_MAX = 50
 
 type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image'>
@@ -41,7 +41,7 @@ export class LeaderBalancer {
   #sinceBalanceMs = 0
 
   /**
-   * @param takesRecords whether a broker's disk has room.
+   * @param takesRecords whether a broker has enough disk space to accept writes.
    * @param led partitions that this broker leads and serves.
    */
   constructor(context: Context, takesRecords: (brokerId: number) => boolean, led: () => Iterable<BalancedPartition>) {
@@ -67,7 +67,7 @@ export class LeaderBalancer {
     }
   }
 
-  /** @param choose picks one of the nodes that could take over, in the order of preference; null for none. */
+  /** @param choose picks one of the eligible nodes, which are in order of preference; null for none. */
   #transfer(choose: (candidates: readonly number[], preferred: number) => number | null): void {
     const { image, brokerId } = this.#context
     const now = image()

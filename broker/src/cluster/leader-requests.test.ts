@@ -11,7 +11,7 @@ import { LeaderRequests } from './leader-requests.ts'
 const TOPIC_ID = '00112233445566778899aabbccddeeff'
 const PARTITION = { topicId: TOPIC_ID, partition: 3 }
 
-/** Broker 1, where broker `leaderId` leads every partition and answers so. */
+/** Sets up broker 1 in a cluster where `leaderId` leads every partition and responds with `answer`. */
 function asking(leaderId: number | null, answer: () => unknown) {
   const asked: [brokerId: number, kind: string, body: unknown][] = []
   const requests = new PeerRequests(() => rawIdentity(1), {

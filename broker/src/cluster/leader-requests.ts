@@ -1,4 +1,6 @@
-/** What only the leader of a partition can do or knows. Asks it from any broker; it may be this one. */
+/**
+ * Operations that only a partition's leader can perform. Any broker can call them; the leader may be local or remote.
+ */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Partition } from '../partition/partition.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
@@ -13,7 +15,7 @@ import { DELETE_RECORDS, LOG_POSITIONS, REPLICATED_END, TRANSFER_LEADER } from '
 
 type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'registry' | 'requests'>
 
-/** How long a transfer may take until this broker knows the new leader. */
+/** Timeout from the start of a transfer until this broker sees the new leader. */
 const TRANSFER_TIMEOUT_MS = 5000
 
 export class LeaderRequests {
@@ -32,14 +34,17 @@ export class LeaderRequests {
     })
   }
 
-  /** Asks the leader of a partition, which may be this broker. Errors: LEADER_NOT_AVAILABLE; those of PeerRequests.ask. */
+  /**
+   * Sends a request to a partition's leader, which may be this broker. Errors: LEADER_NOT_AVAILABLE; those of
+   * PeerRequests.ask.
+   */
   async atLeader<Request, Answer>(
     partition: TopicIdPartition,
     type: PeerRequestType<Request, Answer>,
     request: Request,
   ): Promise<Answer> {
     const { leaderId } = this.#leaders.leaderOf(partition.topicId, partition.partition)
-    if (leaderId === null) throw this.#error('LEADER_NOT_AVAILABLE', partition, 'nobody leads the partition now')
+    if (leaderId === null) throw this.#error('LEADER_NOT_AVAILABLE', partition, 'the partition has no leader')
     return await this.#context.requests.ask(leaderId, type, request)
   }
 
@@ -47,12 +52,12 @@ export class LeaderRequests {
     return this.atLeader(order, DELETE_RECORDS, order)
   }
 
-  /** An offset (exclusive) below which every replica has the log on disk; 0 when no leader answers. */
+  /** Returns an offset (exclusive) below which every replica has the log on disk; 0 if no leader responds. */
   async replicatedEnd(partition: TopicIdPartition): Promise<number> {
     return (await unlessRefused(this.atLeader(partition, REPLICATED_END, partition))) ?? 0
   }
 
-  /** First offset that clients may read at the leader; 0 when that is this broker, or no leader answers. */
+  /** Returns the leader's first readable offset; 0 if this broker is the leader or no leader responds. */
   async leaderLogStart({ topicId, partition }: TopicIdPartition): Promise<number> {
     if (this.#leaders.leaderOf(topicId, partition).leaderId === this.#context.brokerId) return 0
     const query = { topicId, partition, offset: null, timestampMs: null }
@@ -95,7 +100,7 @@ export class LeaderRequests {
         ? this.#error(
             'ELIGIBLE_LEADERS_NOT_AVAILABLE',
             partition,
-            'no other replica is alive and level with the leader',
+            'no other replica is alive and caught up with the leader',
           )
         : this.#error(
             'INELIGIBLE_REPLICA',
@@ -121,7 +126,7 @@ export class LeaderRequests {
   }
 }
 
-/** Null when the broker that was asked is not there, or runs a release that does not know the request. */
+/** Resolves with null if the queried broker is unreachable or its release does not support the request. */
 export async function unlessRefused<Answer>(answer: Promise<Answer>): Promise<Answer | null> {
   try {
     return await answer
@@ -134,5 +139,5 @@ export async function unlessRefused<Answer>(answer: Promise<Answer>): Promise<An
 function obstacle(state: ReplicaState | undefined): string {
   if (state === undefined) return 'it holds no replica'
   if (state.role !== 'voter') return 'its replica is still catching up'
-  return state.isLive ? 'its replica is behind' : 'it does not answer'
+  return state.isLive ? 'its replica is behind' : 'it does not respond'
 }

@@ -22,14 +22,14 @@ test('a leader counts when a majority of the voters is live without the broker i
   ]
   for (const [expected, what, answer] of cases) {
     const survey = new LeaderSurvey(new ManualClock(), async () => [answer])
-    assert.equal(survey.hasLeader('a', 0, 1), false, 'nobody was asked yet')
+    assert.equal(survey.hasLeader('a', 0, 1), false, 'no survey has run yet')
     await survey.refresh()
     assert.equal(survey.hasLeader('a', 0, 1), expected, what)
     assert.equal(survey.hasLeader('a', 1, 1), false, 'a partition that no broker reports')
   }
 })
 
-test('all who want to know share one round of questions, and its answers for a second', async () => {
+test('concurrent callers share one survey, whose results are cached for a second', async () => {
   const clock = new ManualClock()
   let rounds = 0
   const survey = new LeaderSurvey(clock, async () => {

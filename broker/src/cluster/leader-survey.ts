@@ -1,14 +1,14 @@
 /**
- * Whether partitions have a leader with a majority, as the leaders themselves said when they were last asked.
+ * Queries the leaders to find out which partitions have a leader with a live majority.
  *
- * A decision that replaces replicas cannot rest on what this broker knows: a leader announces that it leads, and not that it has
- * lost its majority; and a broker that is up may hold a replica that is still being rebuilt.
+ * Local knowledge is not enough for a decision that replaces replicas. A leader announces its leadership but not the
+ * loss of its majority, and a live broker may hold a replica that is still being rebuilt.
  */
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { PartitionStatus } from './cluster-types.ts'
 
-/** Answers are not older than this after a {@link LeaderSurvey.refresh}. */
+/** Maximum age of the results after a {@link LeaderSurvey.refresh}. */
 const VALID_MS = 1000
 
 export class LeaderSurvey {
@@ -16,10 +16,10 @@ export class LeaderSurvey {
   readonly #ask: () => Promise<readonly PartitionStatus[]>
   #answers: ReadonlyMap<string, PartitionStatus> = new Map()
   #answeredAtMs = Number.NEGATIVE_INFINITY
-  /** Shared by all callers: on a slow line it may take longer than each of them waits. */
+  /** The survey in flight. Callers share it, because on a slow link it can outlast their individual timeouts. */
   #asking: Promise<void> | null = null
 
-  /** @param ask asks all brokers for the partitions that they lead; those that do not answer are left out. */
+  /** @param ask queries all brokers for the partitions that they lead, omitting brokers that do not respond. */
   constructor(clock: Clock, ask: () => Promise<readonly PartitionStatus[]>) {
     this.#clock = clock
     this.#ask = ask
@@ -33,7 +33,7 @@ export class LeaderSurvey {
     await this.#asking
   }
 
-  /** Whether the partition has a leader, and a majority of its voters is live without one of the brokers. */
+  /** Whether the partition has a leader and a live majority of voters, not counting `withoutBrokerId`. */
   hasLeader(topicId: string, partition: number, withoutBrokerId: number): boolean {
     const status = this.#answers.get(raftGroupKey(topicId, partition))
     if (status === undefined || status.leaderId === null || status.leaderId === withoutBrokerId) return false

@@ -1,7 +1,7 @@
 /**
- * Who leads which partition, as the leaders announce it, so that any broker can name a leader.
+ * The announced leader of each partition, so that any broker can direct clients to it.
  *
- * Invariant: the epoch of a partition never goes back, whatever the order of the announcements.
+ * Invariant: a partition's epoch never decreases, regardless of the order of announcements.
  */
 import { TOPIC_DELETED_AFTER_MS } from '../metadata/metadata-image.ts'
 import type { PartitionLeader } from './cluster-types.ts'
@@ -16,9 +16,9 @@ export interface LeaderEntry {
 
 interface TopicLeaders {
   readonly partitions: Map<number, PartitionLeader>
-  /** Whether this broker's metadata have had the topic. */
+  /** Whether the topic has appeared in this broker's metadata. */
   isKnown: boolean
-  /** Since when they have been looked at without it; null = they were not. */
+  /** When the topic was first found missing from the metadata; null if it was not. */
   missingSinceMs: number | null
 }
 
@@ -26,14 +26,14 @@ const UNKNOWN: PartitionLeader = { leaderId: null, leaderEpoch: 0 }
 
 export class LeaderTable {
   readonly #topics = new Map<string, TopicLeaders>()
-  /** How often a partition went from one leader to another. */
+  /** Number of observed leader changes. */
   takeoverCount = 0
 
   get(topicId: string, partition: number): PartitionLeader {
     return this.#topics.get(topicId)?.partitions.get(partition) ?? UNKNOWN
   }
 
-  /** @returns whether that changes the table. */
+  /** @returns whether the table changed. */
   note({ topicId, partition, leaderId, leaderEpoch }: LeaderEntry): boolean {
     const known = this.get(topicId, partition)
     if (leaderEpoch < known.leaderEpoch) return false
@@ -45,7 +45,9 @@ export class LeaderTable {
     return true
   }
 
-  /** Forgets deleted topics. @param exists whether this broker's metadata have the topic now. @param nowMs by the monotonic clock. */
+  /**
+   * Drops deleted topics. @param exists whether the topic is in this broker's metadata. @param nowMs monotonic time.
+   */
   retain(exists: (topicId: string) => boolean, nowMs: number): void {
     for (const [topicId, topic] of this.#topics) {
       if (exists(topicId)) {

@@ -1,6 +1,6 @@
 /**
- * Where logs begin and end, and where in them a time or an offset lies, as the partitions' leaders know. All leaders are asked
- * at once; one that does not answer is not waited for.
+ * Queries partition leaders for log bounds, the offset for a time, and the time of an offset. All leaders are queried
+ * concurrently, and one that does not respond is skipped.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { decodeBatch, iterateBatches } from '@stratalog/proto/records'
@@ -14,12 +14,12 @@ import { LOG_POSITIONS, type LogPosition, type PositionQuery } from './peer-requ
 
 export type { LogPosition, PositionQuery } from './peer-requests.ts'
 
-/** Each may read from disk. */
+/** Limited because each lookup may read from disk. */
 const CONCURRENT_READS_MAX = 8
-/** A larger batch is not decoded to find one record's time: its first record's will do. */
+/** A larger batch is not decoded to find one record's timestamp; that of its first record is used instead. */
 const DECODED_BYTES_MAX = 1024 * 1024
 
-/** One for each broker. */
+/** Each broker has one instance. */
 export class LogPositions {
   /** Shared by all requests, because each read holds a batch in memory. */
   readonly #reads = new Semaphore(CONCURRENT_READS_MAX)
@@ -35,7 +35,7 @@ export class LogPositions {
     context.requests.serve(LOG_POSITIONS, (queries) => this.#find(queries))
   }
 
-  /** Answers in the order of the queries; null where no leader answers. */
+  /** Returns the results in query order; null where no leader responds. */
   async ask(queries: readonly PositionQuery[]): Promise<readonly (LogPosition | null)[]> {
     const indexesByLeader = new Map<number, number[]>()
     for (const [index, { topicId, partition }] of queries.entries()) {
@@ -75,7 +75,7 @@ export class LogPositions {
     if (found === null || found instanceof StratalogError || !found.isServing) return null
     try {
       const { logStartOffset, visibleEnd, highWatermark } = found.bounds()
-      // A reader behind the log's start has lost what was deleted: the first record that is left is its next.
+      // A reader below the log start has lost the deleted records and continues at the first remaining one.
       const next = offset === null ? null : Math.max(offset, logStartOffset)
       const hasMissedNothing = offset !== null && found.resumeOffset(offset) >= logStartOffset
       return {

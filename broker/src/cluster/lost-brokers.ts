@@ -1,11 +1,14 @@
-/** Remembers since when this broker cannot reach others. One that it has never reached is not among them: it may be away for longer. */
+/**
+ * Tracks when this broker lost contact with others. A broker that it never reached is not listed, because its downtime
+ * is unknown.
+ */
 import type { LostBroker } from './cluster-types.ts'
 
 export class LostBrokers {
   readonly #reached = new Set<number>()
   readonly #sinceMs = new Map<number, number>()
 
-  /** To be called whenever a connection or the metadata has changed. */
+  /** Call whenever a connection or the metadata has changed. */
   update(brokerIds: Iterable<number>, isUp: (brokerId: number) => boolean, nowMs: number): void {
     const known = new Set(brokerIds)
     for (const brokerId of known) {

@@ -1,4 +1,4 @@
-/** Brokers that start without their disks, one by one and together: whole brokers, simulated, under a chosen schedule. */
+/** Brokers that start without their disks, one by one and together. Uses simulated brokers with a fixed schedule. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Schedule } from '../testing/simulation/schedule.ts'
@@ -23,7 +23,7 @@ function settled(schedule: Schedule): Promise<void> {
   }, 'all partitions have a leader, and the replicas that they are to have')
 }
 
-/** Ends the broker's process. @returns what mounts its disk again. */
+/** Kills the broker's process. @returns a function that remounts its disk. */
 function unmount(broker: SimBroker): () => void {
   broker.kill()
   const disk: DiskCopy = broker.disk.copy()
@@ -91,7 +91,7 @@ test('a broker without its disk keeps out while the replicas of another one are 
   assert.deepEqual([generationsOn(schedule, 4), generationsOn(schedule, 5)], [[1], [0]])
 })
 
-test('two controllers without their disks say so, and go on with them', async () => {
+test('two controllers without their disks report that, and resume once they have them', async () => {
   const schedule = await started()
   const emptied = [1, 2].map((id) => schedule.broker(id))
   const mounts = emptied.map(unmount)

@@ -27,8 +27,11 @@ test('a broker that is rebuilt says so in its log, and has a problem until the l
   assert.deepEqual([notice.problem(), logger.lines], [null, []], 'a broker that had its folder')
   notice.begin()
   notice.update()
-  assert.match(logger.lines.join(), /^the data folder that this broker had is gone: .* Is the right disk mounted\?$/)
-  assert.match(notice.problem() ?? '', /^its data folder \/data was empty .* 2 replicas are still being rebuilt/)
+  assert.match(
+    logger.lines.join(),
+    /^the previous data directory of this broker is gone: .* Is the right disk mounted\?$/,
+  )
+  assert.match(notice.problem() ?? '', /^its data directory \/data was empty .* 2 replicas are still being rebuilt/)
   voters[0] = [1, own]
   assert.match(notice.problem() ?? '', /1 replica is still being rebuilt/)
   voters[2] = [own]

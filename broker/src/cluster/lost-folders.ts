@@ -1,8 +1,9 @@
 /**
- * Warns of a broker that has started without the data folder that the cluster knew.
+ * Warns when a broker starts without the data directory that it was registered with.
  *
- * Its replicas are rebuilt from the others, which is right for a disk that was replaced and a waste for one that was only not
- * mounted. So that broker and the active controller log it, and it is a problem of the broker until the last replica is rebuilt.
+ * Its replicas are rebuilt from other brokers, which is correct for a replaced disk but wasteful for one that was just
+ * not mounted. Both that broker and the active controller therefore log it, and it remains a health problem until the
+ * last replica is rebuilt.
  */
 import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
 import type { PartitionDescription } from '../partition/partition-types.ts'
@@ -13,7 +14,7 @@ type Replica = { describe(): Pick<PartitionDescription, 'members' | 'generation'
 
 export interface RebuildNoticeOptions {
   readonly brokerId: number
-  /** `<data>`, for the texts; null for none on a disk. */
+  /** `<data>`, for messages; null if the data is not on disk. */
   readonly dataDirectory: string | null
   readonly partitions: () => Iterable<Replica>
   readonly logger: EventLog
@@ -21,27 +22,27 @@ export interface RebuildNoticeOptions {
 
 export class RebuildNotice {
   readonly #options: RebuildNoticeOptions
-  /** Null once all are rebuilt, and for a broker that had its folder. */
+  /** Null once all replicas are rebuilt, or if the directory was never lost. */
   #startedCount: number | null = null
 
   constructor(options: RebuildNoticeOptions) {
     this.#options = options
   }
 
-  /** To be called when the partitions are open, if the active controller has found that this broker's folder is gone. */
+  /** Call once the partitions are open, if the active controller found that this broker's data directory was lost. */
   begin(): void {
     const { logger, dataDirectory: dataDir } = this.#options
     this.#startedCount = this.#missing().length
     logger.warn(
       { dataDir, replicas: this.#startedCount },
-      'the data folder that this broker had is gone: its replicas are rebuilt from the other brokers. Is the right disk mounted?',
+      'the previous data directory of this broker is gone: its replicas are rebuilt from the other brokers. Is the right disk mounted?',
     )
   }
 
-  /** To be called every few seconds. */
+  /** Call every few seconds. */
   update(): void {
     if (this.#startedCount === null || this.#missing().length > 0) return
-    this.#options.logger.info({ replicas: this.#startedCount }, 'the replicas of the lost data folder are rebuilt')
+    this.#options.logger.info({ replicas: this.#startedCount }, 'the replicas of the lost data directory are rebuilt')
     this.#startedCount = null
   }
 
@@ -50,19 +51,19 @@ export class RebuildNotice {
     return this.#startedCount !== null
   }
 
-  /** A sentence; null when nothing is being rebuilt. */
+  /** Returns the health problem as a sentence; null if nothing is being rebuilt. */
   problem(): string | null {
     if (this.#startedCount === null) return null
     const left = this.#missing().length
     if (left === 0) return null
     const where = this.#options.dataDirectory === null ? '' : ` ${this.#options.dataDirectory}`
     return (
-      `its data folder${where} was empty or an old copy when it started (is the right disk mounted?): ` +
+      `its data directory${where} was empty or an old copy when it started (is the right disk mounted?): ` +
       `${left} replica${left === 1 ? ' is' : 's are'} still being rebuilt from the other brokers`
     )
   }
 
-  /** Replicas that are no voters yet. */
+  /** Returns the replicas that are not voters yet. */
   #missing(): Replica[] {
     const { brokerId, partitions } = this.#options
     return [...partitions()].filter((partition) => {
@@ -72,7 +73,7 @@ export class RebuildNotice {
   }
 }
 
-/** Finds brokers in the metadata that have lost their folder; the active controller logs them. */
+/** Detects from the metadata that a broker has lost its data directory. The active controller logs it. */
 export class LostFolderWatch {
   readonly #logger: EventLog
   /** Null before the first image, whose brokers were logged earlier. */
@@ -82,7 +83,7 @@ export class LostFolderWatch {
     this.#logger = logger
   }
 
-  /** The metadata has changed. @param isLeader whether this broker leads the metadata log. */
+  /** Call after each metadata change. @param isLeader whether this broker leads the metadata log. */
   update({ brokers }: MetadataImage, isLeader: boolean): void {
     const before = this.#seen
     this.#seen = brokers
@@ -92,7 +93,7 @@ export class LostFolderWatch {
       if (!storageLost || known === undefined || known.run === run) continue
       this.#logger.warn(
         { peer: brokerId, directoryId, formerDirectoryId: known.directoryId },
-        'a broker has started without the data folder that it had: its replicas are rebuilt from the others. Is its disk mounted?',
+        'a broker has started without its previous data directory: its replicas are rebuilt from the others. Is its disk mounted?',
       )
     }
   }

@@ -1,6 +1,6 @@
 /**
- * This broker's replica of the metadata log: a partition like any other, but opened before there is metadata, and replaced in
- * place when it is lost.
+ * This broker's replica of the metadata log. It is an ordinary partition, except that it is opened before any metadata
+ * exists and is replaced in place if it is lost.
  */
 import { StratalogError } from '@stratalog/proto'
 import {
@@ -33,13 +33,13 @@ export class MetadataReplica {
     this.#generation = generation
   }
 
-  /** Generation of the replica that has run here; null when none has. */
+  /** Returns the generation of the stored replica; null if there is none. */
   static storedGeneration({ groupStates }: PartitionContext): number | null {
     return groupStates.get(raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION))?.generation ?? null
   }
 
   /**
-   * @param voters the first of the Raft group; null for a replica that has run, or that the leader is to fill.
+   * @param voters the Raft group's initial voters; null for an existing replica or one that the leader will fill.
    * Errors: those of Partition.open.
    */
   static async open(
@@ -66,7 +66,9 @@ export class MetadataReplica {
     return this.#partition
   }
 
-  /** Reopens the replica after a failure, without what was not flushed. Errors: those of Partition.open; it may be repeated. */
+  /**
+   * Reopens the replica after a failure, without its unflushed data. Can be retried. Errors: those of Partition.open.
+   */
   async reopen(): Promise<Partition> {
     const failed = this.#partition.failedReplica()
     await this.#partition.close(new StratalogError('SHUTTING_DOWN', 'the metadata log is being reopened'))

@@ -1,7 +1,7 @@
 /**
- * What the brokers of a cluster ask each other, apart from commands for the controllers and from clients' requests.
+ * Cluster-level requests between brokers, excluding controller commands and forwarded client requests.
  *
- * Bodies are JSON, as few of them travel and people read them in trouble.
+ * Bodies are JSON, because these requests are rare and people read them when debugging.
  */
 import * as v from '@badrap/valita'
 import type { BrokerRegistration } from '../controller/commands.ts'
@@ -31,35 +31,37 @@ export interface Registration extends RegistrationAnswer {
   readonly peers: readonly (readonly [brokerId: number, address: PeerRoute])[]
 }
 
-/** What a broker knows of the one that asks. */
+/** The responding broker's record of the requesting one. */
 export interface KnownBroker {
-  /** The cluster of the broker that answers; null while it has none. */
+  /** The responding broker's cluster; null while it has none. */
   readonly clusterId: string | null
   /** Null while it has no metadata; absent before release 0.3.0. */
   readonly foundingId?: string | null | undefined
-  /** The data folder under which it knows the other broker; null when it does not. */
+  /** The data directory id registered for the requesting broker; null if it is unknown. */
   readonly directoryId: string | null
-  /** The controllers, as it knows them; none when it knows no cluster, or runs release 0.1.0. */
+  /** The controllers known to the responding broker; empty if it has no cluster or runs release 0.1.0. */
   readonly controllerIds: readonly number[]
 }
 
 export interface PositionQuery extends TopicIdPartition {
-  /** The time of the first record at or after this offset; null = none. */
+  /** Requests the timestamp of the first record at or after this offset; null = not requested. */
   readonly offset: number | null
-  /** ms since 1970: the first record at or after it; null = none. */
+  /** Requests the offset of the first record at or after this time, in ms since 1970; null = not requested. */
   readonly timestampMs: number | null
 }
 
-/** The leader's answer to a {@link PositionQuery}. */
+/** The leader's response to a {@link PositionQuery}. */
 export interface LogPosition {
-  /** First offset that can be read; that of the query, if only control batches lie in between. */
+  /** First readable offset, or the query's offset if only control batches lie in between. */
   readonly logStartOffset: number
   readonly visibleEnd: number
-  /** Offsets up to it may be committed: only control batches lie behind the visible end. Null from release 0.1.0. */
+  /**
+   * Offsets up to it may be committed, because only control batches follow the visible end. Null from release 0.1.0.
+   */
   readonly highWatermark: number | null
-  /** Of the first record at or after the query's offset; null when there is none, or nothing was asked. */
+  /** Timestamp of the first record at or after the query's offset; null if there is none or it was not requested. */
   readonly recordTimestampMs: number | null
-  /** The first record at or after the query's time; null likewise. */
+  /** Offset of the first record at or after the query's time; null if there is none or it was not requested. */
   readonly offsetForTimestamp: number | null
 }
 
@@ -71,7 +73,7 @@ const nothing = v.null()
 const partitionFields = { topicId: text, partition: count }
 const addressFields = { host: text, port: count }
 
-/** A broker that starts registers, through whichever broker answers. */
+/** Registers a starting broker, through any broker that responds. */
 export const REGISTER: PeerRequestType<BrokerRegistration, Registration> = {
   kind: 'register',
   timeoutMs: 5000,
@@ -90,7 +92,7 @@ export const REGISTER: PeerRequestType<BrokerRegistration, Registration> = {
   ),
 }
 
-/** The next generation for a replica of the metadata log that is lost. */
+/** Requests the next generation for a lost replica of the metadata log. */
 export const RENEW_METADATA_REPLICA: PeerRequestType<ReplicaId, Pick<ReplicaId, 'generation'>> = {
   kind: 'renew-metadata-copy',
   timeoutMs: 5000,
@@ -98,7 +100,7 @@ export const RENEW_METADATA_REPLICA: PeerRequestType<ReplicaId, Pick<ReplicaId, 
   answer: jsonBody(v.object({ generation: count })),
 }
 
-/** A controller that starts without its data folder asks the others whether they know it. */
+/** Sent by a controller with an empty data directory, to learn whether the others already know it. */
 export const WHO_AM_I: PeerRequestType<null, KnownBroker> = {
   kind: 'who-am-i',
   timeoutMs: 1000,
@@ -113,7 +115,7 @@ export const WHO_AM_I: PeerRequestType<null, KnownBroker> = {
   ),
 }
 
-/** Asks a partition's leader to transfer its leadership. The answer names the next leader. */
+/** Asks a partition's leader to transfer its leadership. The response names the next leader. */
 export const TRANSFER_LEADER: PeerRequestType<
   TopicIdPartition & { readonly toBrokerId: number | null },
   { readonly chosen: number }
@@ -140,7 +142,7 @@ export const REPLICATED_END: PeerRequestType<TopicIdPartition, number> = {
   answer: jsonBody(count),
 }
 
-/** To the leader of all these partitions; null for those that it does not lead. */
+/** To the leader of the listed partitions; the result is null for those that it does not lead. */
 export const LOG_POSITIONS: PeerRequestType<readonly PositionQuery[], readonly (LogPosition | null)[]> = {
   kind: 'log-positions',
   timeoutMs: 2000,
@@ -175,7 +177,7 @@ const brokerHealth: v.Type<BrokerHealth> = v.object({
   others: list(text),
 })
 
-/** How a broker is. */
+/** Requests a broker's status report. */
 export const BROKER_REPORT: PeerRequestType<null, BrokerReport> = {
   kind: 'broker-report',
   timeoutMs: 1000,
@@ -231,7 +233,7 @@ export const LED_PARTITIONS: PeerRequestType<
         topic: text,
         replicas: list(replicaStatus),
         target: list(number).nullable(),
-        // A later release may name others.
+        // A later release may report other kinds.
         problems: v.array(text).map((problems) => problems.filter(isPartitionProblem)),
         log: v
           .object({
@@ -266,7 +268,7 @@ export const METADATA_END: PeerRequestType<null, { readonly metadataOffset: numb
   answer: jsonBody(v.object({ metadataOffset: count })),
 }
 
-/** How much room the sender's disk has. Release 0.1.0 does not know this request. */
+/** Reports the sender's disk space level. Release 0.1.0 does not support this request. */
 export const ROOM: PeerRequestType<{ readonly level: RoomLevel }, null> = {
   kind: 'room',
   timeoutMs: 2000,
@@ -276,7 +278,7 @@ export const ROOM: PeerRequestType<{ readonly level: RoomLevel }, null> = {
 
 export type LeaderRow = readonly [topicId: string, partition: number, leaderEpoch: number]
 
-/** An announcement: what the sender leads. */
+/** Announces the partitions that the sender leads. */
 export const LEADERS: { readonly kind: string; readonly body: BodyCodec<readonly LeaderRow[]> } = {
   kind: 'leaders',
   body: jsonBody(list(v.tuple([text, count, count]))),

@@ -1,8 +1,9 @@
 /**
- * This broker's part in the metadata quorum: its replica of the metadata log, the image that it applies, and the controller.
+ * This broker's membership in the metadata quorum: its replica of the metadata log, the applied image, and the
+ * controller.
  *
- * A replica that is lost is replaced in place by one of the next generation, whether this broker found out, the leader of the
- * metadata log, or the active controller when the broker registered.
+ * A lost replica is replaced in place by one of the next generation. The loss can be detected by this broker, by the
+ * leader of the metadata log, or by the active controller during registration.
  */
 import { InvariantError, StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
@@ -39,7 +40,7 @@ export interface QuorumMemberOptions
     Pick<ControllerDutiesOptions, 'newClusterId' | 'neededLevel' | 'foundingIdOf'> {
   readonly founding: Founding
   readonly environment: PartitionContext
-  /** What the brokers and leaders say. */
+  /** Provides the reports of brokers and leaders. */
   readonly cluster: ClusterBalancerOptions['cluster']
   readonly balance?: ClusterBalancerOptions['limits']
   readonly network: PeerNetwork
@@ -49,12 +50,12 @@ export interface QuorumMemberOptions
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
   readonly onFatal: (error: unknown) => void
   readonly extraWrites: NonNullable<MetadataLogOptions['extraWrites']>
-  /** Whether a broker is up in that very run. */
+  /** Whether a broker is up with exactly this run id. */
   readonly isUpAs: (brokerId: number, run: string) => boolean
   readonly onChange: () => void
 }
 
-/** One for each broker. */
+/** Each broker has one instance. */
 export class QuorumMember {
   readonly #context: BrokerContext
   readonly #options: QuorumMemberOptions
@@ -65,7 +66,7 @@ export class QuorumMember {
   #controller: ControllerClient | null = null
   #duties: ControllerDuties | null = null
   #balancer: ClusterBalancer | null = null
-  /** Replacements and reopenings of the replica, one after another. */
+  /** Serializes replacing and reopening the replica. */
   #replacing: Promise<void> = Promise.resolve()
 
   constructor(context: BrokerContext, options: QuorumMemberOptions) {
@@ -76,7 +77,7 @@ export class QuorumMember {
     context.requests.serve(CONTROLLER, (request, from) => this.controller.receive(request, from))
   }
 
-  /** The cluster, as far as this broker has applied the metadata log. */
+  /** The cluster metadata that this broker has applied so far. */
   get image(): MetadataImage {
     return this.#metadataLog?.image ?? EMPTY_IMAGE
   }
@@ -112,10 +113,10 @@ export class QuorumMember {
     network.setPeers(addresses())
     const generation = plan.kind === 'resume' ? plan.generation : (registration?.metadataGeneration ?? 0)
     await this.#open(await this.#openReplica(generation, plan.kind === 'found' ? plan.voters : null))
-    // A first controller that is alone need not wait for the next round of its duties.
+    // A sole initial controller can found the cluster without waiting for the next round of its duties.
     if (this.metadataLog.isLeader && this.image.clusterId === null) await this.#duties?.foundCluster()
     registration ??= await this.#register(() => this.metadataLog.isLeader)
-    // A replica that is opened again learns what is committed from the others only, and so their addresses.
+    // A reopened replica learns the commit position only from its peers, so it needs their addresses.
     network.setPeers(addresses())
     await onRegistered(registration.clusterId, registration.metadataOffset)
     network.sendHello()
@@ -123,24 +124,24 @@ export class QuorumMember {
     return registration
   }
 
-  /** Ends an {@link enter} that waits for other brokers: it rejects with `reason`, by default SHUTTING_DOWN. */
+  /** Aborts an {@link enter} that waits for other brokers. It rejects with `reason` (default: SHUTTING_DOWN). */
   cancelEntry(reason?: StratalogError): void {
     this.#join.close(reason)
   }
 
   /**
-   * Gets the next generation for a lost replica of any partition. A new replica of the metadata log is opened at once, one of
-   * another partition when the metadata names it. Errors: as ControllerClient.renewReplica.
+   * Gets the next generation for a lost replica of any partition. A new metadata log replica is opened immediately, and
+   * any other once it appears in the metadata. Errors: as ControllerClient.renewReplica.
    */
   async renew({ topicId, partition, brokerId, generation }: LostReplica): Promise<void> {
     const isOwnMetadata = topicId === METADATA_TOPIC_ID && brokerId === this.#context.brokerId
     if (isOwnMetadata && this.#join.hasOthers) {
-      // A command is answered once this broker has applied it, which takes the replica.
+      // A regular command would not work, because it completes only when the lost replica has applied it.
       await this.#replaceReplica(await this.#join.renewMetadataReplica(generation))
     } else await this.controller.renewReplica(topicId, partition, { brokerId, generation })
   }
 
-  /** Reopens the replica if a disk error has ended it and the next attempt is due; to be called every few seconds. */
+  /** Reopens the replica after a disk error if the next attempt is due. Call every few seconds. */
   reopenIfFailed(): Promise<void> {
     this.#replacing = this.#replacing.catch(() => undefined).then(() => this.#reopenIfFailed())
     return this.#replacing
@@ -186,7 +187,7 @@ export class QuorumMember {
     }
   }
 
-  /** Opens the replica; a damaged one is replaced by one of the next generation, if there are others to fill it. */
+  /** Opens the replica. A corrupt one is replaced by one of the next generation if other replicas can fill it. */
   async #openReplica(generation: number, voters: readonly ReplicaId[] | null): Promise<MetadataReplica> {
     const { environment, metadataDirectory } = this.#options
     const options = { environment, directory: metadataDirectory }
@@ -249,7 +250,7 @@ export class QuorumMember {
     if (generation > available(this.#replica).generation) this.#replaceReplica(generation).catch(onFatal)
   }
 
-  /** Why changes of metadata wait for this broker's disk. */
+  /** Returns the disk error that blocks metadata changes on this broker, or null. */
   #storeFault(): StratalogError | null {
     const { stalledBy: cause } = this.#options.environment.groupStates.writeStall
     if (cause === null) return null
@@ -257,7 +258,7 @@ export class QuorumMember {
     return new StratalogError(openingError(cause, NAME).code, text, { cause })
   }
 
-  /** A controller that is drained, or cannot store what is decided, does not lead the others. */
+  /** A controller that is drained or cannot store metadata should not be the active one. */
   #maybeTransferLeadership(): void {
     const { brokerId } = this.#context
     if (!isLeaving(this.image, brokerId) && this.#storeFault() === null) return
@@ -265,7 +266,7 @@ export class QuorumMember {
     if (successor !== null) this.partition.transferLeadership(successor)
   }
 
-  /** Replaces the replica by an empty one of a later generation; nothing when it is of that one already. */
+  /** Replaces the replica by an empty one of a later generation, unless it already has that generation. */
   #replaceReplica(generation: number): Promise<void> {
     this.#replacing = this.#replacing.then(async () => {
       const replica = available(this.#replica)
@@ -276,7 +277,10 @@ export class QuorumMember {
   }
 }
 
-/** Parts that come later in the start. Errors: LEADER_NOT_AVAILABLE, so that the request is repeated. */
+/**
+ * Guards a component that is created later during startup. Errors: LEADER_NOT_AVAILABLE, so that the request is
+ * retried.
+ */
 function available<Part>(part: Part | null): Part {
   if (part === null) throw new StratalogError('LEADER_NOT_AVAILABLE', 'this broker is starting')
   return part

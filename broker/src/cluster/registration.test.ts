@@ -25,7 +25,7 @@ const REQUEST = {
 
 type Answer = ErrorName | 'taken in'
 
-/** A registrar whose round asks ports 1, 2, ...; each says what its entry says, now. */
+/** A registrar that tries ports 1, 2, ... in each round. Each port responds with the current value of its entry. */
 async function registrar(answers: Answer[]): Promise<{ clock: ManualClock; outcome: Promise<unknown> }> {
   const clock = new ManualClock()
   const peers: Peers = {
@@ -75,7 +75,7 @@ test('a process that has the id is waited for as long as it may be the former on
   assert.equal(await twin.outcome, 'DUPLICATE_BROKER_REGISTRATION')
 })
 
-test('what no waiting mends is final at once', async () => {
+test('a non-retriable error fails immediately', async () => {
   const removed = await registrar(['BROKER_DECOMMISSIONED', 'taken in'])
   assert.equal(await removed.outcome, 'BROKER_DECOMMISSIONED')
 })

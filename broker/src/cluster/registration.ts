@@ -1,9 +1,9 @@
 /**
- * Registers this broker at every start, through any broker that answers, and retries until the cluster accepts it.
+ * Registers this broker at every start, through any broker that responds, and retries until the cluster accepts it.
  *
- * An error that waiting does not mend (a broker that was removed, an id in use) is final. Two are checked again: an address may
- * belong to another cluster by now while the others are right, and the process that has this broker's id may be its own former
- * one, whose end not every broker has noticed yet.
+ * A non-retriable error, such as for a removed broker or an id in use, is final. Two of them are checked again first.
+ * One address may now belong to another cluster while the others are still correct. And the process that holds this
+ * broker's id may be its own predecessor, whose exit not every broker has noticed yet.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerRegistration } from '../controller/commands.ts'
@@ -14,12 +14,15 @@ import type { BrokerContext } from './broker-context.ts'
 import { REGISTER, RENEW_METADATA_REPLICA, type Registration } from './peer-requests.ts'
 
 const RETRY_MS = 250
-/** How long another process may have this broker's id before that is final: longer than brokers take to notice that a process has ended. */
+/**
+ * How long a duplicate id is tolerated before it is final. It exceeds the time that brokers need to detect an exited
+ * process.
+ */
 const DUPLICATE_WAIT_MS = 10_000
 /** Rounds between two warnings: about five seconds. */
 const ROUNDS_PER_WARNING = 20
 
-/** Errors that may concern one address, or be over in a moment. */
+/** Errors that may be specific to one address, or transient. */
 const UNCERTAIN_ERRORS: ReadonlySet<string> = new Set(['DUPLICATE_BROKER_REGISTRATION', 'INCONSISTENT_CLUSTER_ID'])
 
 export class RegistrationClient {
@@ -27,7 +30,7 @@ export class RegistrationClient {
   readonly #addresses: () => readonly PeerAddress[]
   #closedBy: StratalogError | null = null
 
-  /** @param addresses of the brokers to ask, in turn. */
+  /** @param addresses the brokers to try, in turn. */
   constructor(context: Pick<BrokerContext, 'clock' | 'logger' | 'requests'>, addresses: () => readonly PeerAddress[]) {
     this.#context = context
     this.#addresses = addresses
@@ -36,8 +39,8 @@ export class RegistrationClient {
   /**
    * Resolves when the broker is registered.
    *
-   * @param here the request to this broker itself, when it leads the metadata log; null while it does not.
-   * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION and others that are not retriable; SHUTTING_DOWN.
+   * @param here sends the request to this broker itself if it leads the metadata log; otherwise null.
+   * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION and other non-retriable errors; SHUTTING_DOWN.
    */
   register(
     request: BrokerRegistration,

@@ -7,7 +7,7 @@ import { FakeFileSystem } from '../testing/fake-file-system.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { MemoryStore } from '../testing/memory-store.ts'
 
-/** A broker on whose disk no folder of a partition of `topic` comes to be before `release`. */
+/** A broker whose disk blocks the creation of partition directories for `topic` until `release`. */
 async function holding(topic: string) {
   const fileSystem = new FakeFileSystem()
   const { promise, resolve: release } = withResolvers<void>()
@@ -17,7 +17,7 @@ async function holding(topic: string) {
     await makeDirectory(path)
   }
   const disk = { fileSystem, store: new MemoryStore() }
-  // Later levels make folders with the first record.
+  // Later levels create directories with the first record.
   const core = await BrokerCore.start({ ...disk, clock: new ManualClock(), featureLevelMax: 1 })
   return { core, fileSystem, release }
 }

@@ -1,8 +1,8 @@
 /**
- * Opens, changes and removes this broker's replicas as the metadata says.
+ * Opens, reconfigures and removes this broker's replicas according to the metadata.
  *
- * Changes come in the order of the metadata log, and the registry keeps that order within each topic. What changed while the
- * broker was down is found by comparing its folders with the image.
+ * Changes arrive in metadata log order, and the registry preserves that order within each topic. Changes made while the
+ * broker was down are found by comparing its directories with the image.
  */
 import { invariant } from '@stratalog/proto'
 import { resolveTopicConfig, TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from '../config/topic-config.ts'
@@ -20,33 +20,35 @@ export interface ReplicaAssignerOptions {
   readonly brokerId: number
   readonly topicDefaults: TopicDefaults
   readonly registry: ReplicaRegistry
-  /** This broker's replicas of a topic are as a change of the metadata says. */
+  /** Called when a metadata change has been applied to this broker's replicas of a topic. */
   readonly onApplied: (topicName: string) => void
 }
 
 export class ReplicaAssigner implements MetadataSubscriber {
   readonly #options: ReplicaAssignerOptions
-  /** Ids of topics of which the start has left out replicas. */
+  /** Ids of the topics with replicas that `start` deferred. */
   #incomplete: ReadonlySet<string> = new Set()
 
   constructor(options: ReplicaAssignerOptions) {
     this.#options = options
   }
 
-  /** Opens the replicas that this broker has in the image, but for those that {@link complete} opens. Errors: those of the store. */
+  /** Opens this broker's replicas in the image, except those left to {@link complete}. Errors: those of the store. */
   async start(image: MetadataImage): Promise<void> {
     const assignments = [...image.topicsById.values()].map((topic) => this.#assignment(topic))
     this.#incomplete = await this.#options.registry.start(assignments)
   }
 
-  /** Opens what the start has left out. @param image the present one. Errors: as {@link apply}. */
+  /** Opens the replicas that `start` deferred. @param image the current image. Errors: as {@link apply}. */
   async complete(image: MetadataImage): Promise<void> {
     const topics = [...this.#incomplete].flatMap((topicId) => image.topicsById.get(topicId) ?? [])
     this.#incomplete = new Set()
     await Promise.all(topics.map((topic) => this.#converge(topic)))
   }
 
-  /** Stored in the same write as the records: the order to remove the folders of deleted topics. */
+  /**
+   * Returns the markers for removing the directories of deleted topics, which are stored atomically with the records.
+   */
   extraWrites(records: readonly MetadataRecord[], before: MetadataImage): readonly StoreOperation[] {
     return records
       .filter((record) => record.type === 'topic-deleted')
@@ -54,14 +56,14 @@ export class ReplicaAssigner implements MetadataSubscriber {
       .map((record) => deletedTopicRow(deletedTopic(before, record.topicId)))
   }
 
-  /** Calls the registry at once, not after a wait, so that the order stays that of the log. */
+  /** Calls the registry synchronously, to preserve the order of the log. */
   async apply({ records, before, after }: MetadataChange): Promise<void> {
     const steps: Promise<void>[] = []
     const changed = new Set<string>()
     for (const record of records) {
       switch (record.type) {
         case 'topic-deleted':
-          // One that was created and deleted by the same records was never here.
+          // A topic that was created and deleted within these records never existed here.
           if (before.topicsById.has(record.topicId)) {
             steps.push(this.#options.registry.remove(deletedTopic(before, record.topicId)))
           }

@@ -21,7 +21,7 @@ type Context = Pick<BrokerContext, 'brokerId' | 'image' | 'registry'>
 export interface ReplicaProblemsOptions {
   /** This broker's replica of the metadata log; null before it is open. */
   readonly metadata: () => Partition | null
-  /** Whether the whole data directory is being rebuilt, which is reported by itself. */
+  /** Whether the whole data directory is being rebuilt, which is reported separately. */
   readonly isDirectoryLost: () => boolean
 }
 

@@ -1,9 +1,10 @@
 /**
- * Changes the members of the Raft group of each partition that this broker leads to the replicas in the metadata.
+ * Reconciles the Raft membership of each partition that this broker leads with the replicas in the metadata.
  *
- * The leader adds missing replicas as learners, and once those have caught up exchanges the voters in one joint change (see
- * RaftGroup.reconcile). When that completes a move, it reports it to the active controller. Every step begins with the present
- * state, so that a new leader continues where the last one was. Only partitions that changed, or are being changed, are checked.
+ * The leader adds missing replicas as learners and, once they have caught up, swaps the voters in one joint change (see
+ * RaftGroup.reconcile). If that completes a move, it reports it to the active controller. Each step starts from the
+ * current state, so a new leader resumes where the previous one stopped. Only partitions with a recent or pending
+ * change are checked.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
@@ -15,7 +16,7 @@ export interface ReconciledPartition {
   /** 16 bytes. */
   readonly topicId: Buffer
   readonly partition: number
-  /** A step towards exactly these voters; see RaftGroup. */
+  /** Takes one step towards exactly these voters; see RaftGroup. */
   reconcile(voters: readonly ReplicaId[]): 'done' | 'under-way' | 'not-leader'
 }
 
@@ -39,7 +40,7 @@ export class ReplicaReconciler {
     this.#completeMove = completeMove
   }
 
-  /** What the metadata says of this partition changed, or this broker began to lead it. */
+  /** Call when the partition's metadata has changed or this broker has become its leader. */
   consider(partition: ReconciledPartition): void {
     if (this.#closed) return
     this.#pending.add(partition)
@@ -79,7 +80,7 @@ export class ReplicaReconciler {
     this.#completing.add(partition)
     this.#completeMove(partition.topicId.toString('hex'), partition.partition, target)
       .catch((err: unknown) => {
-        // Repeated in the next round, unless the move is no longer wanted.
+        // Retried in the next round, unless the move was cancelled.
         if (isStratalogError(err) && err.retriable) return
         const fields = { topic: partition.topic, partition: partition.partition, err }
         this.#context.logger.warn(fields, 'could not report a finished partition move to the controller')

@@ -1,8 +1,9 @@
 /**
- * Has lost replicas of this broker (damaged, missing, older than they were) replaced.
+ * Requests replacements for this broker's lost replicas: corrupt, missing or rolled back ones.
  *
- * The active controller gives the replica its next generation; this broker then opens it empty, and the partition's leader fills
- * it. Repeated until the controller has answered. The only replica of a partition is not replaced: its error stays.
+ * The active controller assigns the replica its next generation. This broker then opens it empty, and the partition's
+ * leader fills it. The request is retried until the controller responds. A partition's only replica is not replaced and
+ * keeps its error.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { LostReplica } from '../partition/partition-types.ts'

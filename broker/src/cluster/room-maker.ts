@@ -1,8 +1,9 @@
 /**
- * While the disk of this broker is short of room, runs at once the deletions that would happen later anyway.
+ * Frees disk space while this broker is low on it, by running deletions early that would happen later anyway.
  *
- * Retention runs every few seconds, so that a lower setting takes effect soon. And replicas remove what their leaders have removed: the
- * request to delete records is in the log behind records for which the replica has no room.
+ * Retention runs every few seconds, so that a lowered setting takes effect soon. Replicas also delete what their
+ * leaders have deleted, because the deletion record may be stuck in the log behind records that the replica has no
+ * space for.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { Partition } from '../partition/partition.ts'
@@ -14,7 +15,7 @@ export interface RoomMakerOptions {
   readonly clock: Clock
   readonly hasRoom: () => boolean
   readonly retain: () => void
-  /** The partitions as their leaders see them. */
+  /** Queries the leaders for the status of their partitions. */
   readonly statuses: () => Promise<readonly PartitionStatus[]>
   /** This broker's replica; null when there is none. */
   readonly replicaOf: (topic: string, partition: number) => Partition | null

@@ -41,7 +41,7 @@ test('so are topics of one partition', () => {
   assertShared(chosen, [2, 3])
 })
 
-test('nobody stands in without a majority', () => {
+test('there is no stand-in without a majority', () => {
   assert.equal(
     standInOf(TOPIC_ID, placed(0, [1, 2, 3]), (id) => id === 1),
     null,

@@ -1,10 +1,13 @@
-/** Which replica clients are sent to while an idle partition has no leader. It stands for election when they ask, and so comes to lead. */
+/**
+ * Selects the replica that clients are sent to while a dormant partition has no leader. Their first request makes it
+ * start an election.
+ */
 import { partitionForKey } from '@stratalog/proto'
 import type { PartitionImage } from '../metadata/metadata-image.ts'
 
 /**
- * The preferred replica, or without it any other, so that those of a lost broker are shared among the rest. Brokers that see the same
- * ones up name the same. Null when too few are up to elect a leader.
+ * Returns the preferred replica or, if that is down, another one, spreading a lost broker's partitions over the rest.
+ * Brokers that see the same live set choose the same replica. Null if too few are up to elect a leader.
  */
 export function standInOf(
   topicId: string,

@@ -1,6 +1,6 @@
 /**
- * A starting broker waits for the metadata: it learns which replicas to hold once it has applied the metadata log up to its own
- * registration. Other brokers have to send the log, so this may take as long as they are unreachable.
+ * Waits at startup until the broker has applied the metadata log up to its own registration, which determines the
+ * replicas to hold. Other brokers must send the log, so this lasts as long as they are unreachable.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
@@ -10,7 +10,7 @@ import type { EventLog } from '../runtime/event-log.ts'
 const WARNING_INTERVAL_MS = 5_000
 
 /**
- * @param registeredAt offset of the metadata log (exclusive) that the registration reaches to.
+ * @param registeredAt end offset (exclusive) of the registration in the metadata log.
  * Errors: SHUTTING_DOWN when `signal` aborts; those of MetadataLog.reached.
  */
 export async function catchUpAtStart(

@@ -2,12 +2,12 @@
  * Decides on commands while this broker leads the metadata log.
  *
  * ```
- *  queue ─> decide on the image ─> append one batch ─> committed ─> applied ─> answer
+ *  queue ─> decide on the image ─> append one batch ─> committed ─> applied ─> respond
  * ```
- * Invariant: nothing is decided unless the image contains everything that can ever be committed before the decision's own
- * records: all that was in the log when this broker began to lead, and all that it has appended since. So the next decision
- * waits until the batch of the last one is applied. When the outcome of a batch is unknown, decisions wait until it is applied
- * or another term has begun.
+ * Invariant: a decision is made only when the image contains everything that can be committed before the decision's own
+ * records: the whole log as of this broker's election, and all that it has appended since. Each decision therefore
+ * waits until the previous batch is applied. If a batch's outcome is unknown, decisions wait until it is applied or a
+ * new term has begun.
  * Commands that cannot depend on each other's results share a batch.
  */
 import { invariant, StratalogError, withResolvers } from '@stratalog/proto'
@@ -25,11 +25,11 @@ import type { ControllerAnswer } from './peer-requests.ts'
 export interface PendingCommand {
   readonly commandId: string
   readonly command: Command
-  /** Check and answer as if it had been done. */
+  /** Validates the command and returns its result without applying it. */
   readonly validateOnly: boolean
-  /** How long the answer may take, ms > 0. */
+  /** Response timeout in ms, above 0. */
   readonly timeoutMs: number
-  /** Who wants it, for people who look back. */
+  /** The requesting user, for the change history. */
   readonly user?: string | undefined
 }
 
@@ -37,13 +37,13 @@ export interface ActiveControllerOptions {
   readonly metadataLog: MetadataLog
   readonly clock: Clock
   readonly context: Omit<DecisionContext, 'comesWithoutStorage'>
-  /** Asks the partitions' leaders for what `context.hasLeader` answers. */
+  /** Queries the partition leaders, to refresh what `context.hasLeader` returns. */
   readonly askLeaders: () => Promise<void>
 }
 
-/** Commands waiting, at most; the next one is OVERLOADED. */
+/** Maximum number of pending commands. Further ones fail with OVERLOADED. */
 const PENDING_COUNT_MAX = 1000
-/** Commands that share a batch. None of them depends on the result of another. */
+/** Command types that can share a batch, because none depends on the result of another. */
 const SHARING: ReadonlySet<Command['type']> = new Set<Command['type']>([
   'create-topic',
   'allocate-producer-ids',
@@ -53,7 +53,7 @@ const SHARING: ReadonlySet<Command['type']> = new Set<Command['type']>([
 ])
 const SHARING_COUNT_MAX = 64
 const SHARED_BYTES_MAX = 1024 * 1024
-/** Room for the batch's header, and for what a record takes in addition to its value. */
+/** Allowances for the batch header and for each record's overhead. */
 const BATCH_OVERHEAD_BYTES = 1024
 const RECORD_OVERHEAD_BYTES = 32
 
@@ -83,7 +83,7 @@ export class ActiveController {
   /** Commands in the queue and those whose commit is awaited. */
   readonly #pending = new Set<Waiting>()
   #closed = false
-  /** In this term nothing is decided before the image has reached `endOffset`. */
+  /** In this term, no decision is made until the image has reached `endOffset`. */
   #barrier = { leaderEpoch: -1, endOffset: 0 }
 
   constructor(options: ActiveControllerOptions) {
@@ -93,11 +93,11 @@ export class ActiveController {
   }
 
   /**
-   * Queues a command; resolves once its records are applied here.
+   * Queues a command, and resolves once its records are applied on this broker.
    *
-   * Errors: those of the decision; NOT_CONTROLLER, of which it is not known whether the command took effect unless it is
-   * repeated under its id; REQUEST_TIMED_OUT likewise; OVERLOADED, SHUTTING_DOWN; DISK_FULL or STORAGE_ERROR while this
-   * broker cannot store what it would decide.
+   * Errors: those of the decision; NOT_CONTROLLER and REQUEST_TIMED_OUT, after which the outcome is unknown until the
+   * command is retried with the same id; OVERLOADED, SHUTTING_DOWN; DISK_FULL or STORAGE_ERROR while this broker cannot
+   * store metadata.
    */
   async submit(command: PendingCommand): Promise<ControllerAnswer> {
     const { command: asked } = command
@@ -124,7 +124,7 @@ export class ActiveController {
     }
   }
 
-  /** Refuses further commands. Those that wait are answered with SHUTTING_DOWN; they may take effect yet. */
+  /** Rejects further commands. Pending ones fail with SHUTTING_DOWN but may still take effect. */
   close(): void {
     this.#closed = true
     this.#stopListening()
@@ -140,7 +140,7 @@ export class ActiveController {
     while (this.#queue.length > 0 && metadataLog.isLeader && this.#isCurrent()) this.#decideNext()
   }
 
-  /** Whether the image contains all that comes before the next decision. */
+  /** Whether the image contains everything that precedes the next decision. */
   #isCurrent(): boolean {
     const { metadataLog } = this.#options
     const { leaderEpoch, logEndOffset } = metadataLog
@@ -154,7 +154,7 @@ export class ActiveController {
     return metadataOffset >= this.#barrier.endOffset
   }
 
-  /** Decides on the first commands of the queue and appends what comes of it; must not wait in between. */
+  /** Decides on the first queued commands and appends their records. It must not await between the two. */
   #decideNext(): void {
     const { metadataLog, clock } = this.#options
     const { outcomes, records, clusterId } = this.#decide(metadataLog.image)
@@ -208,7 +208,7 @@ export class ActiveController {
       }
       next = after
       bytes += addedBytes
-      // The last record is that of the command itself.
+      // The last record marks the command as executed.
       records.push(
         ...encoded.map((value, place) => ({ value, user: (place === encoded.length - 1 && waiting.user) || null })),
       )
@@ -219,7 +219,7 @@ export class ActiveController {
   }
 }
 
-/** Errors are given at the same time as answers: they may rest on what was decided just before. */
+/** Errors are delivered together with results, because they may depend on decisions in the same batch. */
 function settle(outcomes: readonly Outcome[], clusterId: string, metadataOffset: number): void {
   for (const outcome of outcomes) {
     if (outcome.kind === 'error') outcome.waiting.reject(outcome.error)
@@ -231,7 +231,7 @@ function topicOf(image: MetadataImage, topicId: unknown): TopicImage | null {
   return typeof topicId === 'string' ? (image.topicsById.get(topicId) ?? null) : null
 }
 
-/** NOT_CONTROLLER, with the active controller if this broker knows it. */
+/** Returns NOT_CONTROLLER, with the active controller if this broker knows it. */
 export function notController({ leaderId, leaderEpoch }: MetadataLog): StratalogError {
   return new StratalogError('NOT_CONTROLLER', undefined, { leader: { leaderId, leaderEpoch, host: null, port: null } })
 }
@@ -251,6 +251,6 @@ function asNotController(error: unknown, metadataLog: MetadataLog): unknown {
 function timedOut({ command, timeoutMs }: PendingCommand): StratalogError {
   const text = `${command.type} was not committed within ${timeoutMs} ms; it may take effect yet`
   const hint =
-    'Check whether it was done before you ask again. See `cluster health`: a majority of the controllers must be up and have room on their disks.'
+    'Check whether the change took effect before you retry. See `cluster health`: a majority of the controllers must be up and have free disk space.'
   return new StratalogError('REQUEST_TIMED_OUT', text, { hint })
 }

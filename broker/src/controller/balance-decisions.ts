@@ -8,7 +8,7 @@ import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
 import { decideMovePartition } from './move-decisions.ts'
 
-/** Begins a round although no broker has joined or left. */
+/** Starts a round on request, without a broker joining or leaving. */
 export function decideRequestBalancing(image: MetadataImage): Decision {
   if (image.balance.isPaused) {
     const hint = 'Resume it first: `stratalog cluster balance --resume`.'
@@ -22,8 +22,9 @@ export function decidePauseBalancing(image: MetadataImage, { paused }: CommandOf
 }
 
 /**
- * Begins to move partitions. Those that have changed since the plan was made are left out, and so are all once balancing is paused.
- * Answer: startedCount.
+ * Starts partition moves. Skips partitions that changed since the plan was made, and all of them if balancing is
+ * paused.
+ * Result: startedCount.
  */
 export function decideBalancePartitions(
   image: MetadataImage,
@@ -50,7 +51,7 @@ export function decideBalancePartitions(
   return accepted(records, { startedCount: records.length })
 }
 
-/** No records when a round was asked for since the cluster was found to be balanced. */
+/** Writes no records if another round was requested after the cluster was found to be balanced. */
 export function decideCompleteBalancing(
   image: MetadataImage,
   { requestCount }: CommandOf<'complete-balancing'>,
@@ -60,7 +61,7 @@ export function decideCompleteBalancing(
   return accepted(isCurrent ? [{ type: 'balancing-completed' }] : [])
 }
 
-/** A move by hand: it takes the place of one of the present round, and what it does stays until that ends. */
+/** Decides on a manual move. It replaces a move of the current round, and that round does not undo it. */
 export function decideMoveByHand(
   image: MetadataImage,
   command: CommandOf<'move-partition'>,
@@ -80,7 +81,10 @@ export function decideMoveByHand(
   return move instanceof StratalogError ? move : accepted([cancelled, ...move.records, excluded], move.result)
 }
 
-/** To be added when a broker has joined or left: none while there is nothing to move, or a broker could not read it. */
+/**
+ * Returns the records that start a round after a broker joined or left; none if there is nothing to move or a broker
+ * could not read them.
+ */
 export function balancingAfterChange({ featureLevel, topicsById }: MetadataImage): readonly BalanceRecord[] {
   const isPossible = topicsById.size > 0 && featureGate(() => featureLevel).allows('balancing')
   return isPossible ? [{ type: 'balancing-requested' }] : []

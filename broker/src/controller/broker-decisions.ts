@@ -29,10 +29,10 @@ import { checkLostStorage } from './lost-storage.ts'
 import { targetOf } from './move-decisions.ts'
 import { ReplicaPlacer, takesReplicas } from './placement.ts'
 
-/** Partitions named in an error, at most. */
+/** Maximum number of partitions listed in an error. */
 const NAMED_COUNT_MAX = 3
 
-/** Decides on the cluster's first records; none when this very cluster was founded before. */
+/** Decides on the cluster's first records; none if the same cluster was already founded. */
 export function decideFoundCluster(image: MetadataImage, command: CommandOf<'found-cluster'>): Decision {
   const { clusterId, controllers, featureLevel } = command
   if (image.clusterId === clusterId) return accepted([])
@@ -46,23 +46,23 @@ export function decideFoundCluster(image: MetadataImage, command: CommandOf<'fou
   return accepted([{ type: 'cluster-founded', clusterId, controllers, featureLevel }])
 }
 
-/** Former runs that are remembered of a broker: no registration is delayed for so many starts. */
+/** Number of former runs kept per broker. No registration is delayed for that many restarts. */
 const FORMER_RUN_COUNT_MAX = 100
 
 /**
- * Decides whether a broker that starts belongs to the cluster, and whether it has the data that it had. Answer: storageLost.
+ * Decides whether a starting broker belongs to the cluster and still has its data. Result: storageLost.
  *
  * ```
- *  data folder   run known last   it is               answer
- *  as known      among its past   the same broker     yes                 (DUPLICATE_BROKER_REGISTRATION while that run is up)
- *  as known      its present one  a repetition        as before
- *  any           a former one     a late message      DUPLICATE_BROKER_REGISTRATION
- *  as known      unknown to it    an old backup       yes, storage lost   (DUPLICATE_BROKER_REGISTRATION while the one known is up)
- *  another                        a wiped disk        yes, storage lost   (likewise)
- *  of a removed broker            not wanted          BROKER_DECOMMISSIONED
+ *  data directory   last registered run   case              outcome
+ *  same             in its history        a restart         accepted (DUPLICATE_BROKER_REGISTRATION while that run is up)
+ *  same             its current run       a retry           as before
+ *  any              a later run           a late message    DUPLICATE_BROKER_REGISTRATION
+ *  same             unknown to it         an old backup     accepted, storage lost (likewise while that run is up)
+ *  different                              a wiped disk      accepted, storage lost (likewise)
+ *  of a removed broker                    not allowed       BROKER_DECOMMISSIONED
  * ```
- * Lost storage is accepted only where the other brokers can replace it: see {@link checkLostStorage}.
- * A broker that does not know the cluster's feature level is refused before any of this: INVALID_REQUEST.
+ * Lost storage is accepted only if the other brokers can replace it: see {@link checkLostStorage}.
+ * Before any of this, a broker that does not support the cluster's feature level is rejected with INVALID_REQUEST.
  */
 export function decideRegisterBroker(
   image: MetadataImage,
@@ -78,7 +78,7 @@ export function decideRegisterBroker(
   const tooOld = checkJoining(image, brokerId, featureLevelMax)
   if (tooOld !== null) return tooOld
   if (isRemovedDirectory(image, directoryId)) {
-    const text = `broker ${brokerId} presents data folder ${directoryId}, whose broker was decommissioned`
+    const text = `broker ${brokerId} presents data directory ${directoryId}, whose broker was decommissioned`
     return new StratalogError('BROKER_DECOMMISSIONED', text)
   }
   const known = image.brokers.get(brokerId)
@@ -92,7 +92,7 @@ export function decideRegisterBroker(
     if (runs.includes(known.run) && !isRunUp(known)) return registered(known, registration, false)
   }
   if (isBrokerUp(known)) {
-    const text = `broker ${brokerId} is running at ${known.peerHost}:${known.peerPort} with data folder ${known.directoryId}; this one is ${directoryId === known.directoryId ? 'a copy of it' : directoryId}`
+    const text = `broker ${brokerId} is running at ${known.peerHost}:${known.peerPort} with data directory ${known.directoryId}; this one is ${directoryId === known.directoryId ? 'a copy of it' : directoryId}`
     return new StratalogError('DUPLICATE_BROKER_REGISTRATION', text)
   }
   const isUsedUp = replicasOn(image, brokerId).some(({ generation }) => generation >= GENERATION_MAX)
@@ -100,7 +100,7 @@ export function decideRegisterBroker(
   return checkLostStorage(image, known, registration, context) ?? registered(known, registration, true)
 }
 
-/** Decides on maintenance of a broker. Refused when a partition, or the metadata log, has no majority without it. */
+/** Decides on draining a broker. Rejected if a partition or the metadata log would have no majority without it. */
 export function decideDrainBroker(
   image: MetadataImage,
   { brokerId, drained, force }: CommandOf<'drain-broker'>,
@@ -121,9 +121,10 @@ export function decideDrainBroker(
 }
 
 /**
- * Decides on emptying a broker for good, or on keeping it after all.
+ * Decides on decommissioning a broker, or on cancelling that.
  *
- * Its first partitions begin to move at once; {@link decideMaybeRemoveBroker} moves the rest. Answer: remainingCount.
+ * The first partitions start to move immediately; {@link decideMaybeRemoveBroker} moves the rest. Result:
+ * remainingCount.
  */
 export function decideDecommissionBroker(
   image: MetadataImage,
@@ -142,7 +143,7 @@ export function decideDecommissionBroker(
   return accepted([record, ...seat, ...departures(image, brokerId, context)], { remainingCount })
 }
 
-/** Continues to empty a broker, and removes it once nothing is left on it. Answer: removed, remainingCount. */
+/** Continues decommissioning a broker, and removes it once it is empty. Result: removed, remainingCount. */
 export function decideMaybeRemoveBroker(
   image: MetadataImage,
   { brokerId }: CommandOf<'maybe-remove-broker'>,
@@ -158,7 +159,7 @@ export function decideMaybeRemoveBroker(
   if (remainingCount > 0) {
     return accepted([...seat, ...departures(image, brokerId, context)], { removed: false, remainingCount })
   }
-  // The metadata quorum may need the old controller's vote to remove it: it leaves in a later step.
+  // The metadata quorum may need the old controller's vote to remove it, so the broker leaves in a later step.
   if (replicaOn(image.controllers, brokerId) !== undefined) {
     return accepted(seat, { removed: false, remainingCount })
   }
@@ -197,7 +198,7 @@ function registered(
   return accepted([{ type: 'broker-registered', ...broker, run, formerRuns, storageLost }], { storageLost })
 }
 
-/** The same run registers again: at most its addresses have changed. */
+/** Handles a repeated registration of the same run, in which only the addresses can differ. */
 function repeated(known: BrokerImage, registration: BrokerRegistration): Decision {
   const { host, port, rack, peerHost, peerPort } = registration
   const isKnown =
@@ -223,7 +224,7 @@ function replicasOn(image: MetadataImage, brokerId: number): ReplicaId[] {
   return found
 }
 
-/** Partitions that have a replica on the broker, or will have. */
+/** Counts the partitions with a current or target replica on the broker. */
 function replicaCount(image: MetadataImage, brokerId: number): number {
   let count = 0
   for (const [, partition] of partitionsOf(image)) {
@@ -260,7 +261,10 @@ export function checkQuorums(
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
 
-/** An error if the broker cannot be emptied: a majority must have the content, and other brokers must take the replicas. */
+/**
+ * Returns an error if the broker cannot be emptied: a majority must have the data, and other brokers must accept the
+ * replicas.
+ */
 function checkDecommission(image: MetadataImage, brokerId: number, context: DecisionContext): StratalogError | null {
   if (image.brokers.size === 1) return invalid(`broker ${brokerId} is the only one`)
   const isUp = ({ brokerId: other }: ReplicaId): boolean => {
@@ -305,7 +309,9 @@ function placerWithout(image: MetadataImage, brokerId: number, { isBrokerUp }: D
   })
 }
 
-/** Moves the next partitions away, as many as fit in a batch; without another broker for it a partition stays for later. */
+/**
+ * Starts as many moves off the broker as fit in a batch. A partition without a replacement broker is left for later.
+ */
 function departures(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
   const placer = placerWithout(image, brokerId, context)
   const records: MetadataRecord[] = []
@@ -336,8 +342,8 @@ function returns(image: MetadataImage, brokerId: number): MetadataRecord[] {
 }
 
 /**
- * Replaces the broker as a controller by another one, if possible in a rack without a controller. Without another broker there is one
- * controller less, but the last one stays.
+ * Replaces the broker as a controller, preferably by one in a rack without a controller. Without a replacement the
+ * quorum shrinks, but the last controller stays.
  */
 function seatChange(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): MetadataRecord[] {
   const { controllers, brokers } = image

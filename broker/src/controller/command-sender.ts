@@ -1,8 +1,8 @@
 /**
  * Sends a command to the active controller, which may be this broker, and retries until its deadline.
  *
- * The command's id makes sure that it takes effect once. It is answered once this broker has applied the change, and if that does not take too long
- * holds the replicas of the topic that the command was about.
+ * The command id makes retries idempotent. A command completes once this broker has applied the change and, unless that
+ * takes too long, has opened the replicas of the affected topic.
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
@@ -16,17 +16,17 @@ export interface CommandSenderOptions {
   readonly brokerId: number
   readonly metadataLog: MetadataLog
   readonly requests: PeerRequests
-  /** The highest feature level that a broker knows; null for one that is not up. */
+  /** Returns the highest feature level that a broker supports; null if it is down. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
   readonly clock: Clock
-  /** Draws from [0, 1): spreads retries. */
+  /** Returns numbers in [0, 1), for retry jitter. */
   readonly random: () => number
 }
 
 const PAUSE_MIN_MS = 10
 const PAUSE_MAX_MS = 500
 
-/** Errors after which the command is sent again, under its id. */
+/** Errors after which the command is retried with the same id. */
 const RETRIABLE_ERRORS: ReadonlySet<string> = new Set([
   'NOT_CONTROLLER',
   'LEADER_NOT_AVAILABLE',
@@ -41,9 +41,9 @@ const RETRIABLE_ERRORS: ReadonlySet<string> = new Set([
 export class CommandSender {
   readonly #options: CommandSenderOptions
   readonly #activeController: ActiveController
-  /** Each ends a pause before a retry. */
+  /** Callbacks that end the current retry backoffs. */
   readonly #wakers = new Set<() => void>()
-  /** Each rejects a command that is being sent. */
+  /** Callbacks that reject the commands in flight. */
   readonly #aborts = new Set<(error: StratalogError) => void>()
   readonly #stopListening: () => void
   #lastLeadership: string
@@ -104,7 +104,7 @@ export class CommandSender {
     return await requests.ask(leaderId, CONTROLLER, { ...signed, command, mayForward: false }, request.timeoutMs)
   }
 
-  /** Sends nothing any more. What is under way is answered with SHUTTING_DOWN; it may take effect yet. */
+  /** Stops sending. Commands in flight fail with SHUTTING_DOWN but may still take effect. */
   close(): void {
     this.#closed = true
     this.#stopListening()
@@ -119,17 +119,21 @@ export class CommandSender {
     }
     const { commandId, command, validateOnly, user } = pending
     if (command.type === 'found-cluster') throw notController(metadataLog)
-    // A broker that does not answer may have lost the lead while it waited.
+    // Limit each attempt, because an unresponsive broker may have lost its leadership meanwhile.
     const timeoutMs = Math.max(1, Math.min(remainingMs, CONTROLLER.timeoutMs))
     return await this.forward({ commandId, command, validateOnly, timeoutMs, mayForward: true, user })
   }
 
-  /** Waits until this broker has applied the metadata that far, and for a while until it holds the replicas of `topic`. Errors: REQUEST_TIMED_OUT. */
+  /**
+   * Waits until this broker has applied the metadata up to the offset and, for a limited time, until it has opened the
+   * replicas of `topic`. Errors: REQUEST_TIMED_OUT.
+   */
   async #applied(metadataOffset: number, topic: string | null, remainingMs: number): Promise<void> {
     const { metadataLog, clock } = this.#options
     const { promise, resolve, reject } = withResolvers<void>()
     const cancel = clock.schedule(Math.max(1, remainingMs), () => {
-      // Thousands of partitions take their time: the change is made, and whoever asks learns which have leaders.
+      // Opening thousands of partitions takes time. The change is committed, and clients can query which ones have
+      // leaders.
       if (metadataLog.image.metadataOffset >= metadataOffset) resolve()
       else reject(notApplied(metadataOffset))
     })

@@ -1,8 +1,8 @@
 /**
- * What the active controller can be asked to do, and what its decisions have in common.
+ * The commands of the active controller, and helpers that its decisions share.
  *
- * A command and the image give records and an answer, or the error that refuses it (decide.ts). Commands travel between
- * brokers as JSON (peer-requests.ts), so they are plain data.
+ * A decision turns a command and the image into records and a result, or into an error (decide.ts). Commands travel
+ * between brokers as JSON (peer-requests.ts), so they are plain data.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
@@ -14,13 +14,13 @@ import type { ReplicaId } from '../replication/raft-ids.ts'
 
 export const PARTITION_COUNT_MAX = 10_000
 
-/** Producer ids that are allocated at a time: one synced write serves this many producers. */
+/** Number of producer ids allocated at a time, so that one synced write serves this many producers. */
 export const PRODUCER_ID_BLOCK_COUNT = 1000
 
 /** Last epoch of a producer id (int16); the next one needs a new id. */
 export const PRODUCER_EPOCH_MAX = 0x7fff
 
-/** Partitions that one record batch moves at most; the rest follows in the next. */
+/** Maximum number of partition moves per record batch. The rest follow in the next one. */
 export const MOVE_COUNT_MAX = 1000
 
 /** Brokers of each new partition, the preferred leader first. */
@@ -35,32 +35,32 @@ export interface CreateTopicCommand {
   readonly assignments?: Assignments | undefined
 }
 
-/** Sets values of a topic and returns others to the default. */
+/** Sets some configs of a topic and resets others to their defaults. */
 export interface AlterTopicConfigCommand {
   readonly name: string
   readonly set: ReadonlyMap<string, string>
   readonly unset: readonly string[]
 }
 
-/** What a broker sends when it starts. */
+/** The registration that a broker sends at startup. */
 export interface BrokerRegistration {
   readonly brokerId: number
   /** Null while it belongs to no cluster. */
   readonly clusterId: string | null
-  /** Where clients reach it. */
+  /** The address advertised to clients. */
   readonly host: string
   readonly port: number
   readonly rack: string
-  /** Where brokers reach it. */
+  /** The address advertised to brokers. */
   readonly peerHost: string
   readonly peerPort: number
-  /** Names its data folder: a wiped one has another. */
+  /** Identifies its data directory. A wiped directory has a new id. */
   readonly directoryId: string
-  /** Names of the folder's last runs, the present one last: the same in every repetition. At least one. */
+  /** Ids of the directory's recent runs, the current one last. At least one, and the same in every retry. */
   readonly runs: readonly string[]
 }
 
-/** A move, if the partition is still where it was. Each list has the preferred leader first. */
+/** A move that applies only if the partition has not moved since. Each list has the preferred leader first. */
 export interface PartitionStep {
   readonly topic: string
   readonly partition: number
@@ -87,7 +87,7 @@ export type Command =
   | { readonly type: 'ensure-offsets-topic'; readonly partitionCount: number }
   /** The same for `__transaction_state`. */
   | { readonly type: 'ensure-transactions-topic' }
-  /** With an id only while the topic has it. Release 0.1.0 is sent none. */
+  /** With `topicId`, deletes the topic only if it has that id. The id is not sent to release 0.1.0. */
   | { readonly type: 'delete-topic'; readonly name: string; readonly topicId?: string | undefined }
   | {
       readonly type: 'alter-topic-config'
@@ -106,16 +106,18 @@ export type Command =
   | {
       readonly type: 'register-broker'
       readonly registration: BrokerRegistration
-      /** The highest feature level that the broker knows. Left out when release 0.1.0 forwards the command, or is to decide. */
+      /**
+       * The highest feature level that the broker supports. Omitted if release 0.1.0 forwards or decides the command.
+       */
       readonly featureLevelMax?: number | undefined
     }
-  /** Raises the feature level; 0 = to the highest that every broker knows. */
+  /** Raises the feature level; 0 = to the highest that every broker supports. */
   | { readonly type: 'upgrade-cluster'; readonly featureLevel: number }
   | {
       readonly type: 'drain-broker'
       readonly brokerId: number
       readonly drained: boolean
-      /** Drain although partitions lose their quorum when the broker stops. */
+      /** Drains even if partitions would lose their quorum when the broker stops. */
       readonly force: boolean
     }
   | { readonly type: 'decommission-broker'; readonly brokerId: number; readonly decommissioning: boolean }
@@ -132,7 +134,7 @@ export type Command =
       readonly type: 'complete-reassignment'
       readonly topicId: string
       readonly partition: number
-      /** The members of the partition's Raft group, as its leader found them. */
+      /** The members of the partition's Raft group, as reported by its leader. */
       readonly target: readonly ReplicaId[]
     }
   | {
@@ -146,22 +148,22 @@ export type Command =
   | { readonly type: 'request-balancing' }
   | { readonly type: 'pause-balancing'; readonly paused: boolean }
   | { readonly type: 'balance-partitions'; readonly steps: readonly PartitionStep[] }
-  /** With the count of requests that the image had when the cluster was found to be balanced. */
+  /** Carries the image's request count from when the cluster was found to be balanced. */
   | { readonly type: 'complete-balancing'; readonly requestCount: number }
-  /** Sets settings of one broker or of all, and returns others to the values that brokers were started with. */
+  /** Sets dynamic settings of one broker or of all, and resets others to their startup values. */
   | {
       readonly type: 'change-broker-settings'
       readonly broker: number | 'all'
       readonly set: Readonly<Record<string, string>>
       readonly unset: readonly string[]
     }
-  /** Changes nothing; the answer says how far the log is. */
+  /** Changes nothing. The response carries the current log offset. */
   | { readonly type: 'barrier' }
 
 /** Commands of one type. */
 export type CommandOf<Type extends Command['type']> = Extract<Command, { type: Type }>
 
-/** The topic whose replicas must be as decided before a client is answered; null for none. */
+/** Returns the topic whose replicas must be up to date before the client gets a response; null for none. */
 export function topicOf(command: Command): string | null {
   switch (command.type) {
     case 'create-topic':
@@ -182,22 +184,25 @@ export function topicOf(command: Command): string | null {
 }
 
 export interface DecisionContext {
-  /** Whether the process of that registration is up now, as far as the controller knows. Its own always is. */
+  /** Whether the registered process is up, as far as the controller knows. The controller's own broker always is. */
   readonly isBrokerUp: (broker: BrokerImage) => boolean
-  /** The same, but a former run of the controller's own process is not up, though it has not registered since. */
+  /**
+   * Like `isBrokerUp`, but a former run of the controller's own broker is down, even if the new run has not registered
+   * yet.
+   */
   readonly isRunUp: (broker: BrokerImage) => boolean
-  /** Whether the partition has a leader, and a majority of its voters without one of the brokers, as its leader says. */
+  /** Whether the partition's leader reports a majority of voters, not counting `withoutBrokerId`. */
   readonly hasLeader: (topicId: string, partition: number, withoutBrokerId: number) => boolean
-  /** Whether the broker has asked, since that registration, to register without the storage that it had. */
+  /** Whether the broker has since tried to register without its previous storage. */
   readonly comesWithoutStorage: (broker: BrokerImage) => boolean
-  /** The highest feature level that the process of that registration knows; null while it is not up. */
+  /** The highest feature level that the registered process supports; null while it is down. */
   readonly featureLevelMaxOf: (broker: BrokerImage) => number | null
   /** 32 hexadecimal digits, never used before. */
   readonly newTopicId: () => string
 }
 
 export interface Accepted {
-  /** None when nothing would change. */
+  /** Empty if nothing would change. */
   readonly records: readonly MetadataRecord[]
   readonly result: CommandResult
 }

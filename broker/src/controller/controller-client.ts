@@ -1,8 +1,8 @@
 /**
- * Changes the cluster from any broker: each method sends a command to the active controller.
+ * Changes the cluster metadata from any broker. Each method sends a command to the active controller.
  *
- * The command is committed in the metadata log, and answered once this broker has applied it. Each takes effect once, or not at
- * all. One for each broker.
+ * A command is committed to the metadata log and completes once this broker has applied it. It takes effect at most
+ * once. Each broker has one instance.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { SettingsChange } from '../config/stored-settings.ts'
@@ -45,9 +45,9 @@ export interface RegistrationAnswer {
   readonly clusterId: string
   /** End of the metadata log that contains the registration. */
   readonly metadataOffset: number
-  /** Of this broker's replica of the metadata log. */
+  /** Generation of the broker's replica of the metadata log. */
   readonly metadataGeneration: number
-  /** Whether its replicas were given the next generation, so that what is on its disk no longer counts. */
+  /** Whether its replicas were given a new generation, which invalidates the data on its disk. */
   readonly storageLost: boolean
 }
 
@@ -59,7 +59,7 @@ export interface FeatureLevelChange {
 const COMMAND_TIMEOUT_MS = 15_000
 /** As in the audit log. */
 const USER_CHARS_MAX = 256
-/** Ids that clients may give their commands. */
+/** Format of client-supplied command ids. */
 const COMMAND_ID = /^[\w-]{8,64}$/
 
 export class ControllerClient {
@@ -67,12 +67,12 @@ export class ControllerClient {
   readonly #randomBytes: (count: number) => Buffer
   readonly #activeController: ActiveController
   readonly #sender: CommandSender
-  /** Producer ids that this broker has reserved and not handed out: [next, end). The rest of a block is lost at a restart. */
+  /** Producer ids that this broker has reserved but not issued: [next, end). The rest of a block is lost on restart. */
   #producerIds = { next: 0, end: 0 }
-  /** The reservation that is being made, shared by all who wait for it. */
+  /** The reservation in flight, shared by all waiting callers. */
   #reservation: Promise<void> | null = null
   #closed = false
-  /** Who wants the changes that are begun now; see {@link changeAs}. */
+  /** The user to whom new changes are attributed; see {@link changeAs}. */
   #user: string | undefined
 
   constructor(options: ControllerClientOptions) {
@@ -90,7 +90,7 @@ export class ControllerClient {
     this.#sender = new CommandSender(options, this.#activeController)
   }
 
-  /** The cluster, as far as this broker has applied the metadata log. */
+  /** The cluster metadata that this broker has applied so far. */
   get image(): MetadataImage {
     return this.#metadataLog.image
   }
@@ -105,8 +105,8 @@ export class ControllerClient {
   }
 
   /**
-   * Begins a change that is remembered as that of a user. @param change calls one method of this class, at once.
-   * @param user null for nobody.
+   * Attributes a change to a user. @param change synchronously calls one method of this class.
+   * @param user null for no user.
    */
   changeAs<Result>(user: string | null, change: () => Promise<Result>): Promise<Result> {
     this.#user = user?.slice(0, USER_CHARS_MAX)
@@ -122,29 +122,30 @@ export class ControllerClient {
     return this.#metadataLog.readBack(offset, maxBytes)
   }
 
-  /** Calls `listener` after each change, before its command is answered. Returns how to stop it. */
+  /** Calls `listener` after each change, before its command completes. Returns the unsubscribe function. */
   onChange(listener: (change: MetadataChange) => void): () => void {
     return this.#metadataLog.onChange(listener)
   }
 
   /**
-   * Writes the cluster's first records; only on the leader of the metadata log, while `image.clusterId` is null. Nothing
-   * happens when that was done already. Errors: INCONSISTENT_CLUSTER_ID, INVALID_REQUEST, NOT_CONTROLLER.
+   * Writes the cluster's first records. Call it only on the leader of the metadata log, while `image.clusterId` is
+   * null. Idempotent. Errors: INCONSISTENT_CLUSTER_ID, INVALID_REQUEST, NOT_CONTROLLER.
    */
   async foundCluster(founding: {
     readonly clusterId: string
     readonly controllers: readonly ReplicaId[]
-    /** A level that all of them know. */
+    /** A level that all controllers support. */
     readonly featureLevel: number
   }): Promise<void> {
     await this.#execute({ type: 'found-cluster', ...founding })
   }
 
   /**
-   * Registers a broker that has started, this one or another; nothing is written when it is a repetition.
+   * Registers a starting broker, local or remote. A retry writes nothing.
    *
-   * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, BROKER_DECOMMISSIONED; INVALID_REQUEST, also for one that
-   * does not know the cluster's feature level. @param featureLevelMax the highest that it knows.
+   * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, BROKER_DECOMMISSIONED; INVALID_REQUEST, also for a
+   * broker that does not support the cluster's feature level. @param featureLevelMax the highest level that it
+   * supports.
    */
   async registerBroker(registration: BrokerRegistration, featureLevelMax: number): Promise<RegistrationAnswer> {
     const answer = await this.#execute({ type: 'register-broker', registration, featureLevelMax })
@@ -155,11 +156,11 @@ export class ControllerClient {
   }
 
   /**
-   * Creates a topic; its partitions are open on this broker when it resolves.
+   * Creates a topic. Its partitions are open on this broker when the call resolves.
    *
-   * Errors: INVALID_TOPIC, TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG; of assignments
-   * INVALID_REPLICA_ASSIGNMENT, BROKER_NOT_AVAILABLE.
-   * @param validateOnly check and answer as if it had been done.
+   * Errors: INVALID_TOPIC, TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG; for
+   * assignments, INVALID_REPLICA_ASSIGNMENT and BROKER_NOT_AVAILABLE.
+   * @param validateOnly validates and returns the result without creating the topic.
    */
   async createTopic(command: CreateTopicCommand, validateOnly = false, commandId = ''): Promise<TopicImage> {
     const configs = Object.fromEntries(command.configs)
@@ -168,10 +169,10 @@ export class ControllerClient {
   }
 
   /**
-   * Creates `__consumer_offsets` unless it exists, and adds the replicas that it lacks once there are brokers for them; see
-   * offsets-topic.ts. @param partitionCount of a new one.
+   * Creates `__consumer_offsets` unless it exists, and adds missing replicas once there are brokers for them; see
+   * offsets-topic.ts. @param partitionCount applies if the topic is created.
    *
-   * Errors: INVALID_PARTITIONS; INVALID_REPLICATION_FACTOR while no broker takes replicas.
+   * Errors: INVALID_PARTITIONS; INVALID_REPLICATION_FACTOR while no broker accepts replicas.
    */
   async ensureOffsetsTopic(partitionCount: number): Promise<TopicImage> {
     return this.#topic(await this.#execute({ type: 'ensure-offsets-topic', partitionCount }), OFFSETS_TOPIC)
@@ -184,7 +185,7 @@ export class ControllerClient {
 
   /**
    * Deletes a topic. Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC.
-   * @param topicId that it must have, else UNKNOWN_TOPIC_ID.
+   * @param topicId the expected id; a mismatch fails with UNKNOWN_TOPIC_ID.
    */
   async deleteTopic(
     name: string,
@@ -205,9 +206,9 @@ export class ControllerClient {
   }
 
   /**
-   * Adds partitions. @param partitionCount the new total. @param assignments where the new ones shall be.
-   * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, INVALID_TOPIC, INVALID_REPLICATION_FACTOR; of assignments
-   * INVALID_REPLICA_ASSIGNMENT, BROKER_NOT_AVAILABLE.
+   * Adds partitions. @param partitionCount the new total. @param assignments brokers of the new partitions.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, INVALID_TOPIC, INVALID_REPLICATION_FACTOR; for assignments,
+   * INVALID_REPLICA_ASSIGNMENT and BROKER_NOT_AVAILABLE.
    */
   async addPartitions(
     name: string,
@@ -221,7 +222,7 @@ export class ControllerClient {
     return this.#topic(answer, name)
   }
 
-  /** A producer id that nobody has had, at epoch 0. */
+  /** Returns a new, unique producer id at epoch 0. */
   async allocateProducerId(): Promise<ProducerIdentity> {
     while (this.#producerIds.next >= this.#producerIds.end) {
       this.#reservation ??= this.#reserveProducerIds().finally(() => {
@@ -233,8 +234,8 @@ export class ControllerClient {
   }
 
   /**
-   * The same producer with its epoch raised by one, which fences any client that still uses the old one; a new id when epochs
-   * are used up. Errors: UNKNOWN_PRODUCER_ID for an id never given out, INVALID_REQUEST for an epoch that cannot be.
+   * Increments a producer's epoch, which fences clients that use the old one. Returns a new id if the epochs are
+   * exhausted. Errors: UNKNOWN_PRODUCER_ID for an id that was never issued, INVALID_REQUEST for an invalid epoch.
    */
   async nextProducerEpoch(producerId: number, producerEpoch: number): Promise<ProducerIdentity> {
     if (!Number.isInteger(producerEpoch) || producerEpoch < 0 || producerEpoch > PRODUCER_EPOCH_MAX) {
@@ -251,18 +252,20 @@ export class ControllerClient {
   }
 
   /**
-   * Keeps a broker free of leaders and new replicas, or no longer. Errors: BROKER_ID_NOT_REGISTERED, QUORUM_WOULD_BE_LOST.
-   * @param force drain although partitions lose their quorum when the broker stops.
+   * Drains a broker (no leaders, no new replicas) or undoes that. Errors: BROKER_ID_NOT_REGISTERED,
+   * QUORUM_WOULD_BE_LOST.
+   * @param force drains even if partitions would lose their quorum when the broker stops.
    */
   async drainBroker(brokerId: number, drained: boolean, validateOnly = false, force = false): Promise<void> {
     await this.#execute({ type: 'drain-broker', brokerId, drained, force }, validateOnly)
   }
 
   /**
-   * Begins to empty a broker for good, or keeps it after all. {@link maybeRemoveBroker} must be called until it is gone.
+   * Starts or cancels the decommissioning of a broker. {@link maybeRemoveBroker} must then be called until it is
+   * removed.
    *
-   * Errors: BROKER_ID_NOT_REGISTERED, QUORUM_WOULD_BE_LOST, INVALID_REPLICATION_FACTOR when its replicas have nowhere to
-   * go, INVALID_REQUEST for the only broker.
+   * Errors: BROKER_ID_NOT_REGISTERED, QUORUM_WOULD_BE_LOST, INVALID_REPLICATION_FACTOR if no broker can accept its
+   * replicas, INVALID_REQUEST for the only broker.
    */
   async decommissionBroker(
     brokerId: number,
@@ -280,7 +283,7 @@ export class ControllerClient {
   }
 
   /**
-   * Begins to move a partition. @param brokerIds where it shall be, the preferred leader first.
+   * Starts moving a partition. @param brokerIds the target brokers, the preferred leader first.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT, REASSIGNMENT_IN_PROGRESS, BROKER_NOT_AVAILABLE.
    */
   async movePartition(
@@ -297,16 +300,16 @@ export class ControllerClient {
     await this.#execute({ type: 'cancel-move', topic, partition }, false, commandId)
   }
 
-  /** Notes that the members of a partition's Raft group are `target`. @returns false when that is not its target any more. */
+  /** Records that a partition's Raft group has reached `target`. @returns false if the target has changed. */
   async completeReassignment(topicId: string, partition: number, target: readonly ReplicaId[]): Promise<boolean> {
     const { result } = await this.#execute({ type: 'complete-reassignment', topicId, partition, target })
     return result['completed'] === true
   }
 
   /**
-   * Replaces a lost replica by one of the next generation, which begins empty. Also for the metadata log itself.
+   * Replaces a lost replica, including one of the metadata log, by an empty one of the next generation. Idempotent.
    *
-   * @returns the generation that is current; repeating it changes nothing.
+   * @returns the current generation.
    * Errors: UNKNOWN_TOPIC_ID, REPLICA_NOT_AVAILABLE, INVALID_REQUEST; PARTITION_DAMAGED for the only replica.
    */
   async renewReplica(topicId: string, partition: number, lost: ReplicaId): Promise<number> {
@@ -315,8 +318,8 @@ export class ControllerClient {
   }
 
   /**
-   * Raises the cluster's feature level for good. @param featureLevel 0 for the highest that every broker knows.
-   * Errors: FEATURE_UPDATE_FAILED, which names the brokers that do not know it, or are not up.
+   * Permanently raises the cluster's feature level. @param featureLevel 0 for the highest that every broker supports.
+   * Errors: FEATURE_UPDATE_FAILED, which lists the brokers that do not support it or are down.
    */
   async upgradeCluster(featureLevel: number, validateOnly = false): Promise<FeatureLevelChange> {
     const { result } = await this.#execute({ type: 'upgrade-cluster', featureLevel }, validateOnly)
@@ -327,37 +330,46 @@ export class ControllerClient {
   }
 
   /**
-   * Changes users, ACLs and quotas, all or none; what is so already is left out. Their values are to be checked before.
-   * Errors: INVALID_REQUEST below the feature level that knows them, and for too many of them.
+   * Changes users, ACLs and quotas atomically, skipping records that change nothing. The caller must validate the
+   * values.
+   * Errors: INVALID_REQUEST below the required feature level, or for too many entries.
    */
   async changeSecurity(records: readonly SecurityRecord[], validateOnly = false): Promise<void> {
     await this.#execute({ type: 'change-security', records }, validateOnly)
   }
 
-  /** Begins a round of balancing. Errors: INVALID_REQUEST while it is paused, or below the feature level that knows it. */
+  /**
+   * Starts a balancing round. Errors: INVALID_REQUEST while balancing is paused, or below the required feature level.
+   */
   async requestBalancing(): Promise<void> {
     await this.#execute({ type: 'request-balancing' })
   }
 
-  /** Moves that are under way end anyway. Errors: INVALID_REQUEST below the feature level that knows it. */
+  /**
+   * Pauses or resumes balancing. Moves in progress still complete. Errors: INVALID_REQUEST below the required feature
+   * level.
+   */
   async pauseBalancing(paused: boolean): Promise<void> {
     await this.#execute({ type: 'pause-balancing', paused })
   }
 
-  /** Begins to move partitions that are as they were when that was planned. @returns how many. */
+  /** Starts the planned moves of partitions that have not changed since. @returns how many were started. */
   async balancePartitions(steps: readonly PartitionStep[]): Promise<number> {
     const { result } = await this.#execute({ type: 'balance-partitions', steps })
     return Number(result['startedCount'])
   }
 
-  /** Ends the round, unless another was asked for. @param requestCount as it was when the cluster was found to be balanced. */
+  /**
+   * Ends the round, unless another was requested. @param requestCount its value when the cluster was found to be
+   * balanced.
+   */
   async completeBalancing(requestCount: number): Promise<void> {
     await this.#execute({ type: 'complete-balancing', requestCount })
   }
 
   /**
-   * Changes settings of one broker or of all while they run, all or none.
-   * Errors: INVALID_CONFIG, BROKER_ID_NOT_REGISTERED; INVALID_REQUEST below the feature level that knows them.
+   * Atomically changes dynamic settings of one broker or of all.
+   * Errors: INVALID_CONFIG, BROKER_ID_NOT_REGISTERED; INVALID_REQUEST below the required feature level.
    */
   async changeBrokerSettings(broker: number | 'all', change: SettingsChange, validateOnly = false): Promise<void> {
     const { set, unset } = change
@@ -370,9 +382,10 @@ export class ControllerClient {
   }
 
   /**
-   * Answers another broker's request of kind `controller`, or forwards it once to the active controller.
+   * Handles another broker's `controller` request, or forwards it once to the active controller.
    *
-   * Errors: as the command's; NOT_CONTROLLER when this broker neither leads nor knows who does; INCONSISTENT_CLUSTER_ID.
+   * Errors: those of the command; NOT_CONTROLLER if this broker is not the leader and knows none;
+   * INCONSISTENT_CLUSTER_ID.
    */
   async receive(request: ControllerRequest, from: PeerIdentity): Promise<ControllerAnswer> {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
@@ -385,14 +398,14 @@ export class ControllerClient {
     return await this.#activeController.submit(request)
   }
 
-  /** Refuses further commands. Those under way are answered with SHUTTING_DOWN; they may take effect yet. */
+  /** Rejects further commands. Those in flight fail with SHUTTING_DOWN but may still take effect. */
   close(): void {
     this.#closed = true
     this.#sender.close()
     this.#activeController.close()
   }
 
-  /** @param givenId of a client that may ask again; empty when nobody will. */
+  /** @param givenId the command id of a client that may retry; otherwise empty. */
   async #execute(command: Command, validateOnly = false, givenId = ''): Promise<ControllerAnswer> {
     const user = this.#user
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
@@ -404,14 +417,14 @@ export class ControllerClient {
     return this.#sender.send({ commandId, command, validateOnly, timeoutMs: COMMAND_TIMEOUT_MS, user })
   }
 
-  /** The topic of an answer, as it is now; with `validateOnly` as it would be. */
+  /** Returns the current state of the response's topic or, with `validateOnly`, the state that it would have. */
   #topic({ result, topic }: ControllerAnswer, name: string): TopicImage {
     const found = topic ?? this.image.topicsById.get(String(result['topicId'])) ?? findTopic(this.image, name)
     if (found instanceof StratalogError) throw found
     return found
   }
 
-  /** No id is handed out twice, on any broker: blocks do not overlap. */
+  /** Blocks do not overlap, so no id is issued twice in the cluster. */
   async #reserveProducerIds(): Promise<void> {
     const { result } = await this.#execute({ type: 'allocate-producer-ids' })
     this.#producerIds = { next: Number(result['firstProducerId']), end: Number(result['endProducerId']) }

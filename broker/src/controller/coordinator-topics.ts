@@ -1,4 +1,4 @@
-/** Decides that a topic of the coordinators exists, and has as many replicas as there are brokers for. Pure. */
+/** Decisions that create the coordinators' internal topics and add replicas as brokers become available. Pure. */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
@@ -36,7 +36,7 @@ export function decideEnsureTransactionsTopic(
   return ensureTopic(image, { name: TRANSACTIONS_TOPIC, partitionCount, configs: TRANSACTIONS_TOPIC_CONFIGS }, context)
 }
 
-/** Idempotent: no records when nothing is to be done. Answer: topicId. */
+/** Idempotent: writes no records if nothing is missing. Result: topicId. */
 function ensureTopic(
   image: MetadataImage,
   { name, partitionCount, configs }: CoordinatorTopic,
@@ -59,7 +59,7 @@ function ensureTopic(
   return accepted([{ type: 'topic-created', name, topicId, partitions, configs }], { topicId })
 }
 
-/** Whether the topic has fewer replicas than it could have on so many brokers. */
+/** Whether the topic has fewer replicas than `brokerCount` brokers would allow. */
 export function lacksReplicas({ partitions }: TopicImage, brokerCount: number): boolean {
   const wanted = Math.min(OFFSETS_REPLICATION_FACTOR, brokerCount)
   return partitions.some(({ replicas, target }) => target === null && replicas.length < wanted)

@@ -1,8 +1,8 @@
 /**
- * Decides on one command: records and an answer, or the error that refuses it. Pure.
+ * Decides on one command, and returns either records and a result, or an error. Pure.
  *
- * A command takes effect once: the last of its records has its id and answer, so that a repetition after a lost answer gets that
- * answer and changes nothing.
+ * A command takes effect once. Its last record stores its id and result, so a retry after a lost response gets the same
+ * result and changes nothing.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'

@@ -15,7 +15,7 @@ import { decideOnce } from './decide.ts'
 class Cluster {
   image: MetadataImage = EMPTY_IMAGE
   readonly down = new Set<number>()
-  /** Brokers whose last known run goes on while another process registers. */
+  /** Brokers whose last known run is still up while another process registers. */
   readonly running = new Set<number>()
   readonly leaderless = new Set<string>()
   #serial = 0
@@ -158,7 +158,7 @@ test('an old copy of a disk, or another disk, costs the broker all its replicas 
 test('a registration of a former run that comes late is refused, and costs nothing', () => {
   const cluster = Cluster.of(3)
   cluster.create('a', 3)
-  // The run between the two was killed before anybody could answer it.
+  // The run between the two was killed before it got a response.
   cluster.register({ brokerId: 2, runs: ['first', 'second', 'third'] })
   cluster.down.add(2)
   for (const runs of [['first'], ['first', 'second']]) {
@@ -344,7 +344,7 @@ test('generations end: a broker that lost its storage too often must get another
   cluster.refused(registration({ brokerId: 2, directoryId: 'new' }), 'INVALID_REQUEST', /too often/)
 })
 
-test('a broker is emptied, leaves the metadata quorum, and is gone for good; with a new folder it comes back as new', () => {
+test('a broker is emptied, leaves the metadata quorum and is removed; with a new directory it rejoins as new', () => {
   const cluster = Cluster.of(4)
   cluster.create('a', 3, 8)
   const holds = (brokerId: number) =>

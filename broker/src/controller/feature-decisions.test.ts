@@ -9,7 +9,7 @@ import type { Accepted, Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
 import { checkRecords, FOUNDING_WAIT_MS, foundingLevel } from './feature-decisions.ts'
 
-/** Brokers of several releases: what each that is up knows, by id. */
+/** Brokers of several releases, with the feature level that each live one supports, by id. */
 class Brokers {
   image: MetadataImage = EMPTY_IMAGE
   readonly up = new Map<number, number>()
@@ -61,7 +61,7 @@ function registration(brokerId: number, featureLevelMax?: number): Command {
 
 const upgrade = (featureLevel = 0): Command => ({ type: 'upgrade-cluster', featureLevel })
 
-test('the level is raised once every broker knows it, and then for good', () => {
+test('the level is raised permanently once every broker supports it', () => {
   const brokers = new Brokers(1)
   for (const id of [1, 2, 3]) brokers.register(id, 2)
   const { records, result } = brokers.accept(upgrade())
@@ -126,7 +126,7 @@ test('a broker of an older release joins before the level is raised, or not at a
   brokers.refuse(registration(4, 1), 'INVALID_REQUEST', text)
   brokers.refuse(registration(4), 'INVALID_REQUEST', text)
   brokers.register(4, 2)
-  // The other order: it is in, and so the level waits, although nobody is connected with it yet.
+  // The other order: the broker is registered, so the raise waits although no broker is connected to it yet.
   brokers.image = before
   brokers.up.delete(4)
   brokers.accept(registration(4, 1))

@@ -1,9 +1,9 @@
 /**
- * Decisions on the cluster's feature level: where it begins, when it is raised, which brokers may join at it, and which records
- * wait for it. Pure.
+ * Decisions on the cluster's feature level: the initial level, raising it, which brokers may join, and which records
+ * require it. Pure.
  *
- * Invariant: every registered broker knows the level in force. Registrations and raises are decided one after another, each
- * on an image that contains all before it, so that neither slips past the other.
+ * Invariant: every registered broker supports the current level. Registrations and raises are decided sequentially,
+ * each on an image that contains all earlier ones, so they cannot race.
  */
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURES, type Feature, featureGate, releaseFor } from '../config/feature-levels.ts'
@@ -18,12 +18,13 @@ import { topicNameFeatures } from '../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
 
-/** Brokers named in an error, at most. */
+/** Maximum number of brokers listed in an error. */
 const NAMED_COUNT_MAX = 10
 
 /**
- * Decides on raising the level for good. Every registered broker counts, whatever its state, and every controller that has
- * not registered yet: each of them reads the metadata log. Answer: featureLevel, previousFeatureLevel.
+ * Decides on permanently raising the level. Every registered broker counts, whatever its state, as does every
+ * controller that has not registered yet, because all of them read the metadata log. Result: featureLevel,
+ * previousFeatureLevel.
  */
 export function decideUpgradeCluster(
   image: MetadataImage,
@@ -51,7 +52,10 @@ export function decideUpgradeCluster(
   return accepted([{ type: 'feature-level-raised', featureLevel }], answer)
 }
 
-/** The highest level that each broker knows, by id; null for one that is not up, as it may start with any release. */
+/**
+ * Returns the highest level that each broker supports, by id; null for one that is down, because it may start with any
+ * release.
+ */
 function knownLevels(image: MetadataImage, context: DecisionContext): Map<number, number | null> {
   const ids = new Set([...image.brokers.keys(), ...image.controllers.map(({ brokerId }) => brokerId)])
   return new Map(
@@ -70,7 +74,7 @@ function obstacle(image: MetadataImage, brokerId: number, known: number | null, 
   return `broker ${brokerId} knows levels up to ${known}: install ${releaseFor(featureLevel)} on it`
 }
 
-/** An error for a broker that could not read what the others write, else null. */
+/** Returns an error for a broker that could not read what the others write, otherwise null. */
 export function checkJoining(image: MetadataImage, brokerId: number, featureLevelMax: number): StratalogError | null {
   const { featureLevel } = image
   if (featureLevelMax >= featureLevel) return null
@@ -78,16 +82,18 @@ export function checkJoining(image: MetadataImage, brokerId: number, featureLeve
   return new StratalogError('INVALID_REQUEST', `${text}: install ${releaseFor(featureLevel)} on it`)
 }
 
-/** How long a cluster waits at its founding for controllers that are not up, ms. */
+/** How long a new cluster waits for controllers that are not up, in ms. */
 export const FOUNDING_WAIT_MS = 5000
 
 /**
- * The level of a new cluster: the highest that all its controllers know. One that is not up after {@link FOUNDING_WAIT_MS} may
- * run any release, so that the cluster begins at the lowest level that serves, to be raised later.
+ * Returns the level of a new cluster: the highest that all its controllers support. A controller that is not up after
+ * {@link FOUNDING_WAIT_MS} may run any release, so the cluster then starts at the lowest sufficient level and can be
+ * upgraded later.
  *
- * @param known what each controller knows; null for one that is not up. @param waitedMs since the founding was first tried.
- * @param neededLevel what this broker's settings cannot do without.
- * @returns null to wait.
+ * @param known the level that each controller supports; null if it is down. @param waitedMs time since the first
+ * founding attempt.
+ * @param neededLevel the level that this broker's settings require.
+ * @returns null to keep waiting.
  */
 export function foundingLevel(known: readonly (number | null)[], waitedMs: number, neededLevel = 1): number | null {
   const levels = known.filter((level) => level !== null)
@@ -95,7 +101,10 @@ export function foundingLevel(known: readonly (number | null)[], waitedMs: numbe
   return waitedMs < FOUNDING_WAIT_MS ? null : Math.min(neededLevel, ...levels)
 }
 
-/** An error for records that may not be written yet, else null. Each record counts at the level that those before it set. */
+/**
+ * Returns an error if a record needs a higher level, otherwise null. Each record is checked at the level that its
+ * predecessors set.
+ */
 export function checkRecords(image: MetadataImage, records: readonly MetadataRecord[]): StratalogError | null {
   let { featureLevel } = image
   const gate = featureGate(() => featureLevel)
@@ -111,8 +120,8 @@ export function checkRecords(image: MetadataImage, records: readonly MetadataRec
 }
 
 /**
- * Features that a record waits for; none for all that release 0.1.0 reads. A new type of record is named here, and so is a new
- * field of an old one; a topic setting is named in its own table.
+ * Returns the features that a record requires; none for records that release 0.1.0 can read. Add new record types and
+ * new fields here. Topic settings declare their feature in their own table.
  */
 function featuresOf(record: MetadataRecord): readonly Feature[] {
   if (isSecurityRecord(record)) return ['security']

@@ -13,10 +13,10 @@ interface Process {
   readonly featureLevelMax: number
 }
 
-/** Brokers that are started with either release, stopped, registered late or never, while somebody raises the level. */
+/** Brokers that start with either release, stop, and register late or never, while the level is being raised. */
 class Brokers {
   image: MetadataImage = EMPTY_IMAGE
-  /** What each run knows that was ever started. */
+  /** The supported level of every run that was started. */
   readonly #levels = new Map<string, number>()
   readonly #runs = new Map<number, string[]>()
   readonly #processes = new Map<number, Process>()

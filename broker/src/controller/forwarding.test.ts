@@ -79,7 +79,7 @@ test('without a leader a command waits for one, up to its deadline', async () =>
   assert.ok(cluster.clock.nowMs() - startedMs <= 15_100)
 })
 
-test('a leader that loses its lead with a command under way: it takes effect once, or was never there', async () => {
+test('a command in flight during a leader change takes effect once or not at all', async () => {
   for (const uncommitted of ['kept', 'lost'] as const) {
     for (const asked of [1, 2, 3]) {
       const cluster = await ControllerCluster.founded([1, 2, 3])
@@ -161,7 +161,7 @@ test('a controller whose log is shorter than what it knows ends its broker', asy
   assert.match(String(node.failures[0]), /known up to offset \d+, but the log of its leader ends at 0/)
 })
 
-test('closing answers what is under way', async () => {
+test('closing settles the commands in flight', async () => {
   const cluster = await ControllerCluster.founded([1, 2])
   cluster.log.holdsCommits = true
   const local = cluster.controller(1).createTopic(topic('a'))
@@ -179,7 +179,7 @@ test('a leader of release 0.1.0 is sent nothing that it does not know', async ()
   const sentTo = (featureLevelMax: number | null) => commandFor(1, featureLevelMax, command)
   assert.deepEqual(sentTo(2), command)
   assert.deepEqual(sentTo(1), { type: 'register-broker', registration: registrationOf(9) })
-  // What it knows is not guessed: a newcomer that is taken for an old one would be refused for good.
+  // The leader's level is never guessed, because a new broker mistaken for an old one would be rejected permanently.
   assert.throws(() => sentTo(null), /broker 1, which leads the controllers, is not connected/)
 
   const byId = { type: 'delete-topic', name: 'orders', topicId: '1'.repeat(32) } as const
@@ -293,7 +293,7 @@ test('a broker that restarts follows on from its own disk', async () => {
   assert.deepEqual(wiped.metadataLog.image, cluster.controller(1).image)
 })
 
-test('the log says when a change was made and who wanted it, whichever broker was asked', async () => {
+test('the log records the time and user of a change, whichever broker received it', async () => {
   const cluster = await ControllerCluster.founded([1, 2])
   const client = cluster.controller(2)
   await client.changeAs('mara', () => client.createTopic(topic('a')))

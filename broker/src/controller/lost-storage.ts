@@ -1,15 +1,16 @@
 /**
- * Whether a broker may register without the data that it had: only when others have all of it. Pure.
+ * Decides whether a broker may register without its previous data, which is allowed only if other brokers have all of
+ * it. Pure.
  *
- * A data folder that is new to the cluster usually means a disk that is not mounted. Registering the broker replaces each of its
- * replicas by one of the next generation, and the old folder no longer counts when it is back. A partition of which the others
- * make no majority would be lost by that, though its records still exist.
+ * An unknown data directory usually means an unmounted disk. Registering the broker replaces each of its replicas by
+ * one of the next generation, which invalidates the old directory even if it returns. A partition without a majority on
+ * other brokers would thereby be lost, although its records still exist.
  *
  * ```
  *  the partition                                               the broker
  *  has a leader, and a majority without this broker            is registered
- *  has none, and enough others have kept their storage         asks again, until they are up and have a leader
- *  has none, and too few others have                           is refused: a person must bring a disk back
+ *  has none, and enough others have kept their storage         retries until they are up and have a leader
+ *  has none, and too few others have                           is rejected: an operator must restore a disk
  * ```
  * Invariant: brokers that have lost their storage do not wait for one another.
  */
@@ -22,14 +23,14 @@ import {
 } from '../metadata/metadata-image.ts'
 import { type BrokerRegistration, type Command, type Decision, type DecisionContext, quorumOf } from './commands.ts'
 
-/** Partitions, or brokers, named in an error, at most. */
+/** Maximum number of partitions or brokers listed in an error. */
 const NAMED_COUNT_MAX = 5
 
-/** What is known of the partitions that the broker had a replica of. */
+/** The state of the partitions that the broker had a replica of. */
 interface Findings {
-  /** Names of those that can have a leader again. */
+  /** Names of the partitions that can elect a leader again. */
   readonly waiting: string[]
-  /** Names of those that cannot. */
+  /** Names of the partitions that cannot. */
   readonly lost: string[]
   /** Brokers that have replicas of them, and are down. */
   readonly down: Set<number>
@@ -38,8 +39,8 @@ interface Findings {
 }
 
 /**
- * @returns null when every partition can be rebuilt from the other brokers. Errors: QUORUM_WOULD_BE_LOST when one never can;
- * NOT_ENOUGH_REPLICAS while one has no leader: to be asked again.
+ * @returns null if every partition can be rebuilt from the other brokers. Errors: QUORUM_WOULD_BE_LOST if one never
+ * can; NOT_ENOUGH_REPLICAS, which the broker retries, while one has no leader.
  */
 export function checkLostStorage(
   image: MetadataImage,
@@ -61,7 +62,7 @@ export function checkLostStorage(
   return findings.waiting.length > 0 ? postponement(what, findings) : null
 }
 
-/** Whether a known broker registers without the data that it had: its disk is another, or an old backup of it. */
+/** Whether a known broker registers without its previous data, from a different disk or an old backup. */
 export function lacksStorage(image: MetadataImage, { brokerId, directoryId, runs }: BrokerRegistration): boolean {
   const known = image.brokers.get(brokerId)
   if (known === undefined) return false
@@ -96,7 +97,7 @@ function refusal(what: string, { lost, emptied }: Findings): StratalogError {
     emptied.size === 0 ? '' : `, ${brokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} lost theirs, too`
   const text =
     `${what}${alike}, and the other brokers cannot rebuild what it had of ${listed(lost)}: ` +
-    'mount the disk that has it and start the broker again. If that is gone for good, delete these topics first, or ' +
+    'mount the disk that has it and start the broker again. If that is permanently lost, delete these topics first, or ' +
     'start the broker under another id'
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
@@ -106,7 +107,7 @@ function postponement(what: string, { waiting, down }: Findings): StratalogError
     down.size > 0
       ? `start ${brokers(down)}, or mount the disk that it had`
       : 'all brokers with other replicas are up, so this takes a moment. If it lasts, they lack what is on the disk that it ' +
-        'had: mount that, or delete these topics if it is gone for good'
+        'had: mount that, or delete these topics if it is permanently lost'
   const text =
     `${what}. Its replicas can be rebuilt once ${listed(waiting)} ` +
     `${waiting.length === 1 ? 'has a leader' : 'have leaders'}: ${remedy}`
@@ -115,7 +116,7 @@ function postponement(what: string, { waiting, down }: Findings): StratalogError
 
 function folderOf(known: BrokerImage, { directoryId }: BrokerRegistration): string {
   return directoryId === known.directoryId
-    ? `an old backup of its data folder ${directoryId}`
+    ? `an old backup of its data directory ${directoryId}`
     : `a new data folder, ${directoryId}, in place of ${known.directoryId}`
 }
 
@@ -129,19 +130,20 @@ function listed(names: readonly string[]): string {
   return names.length > NAMED_COUNT_MAX ? `${shown} and ${names.length - NAMED_COUNT_MAX} more` : shown
 }
 
-/** Errors of {@link checkLostStorage}, which nothing else that decides on a registration has. */
+/** The errors of {@link checkLostStorage}. No other registration check uses these codes. */
 const LOST_STORAGE: ReadonlySet<string> = new Set(['QUORUM_WOULD_BE_LOST', 'NOT_ENOUGH_REPLICAS'])
 
 /**
- * Remembers which brokers have asked to register without the storage that they had, and were refused.
+ * Tracks the brokers whose registration was rejected because they lost their storage.
  *
- * Not stored: a new active controller learns it from those that still ask. At most one entry for each registered broker.
+ * This is not persisted; a new active controller learns it from the brokers that still retry. At most one entry per
+ * registered broker.
  */
 export class RefusedBrokers {
-  /** By broker id: its run that had the storage. */
+  /** By broker id: its last run that had the storage. */
   readonly #lastRuns = new Map<number, string>()
 
-  /** Takes note of a decision, if it was on a registration. */
+  /** Records the outcome of a decision, if it concerned a registration. */
   decided(command: Command, decision: Decision, image: MetadataImage): void {
     if (command.type !== 'register-broker') return
     const known = image.brokers.get(command.registration.brokerId)
@@ -151,7 +153,7 @@ export class RefusedBrokers {
     else if (!(decision instanceof StratalogError)) this.#lastRuns.delete(known.brokerId)
   }
 
-  /** Whether the broker has asked, and has not been registered since. */
+  /** Whether the broker was rejected and has not registered since. */
   has({ brokerId, run }: BrokerImage): boolean {
     return this.#lastRuns.get(brokerId) === run
   }

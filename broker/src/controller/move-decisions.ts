@@ -19,7 +19,7 @@ import {
   findTopic,
 } from './commands.ts'
 
-/** No records when the replicas are there, or move there already. */
+/** Writes no records if the replicas are already on, or moving to, these brokers. */
 export function decideMovePartition(
   image: MetadataImage,
   command: CommandOf<'move-partition'>,
@@ -70,9 +70,9 @@ export function decideCompleteReassignment(
 }
 
 /**
- * Replaces a lost replica; no records when that has been decided already. Answer: generation, of the present replica.
+ * Replaces a lost replica; writes no records if that was already decided. Result: the current replica's generation.
  *
- * Refused for the only replica, as no other has its content.
+ * Rejected for a partition's only replica, because no other has its data.
  */
 export function decideRenewReplica(
   image: MetadataImage,
@@ -125,7 +125,7 @@ function renewal(
   return accepted([{ type: 'replica-renewed', topicId, partition, brokerId, generation }], { generation })
 }
 
-/** Replicas on these brokers: present ones stay, new ones get a generation that no replica has had. */
+/** Returns the target replicas on these brokers. Existing ones are kept, and new ones get an unused generation. */
 export function targetOf(
   partition: PartitionImage,
   brokerIds: readonly number[],
@@ -136,7 +136,10 @@ export function targetOf(
   return new StratalogError('INVALID_REPLICA_ASSIGNMENT', `partition ${partition.partition} was moved too often`)
 }
 
-/** An error for brokers that cannot hold the partition, else null. Those that hold it already need not be up. */
+/**
+ * Returns an error for brokers that cannot hold the partition, otherwise null. Brokers that already hold it need not be
+ * up.
+ */
 export function checkBrokerIds(
   image: MetadataImage,
   partition: PartitionImage,

@@ -1,8 +1,8 @@
 /**
- * Commands on their way to the active controller, and its answers.
+ * The wire format of commands to the active controller and of its responses.
  *
- * The founding of a cluster does not travel: its first controller decides on it itself. Bodies are a version byte and JSON, in
- * which this release, like the first one, refuses fields that it does not know.
+ * The founding command is never sent, because the first controller decides it locally. A body is a version byte
+ * followed by JSON. Like the first release, this one rejects unknown fields.
  */
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
@@ -28,16 +28,16 @@ import type { BrokerRegistration, Command } from './commands.ts'
 export type TravellingCommand = Exclude<Command, { type: 'found-cluster' }>
 
 export interface ControllerRequest {
-  /** Random; the same in each repetition of the command. */
+  /** Random; the same in each retry of the command. */
   readonly commandId: string
   readonly command: TravellingCommand
-  /** Check and answer as if it had been done. */
+  /** Validates the command and returns its result without applying it. */
   readonly validateOnly: boolean
-  /** How long the answer may take, ms > 0. */
+  /** Response timeout in ms, above 0. */
   readonly timeoutMs: number
-  /** Whether a broker that does not lead may forward it: only once, so that it does not go in circles. */
+  /** Whether a non-leader may forward the request. It is forwarded at most once, to prevent loops. */
   readonly mayForward: boolean
-  /** Who wants it. Release 0.1.0 is sent none. */
+  /** The requesting user. Not sent to release 0.1.0. */
   readonly user?: string | undefined
 }
 
@@ -67,7 +67,7 @@ export const registrationSchema: v.Type<BrokerRegistration> = v.object({
   runs: list(text),
 })
 
-/** Only types are checked here. The decisions check the values, and name what is wrong. */
+/** Checks only types. The decisions validate the values and report specific errors. */
 const commandSchema: v.Type<TravellingCommand> = v.union(
   v.object({
     type: v.literal('create-topic'),
@@ -144,10 +144,11 @@ export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerAnswer> = 
 }
 
 /**
- * The command without what release 0.1.0 would refuse, if the receiver runs that.
+ * Removes the fields that release 0.1.0 would reject, if the receiver runs that release.
  *
- * @param featureLevelMax the highest that the receiver knows; null while it is not connected.
- * Errors: FEATURE_UPDATE_FAILED or INVALID_REQUEST for what it cannot do; BROKER_NOT_AVAILABLE when its level must be known.
+ * @param featureLevelMax the highest level that the receiver supports; null while it is not connected.
+ * Errors: FEATURE_UPDATE_FAILED or INVALID_REQUEST for an unsupported command; BROKER_NOT_AVAILABLE if the level is
+ * needed but unknown.
  */
 export function commandFor(
   brokerId: number,
@@ -185,7 +186,7 @@ export function commandFor(
   }
 }
 
-/** Whether the receiver can be told who wants a change. @param featureLevelMax as of {@link commandFor}. */
+/** Whether the receiver accepts the `user` field. @param featureLevelMax as in {@link commandFor}. */
 export function knowsUsers(featureLevelMax: number | null): boolean {
   return featureLevelMax !== null && featureLevelMax > FEATURE_LEVEL_UNSAID
 }

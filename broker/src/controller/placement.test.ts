@@ -119,7 +119,7 @@ test('a broker that has just joined does not get all of a new topic', () => {
   image = withTopic(image, 'old', placeAll(new ReplicaPlacer(image, ({ brokerId }) => brokerId < 3), 30, 2))
   const placed = placeAll(new ReplicaPlacer(image, takesReplicas), 9, 1)
   assert.deepEqual(counts(image, placed.flat()), [3, 3, 3])
-  // Of brokers with equally many replicas of the topic, the emptier one is taken.
+  // Among brokers with equally many replicas of the topic, the least loaded one is chosen.
   assert.deepEqual(new ReplicaPlacer(image, takesReplicas).place(1), [3])
 })
 

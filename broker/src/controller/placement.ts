@@ -1,10 +1,12 @@
 /**
- * Where replicas go: rack-aware, balanced, and the same for the same image.
+ * Replica placement: rack-aware, balanced and deterministic for a given image.
  *
- * Invariant: never two replicas of a partition on one broker; they are in different racks as long as there are enough.
- * Of several such brokers the one with the fewest replicas of the topic is taken, then the one with the fewest replicas, so that
- * a broker that has just joined does not get all of a new topic. Preferred leaders likewise.
- * A broker without a rack is a rack of its own. Brokers that are drained or being emptied get nothing.
+ * Invariant: a broker never has two replicas of a partition, and replicas are in different racks as long as there are
+ * enough.
+ * Among eligible brokers, the one with the fewest replicas of the topic is chosen, then the one with the fewest
+ * replicas overall, so that a new broker does not receive all of a new topic. Preferred leaders are chosen the same
+ * way.
+ * A broker without a rack counts as its own rack. Drained and decommissioning brokers receive nothing.
  */
 import { invariant } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
@@ -20,7 +22,7 @@ interface Load {
   topicLeaderCount: number
 }
 
-/** Whether a broker that is up takes new replicas. */
+/** Whether a live broker accepts new replicas. */
 export function takesReplicas({
   isDrained,
   isDecommissioning,
@@ -28,7 +30,7 @@ export function takesReplicas({
   return !isDrained && !isDecommissioning
 }
 
-/** Places partitions one after another, and counts them. For a single decision on an image. */
+/** Places partitions sequentially and tracks the resulting load. Use one instance per decision. */
 export class ReplicaPlacer {
   readonly #loads: ReadonlyMap<number, Load>
   readonly #candidates: readonly Load[]
@@ -38,12 +40,12 @@ export class ReplicaPlacer {
     this.#candidates = [...image.brokers.values()].filter(filter).map(({ brokerId }) => this.#loads.get(brokerId)!)
   }
 
-  /** On brokers that are up and take new replicas. */
+  /** Creates a placer for the live brokers that accept new replicas. */
   static onLiveBrokers(image: MetadataImage, { isBrokerUp }: Pick<DecisionContext, 'isBrokerUp'>): ReplicaPlacer {
     return new ReplicaPlacer(image, (broker) => takesReplicas(broker) && isBrokerUp(broker))
   }
 
-  /** To be called before partitions of an existing topic are placed; without a call they belong to a new topic. */
+  /** Call before placing partitions of an existing topic; otherwise they are treated as a new topic. */
   enter(topic: TopicImage): void {
     for (const load of this.#loads.values()) {
       load.topicReplicaCount = 0
@@ -67,7 +69,7 @@ export class ReplicaPlacer {
     return this.#leaderFirst(chosen)
   }
 
-  /** `brokerIds`, in their order, and up to `count` more. */
+  /** Returns `brokerIds` in their order, followed by up to `count` more. */
   widen(brokerIds: readonly number[], count: number): readonly number[] {
     const chosen = brokerIds.map((brokerId) => this.#load(brokerId))
     const room = this.#candidates.filter((load) => !chosen.includes(load)).length
@@ -128,7 +130,7 @@ function leaderScore({ topicLeaderCount, leaderCount, brokerId }: Load): readonl
   return [topicLeaderCount, leaderCount, brokerId]
 }
 
-/** The load of every broker once the moves under way are done. */
+/** Returns the load of every broker once the moves in progress are complete. */
 function loadsOf(image: MetadataImage): ReadonlyMap<number, Load> {
   const loads = new Map<number, Load>()
   for (const { brokerId, rack } of image.brokers.values()) {

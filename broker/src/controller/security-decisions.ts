@@ -11,10 +11,10 @@ import {
 } from '../metadata/security-image.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
 
-/** Of each kind: every broker has all of them in memory. */
+/** Limit per kind of entry, because every broker keeps all of them in memory. */
 const ENTRIES_MAX = 100_000
 
-/** All of them or none. The first user comes with the cluster's secret. */
+/** Decides atomically on all records. Adding the first user also creates the cluster's secret. */
 export function decideChangeSecurity(
   image: MetadataImage,
   { records: wanted }: CommandOf<'change-security'>,
@@ -60,7 +60,7 @@ function wouldChange({ credentials, acls, quotas }: SecurityImage, record: Secur
       return quotas.get(quotaKey(record))?.value !== record.value
     case 'quota-removed':
       return quotas.has(quotaKey(record))
-    // Only this file makes it.
+    // Only this module creates that record.
     case 'secret-made':
       return false
   }
@@ -70,7 +70,7 @@ function texts({ acls }: SecurityImage): string[] {
   return Array.from(acls.values(), textOf)
 }
 
-/** The same for ACLs that say the same, whatever their ids. */
+/** Returns a key that is equal for equivalent ACLs, regardless of their ids. */
 function textOf({ resourceType, pattern, name, principal, host, operation, permission }: Acl): string {
   return JSON.stringify([resourceType, pattern, name, principal, host, operation, permission])
 }

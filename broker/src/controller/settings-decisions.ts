@@ -1,4 +1,4 @@
-/** Decides on changes of settings while brokers run. Pure. */
+/** Decisions on dynamic broker settings. Pure. */
 
 import { StratalogError } from '@stratalog/proto'
 import { applyRevocationText, REVOKED_CERTIFICATES, REVOKED_CHARS_MAX } from '../config/revoked-certificates.ts'
@@ -7,10 +7,10 @@ import { checkCompactionLags, TOPIC_DEFAULTS_PREFIX } from '../config/topic-conf
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { accepted, type CommandOf, type Decision, findBroker } from './commands.ts'
 
-/** For one broker, or for all. Names of listener settings are otherwise unbounded. */
+/** Limit per broker, and for the cluster-wide settings. Names of listener settings would otherwise be unbounded. */
 const SETTING_COUNT_MAX = 1000
 
-/** What is so already is left out. */
+/** Skips changes that have no effect. */
 export function decideChangeBrokerSettings(
   image: MetadataImage,
   { broker, ...wanted }: CommandOf<'change-broker-settings'>,

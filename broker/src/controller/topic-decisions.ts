@@ -56,7 +56,7 @@ export function decideDeleteTopic(
   return accepted([{ type: 'topic-deleted', topicId }], { topicId })
 }
 
-/** No records when nothing would change. Answer: topicId. */
+/** Writes no records if nothing would change. Result: topicId. */
 export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<'alter-topic-config'>): Decision {
   const { name, set, unset } = command
   const topic = findTopic(image, name)
@@ -75,7 +75,7 @@ export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<
   return accepted([record], { topicId })
 }
 
-/** New partitions get as many replicas as partition 0 has. Answer: topicId. */
+/** New partitions get as many replicas as partition 0. Result: topicId. */
 export function decideAddPartitions(
   image: MetadataImage,
   { name, partitionCount, assignments }: CommandOf<'add-partitions'>,
@@ -100,7 +100,7 @@ export function decideAddPartitions(
   return accepted([{ type: 'partitions-added', topicId, partitions }], { topicId })
 }
 
-/** Reserves the next block of producer ids. Answer: [firstProducerId, endProducerId). */
+/** Reserves the next block of producer ids. Result: [firstProducerId, endProducerId). */
 export function decideAllocateProducerIds(image: MetadataImage): Decision {
   const firstProducerId = image.nextProducerId
   const endProducerId = firstProducerId + PRODUCER_ID_BLOCK_COUNT
@@ -109,7 +109,7 @@ export function decideAllocateProducerIds(image: MetadataImage): Decision {
 }
 
 interface WantedPartitions {
-  /** Of the topic. */
+  /** The topic's name. */
   readonly name: string
   /** Partitions [from, to). */
   readonly from: number
@@ -118,7 +118,7 @@ interface WantedPartitions {
   readonly assignments: Assignments | undefined
 }
 
-/** Partitions where the client wants them, or where the placer puts them. */
+/** Places new partitions by the client's assignments or, without any, by the placer. */
 function newPartitions(
   image: MetadataImage,
   wanted: WantedPartitions,

@@ -1,7 +1,7 @@
 /**
  * Applies metadata records to the image. Pure: the same records give the same image on every broker.
  *
- * Records were checked when they were decided; one that cannot follow what was before is a broken invariant.
+ * Records were validated when they were decided, so one that is inconsistent with its predecessors breaks an invariant.
  */
 import { invariant } from '@stratalog/proto'
 import { featureGate } from '../config/feature-levels.ts'
@@ -25,9 +25,9 @@ import { METADATA_TOPIC_ID } from './metadata-topic.ts'
 import { isSecurityRecord, SecurityDraft } from './security-image.ts'
 
 /**
- * The image after `records`, in order.
+ * Returns the image after applying `records` in order.
  *
- * @param metadataOffset exclusive end of the log that holds them; by default there is one offset for each.
+ * @param metadataOffset exclusive end offset of the records. Default: one offset per record.
  */
 export function replay(
   image: MetadataImage,
@@ -39,7 +39,7 @@ export function replay(
   return { ...draft, security: draft.security.image, metadataOffset }
 }
 
-/** A mutable image: it has maps of its own, whose values are shared and not changed. */
+/** A mutable image. It owns its maps, whose values are shared and never modified. */
 interface Draft {
   clusterId: string | null
   featureLevel: number
@@ -48,7 +48,7 @@ interface Draft {
   topicsById: Map<string, TopicImage>
   brokers: Map<number, BrokerImage>
   removedBrokers: Map<number, RemovedBroker>
-  /** Another map after a change. */
+  /** Replaced by a new map on each change. */
   brokerSettings: StoredSettings
   security: SecurityDraft
   balance: BalanceImage
@@ -201,7 +201,10 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
   }
 }
 
-/** Of a new broker: that of its seat among the controllers, or the one after those of a removed broker with its id. */
+/**
+ * Returns a new broker's metadata generation: that of its controller seat, or the next after a removed broker with the
+ * same id.
+ */
 function firstMetadataGeneration(draft: Draft, brokerId: number): number {
   const seat = replicaOn(draft.controllers, brokerId)
   if (seat !== undefined) return seat.generation
@@ -245,12 +248,12 @@ function reassigned(draft: Draft, partition: PartitionImage, target: readonly Re
 
 function completed(partition: PartitionImage): PartitionImage {
   const { target } = partition
-  invariant(target !== null, 'a move ends that was not under way')
+  invariant(target !== null, 'only a move in progress can complete')
   return { ...partition, replicas: target, target: null, moved: true, retiredGeneration: retired(partition, target) }
 }
 
 function cancelled(partition: PartitionImage): PartitionImage {
-  invariant(partition.target !== null, 'a move is cancelled that was not under way')
+  invariant(partition.target !== null, 'only a move in progress can be cancelled')
   return { ...partition, target: null, retiredGeneration: retired(partition, partition.replicas) }
 }
 
@@ -266,14 +269,15 @@ function renewed(
 }
 
 /**
- * `moved` of a partition that begins to be moved, or has lost a replica. Release 0.1.0 must find it true from here on: it takes
- * the `replicas` that it finds for the first voters, whatever became of those, and could found the Raft group a second time.
+ * Returns `moved` for a partition that starts moving or has lost a replica. Release 0.1.0 needs it to be true from then
+ * on; otherwise it treats the current `replicas` as the initial voters and could bootstrap the Raft group a second
+ * time.
  */
 function isMovedAtOnce({ featureLevel }: Draft, { moved }: PartitionImage): boolean {
   return moved || !featureGate(() => featureLevel).allows('late-first-votes')
 }
 
-/** The highest generation of replicas that were removed, once only those in `stay` remain. */
+/** Returns the highest generation among removed replicas, once only those in `stay` remain. */
 function retired(partition: PartitionImage, stay: readonly ReplicaId[]): number {
   const leaving = [...partition.replicas, ...(partition.target ?? [])].filter(
     ({ brokerId, generation }) => !stay.some((other) => other.brokerId === brokerId && other.generation >= generation),
@@ -281,7 +285,7 @@ function retired(partition: PartitionImage, stay: readonly ReplicaId[]): number 
   return leaving.reduce((highest, { generation }) => Math.max(highest, generation), partition.retiredGeneration)
 }
 
-/** With the broker's replica, in both lists, replaced by one of the next generation. */
+/** Replaces the broker's replica, in both lists, by one of the next generation. */
 function withLostReplica(draft: Draft, partition: PartitionImage, brokerId: number): PartitionImage {
   const { replicas, target } = partition
   return {

@@ -1,8 +1,8 @@
 /**
- * What the cluster remembers of its balancing: whether it is paused, and whether a round is under way.
+ * The balancing state in the metadata: whether balancing is paused, and whether a round is in progress.
  *
- * A round begins when a broker joins or leaves, or an operator asks for it, and ends when the cluster is balanced. Between rounds
- * nothing is moved, so that what operators do by hand stays.
+ * A round starts when a broker joins or leaves or an operator requests it, and ends when the cluster is balanced.
+ * Nothing moves between rounds, so manual placements are preserved.
  */
 import { invariant } from '@stratalog/proto'
 
@@ -13,20 +13,20 @@ export interface KeptPartition {
 }
 
 export type BalanceRecord =
-  /** A round begins, or the present one begins anew. */
+  /** Starts a round, or restarts the current one. */
   | { readonly type: 'balancing-requested' }
   /** The cluster is balanced. */
   | { readonly type: 'balancing-completed' }
   | { readonly type: 'balancing-paused'; readonly paused: boolean }
-  /** An operator has moved a partition during a round: it stays there until the round ends. */
+  /** An operator moved a partition during a round. It is excluded until the round ends. */
   | ({ readonly type: 'balancing-excluded' } & KeptPartition)
 
 export interface BalanceImage {
   readonly isPaused: boolean
-  /** How often a round was asked for. */
+  /** Number of rounds requested so far. */
   readonly requestCount: number
   readonly isUnderWay: boolean
-  /** By {@link partitionKey}; none between rounds. */
+  /** By {@link partitionKey}; empty between rounds. */
   readonly kept: ReadonlyMap<string, KeptPartition>
 }
 
@@ -45,7 +45,7 @@ export function applyBalanceRecord(image: BalanceImage, record: BalanceRecord): 
     case 'balancing-requested':
       return { ...image, requestCount: image.requestCount + 1, isUnderWay: true }
     case 'balancing-completed':
-      invariant(image.isUnderWay, 'a round of balancing ends that was not under way')
+      invariant(image.isUnderWay, 'only a balancing round in progress can complete')
       return { ...image, isUnderWay: false, kept: new Map() }
     case 'balancing-paused':
       return { ...image, isPaused: record.paused }

@@ -1,11 +1,11 @@
-/** Records of the metadata log as people may see them: without what checks passwords. */
+/** Redacts password verifiers and secrets from metadata records before they are displayed. */
 
-/** After the byte with the version. */
+/** Matches the JSON after the version byte. */
 const SECRET_RECORD = /^\{"type":"(credential-set|secret-made)"/
 const SECRET_FIELDS: ReadonlySet<string> = new Set(['salt', 'storedKey', 'serverKey', 'secret'])
 const HIDDEN = '(hidden)'
 
-/** @param value of any record, of whatever topic. @returns the same bytes if nothing in them is secret. */
+/** @param value a record value from any topic. @returns the same bytes if they contain no secret. */
 export function withoutSecrets(value: Buffer): Buffer {
   if (!SECRET_RECORD.test(value.toString('latin1', 1, 32))) return value
   const hide = (name: string, field: unknown): unknown => (SECRET_FIELDS.has(name) ? HIDDEN : field)

@@ -1,8 +1,8 @@
 /**
- * The bytes of metadata records and rows: one version byte, then JSON in UTF-8.
+ * Encodes metadata records and rows as one version byte followed by UTF-8 JSON.
  *
- * JSON because these are few and are read by people in trouble; the version byte because they are kept for ever.
- * A reader refuses what it does not know: going on would lose what it says.
+ * JSON is used because records are few and people read them when debugging. The version byte is needed because they are
+ * kept indefinitely. A reader rejects unknown content, because skipping it would lose information.
  */
 import * as v from '@badrap/valita'
 import { MetadataError } from './metadata-error.ts'
@@ -32,7 +32,7 @@ const topicId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not an id 
 const texts = v.record(text)
 const brokerId = wholeNumber(0, 0xffff)
 const port = wholeNumber(0, 0xffff)
-/** Of settings: a broker, or all of them. */
+/** The owner of dynamic settings: one broker, or all. */
 export const settingsOwner: v.Type<number | 'all'> = v.union(brokerId, v.literal('all'))
 const placed = { topicId, partition: count }
 
@@ -42,7 +42,7 @@ export const replicaSchema: v.Type<PartitionRecord['replicas'][number]> = v.obje
 })
 const replicas = list(replicaSchema, 1)
 
-/** The first release demands two more fields, which have always been null. */
+/** The first release requires two more fields, which have always been null. */
 const partitions: v.Type<readonly PartitionRecord[]> = list(
   v
     .object({
@@ -61,17 +61,17 @@ function storedPartitions(records: readonly PartitionRecord[]): readonly object[
   return records.map((partition) => ({ ...partition, lineage: null, fork: null }))
 }
 
-/** A topic as a row, and as it travels. */
+/** A topic as stored in a row and sent between brokers. */
 export const topicSchema: v.Type<TopicImage> = v
   .object({ name: text, topicId: text, partitions, configs: texts })
   .map(({ configs, ...topic }) => ({ ...topic, configs: new Map(Object.entries(configs)) }))
 
-/** What {@link topicSchema} reads. */
+/** Converts a topic to the form that {@link topicSchema} reads. */
 export function topicRow({ name, topicId, partitions, configs }: TopicImage): object {
   return { name, topicId, partitions: storedPartitions(partitions), configs: Object.fromEntries(configs) }
 }
 
-/** A small answer of a command. */
+/** The result of a command. */
 export const resultSchema: v.Type<CommandResult> = v.record(v.union(text, v.number(), v.boolean()))
 
 const recordSchema: v.Type<MetadataRecord> = v.union(
@@ -124,12 +124,12 @@ export function encodeMetadataRecord(record: MetadataRecord): Buffer {
   )
 }
 
-/** Errors: MetadataError. @param where for the error's text. */
+/** Errors: MetadataError. @param where the record's location, for the error message. */
 export function decodeMetadataRecord(bytes: Buffer, where: string): MetadataRecord {
   return decodeVersioned(bytes, recordSchema, where)
 }
 
-/** Any value under this release's version. */
+/** Encodes any value with this release's version byte. */
 export function encodeVersioned(value: unknown): Buffer {
   return Buffer.concat([Buffer.of(METADATA_VERSION), Buffer.from(JSON.stringify(value))])
 }
@@ -153,5 +153,5 @@ export function decodeVersioned<Value>(bytes: Buffer, schema: v.Type<Value>, whe
   if (issue?.path.length === 1 && issue.path[0] === 'type') {
     throw new MetadataError('METADATA_TOO_NEW', `${where} is of a type that this release does not know`)
   }
-  throw new MetadataError('METADATA_CORRUPT', `${where} is not as it must be: ${parsed.message}`)
+  throw new MetadataError('METADATA_CORRUPT', `${where} is invalid: ${parsed.message}`)
 }

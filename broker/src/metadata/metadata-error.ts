@@ -1,8 +1,10 @@
-/** What keeps a broker from following the cluster's metadata; it stops with this, and nothing on its disk is touched. */
+/**
+ * Errors that prevent a broker from applying the cluster's metadata. The broker stops and leaves its disk unchanged.
+ */
 
 /** Stable names of the failures. */
 export type MetadataErrorCode =
-  /** A record or a row is not what any release wrote. */
+  /** A record or row that no release could have written. */
   | 'METADATA_CORRUPT'
   /** A record, a row or the feature level is from a newer release. */
   | 'METADATA_TOO_NEW'
@@ -13,20 +15,20 @@ export type MetadataErrorCode =
 
 const HINTS: Readonly<Record<MetadataErrorCode, string>> = {
   METADATA_CORRUPT:
-    'Nothing was removed. Replace this broker by an empty one, or restore its data folder if it is the only controller.',
+    'Nothing was removed. Replace this broker by an empty one, or restore its data directory if it is the only controller.',
   METADATA_TOO_NEW: 'Start this broker with the release that the other brokers run; nothing was removed.',
   METADATA_LOG_MISMATCH:
-    'The data folder is not the one that this broker ran on last. Put that one back, or start with an empty folder; nothing was removed.',
-  METADATA_STORAGE_FAILED: 'Check the disk of the data folder, then start the broker again.',
+    'The data directory is not the one that this broker last used. Restore that one, or start with an empty directory; nothing was removed.',
+  METADATA_STORAGE_FAILED: 'Check the disk of the data directory, then start the broker again.',
 }
 
-/** An operational failure; the broker that meets it stops. */
+/** An operational failure that stops the broker. */
 export class MetadataError extends Error {
   override readonly name = 'MetadataError'
   readonly code: MetadataErrorCode
-  /** What to do about it. */
+  /** The suggested fix. */
   readonly hint: string
-  /** Always false: nothing here goes away by trying again in the same process. */
+  /** Always false, because retrying in the same process cannot help. */
   readonly retriable = false
 
   constructor(code: MetadataErrorCode, message: string, options: { readonly cause?: unknown } = {}) {

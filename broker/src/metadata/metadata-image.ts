@@ -1,9 +1,9 @@
 /**
- * What the cluster is, after all metadata records have been applied (apply-records.ts). Immutable; a change makes a new image
- * that shares what stayed.
+ * The cluster state that results from applying all metadata records (apply-records.ts). Immutable: a change creates a
+ * new image that shares the unchanged parts.
  *
  * Invariant: topicsByName and topicsById hold the same topics; partition ids of a topic are 0..n-1.
- * Invariant: a broker among the controllers has there the generation that it has in `brokers`, once it has registered.
+ * Invariant: a registered controller has the same generation in `controllers` as in `brokers`.
  */
 import type { StoredSettings } from '../config/stored-settings.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
@@ -11,38 +11,38 @@ import { type BalanceImage, NO_BALANCING } from './balance-image.ts'
 import type { BrokerRun, CommandResult, PartitionRecord } from './metadata-records.ts'
 import { EMPTY_SECURITY, type SecurityImage } from './security-image.ts'
 
-/** Commands whose answers are kept for their repetitions. */
+/** Number of recent commands whose results are kept for retries. */
 export const REMEMBERED_COMMAND_COUNT = 1000
 
 export type PartitionImage = PartitionRecord
 
-/** Metadata may come later than news of a new topic. One that is still missing after so long was deleted. */
+/** A topic can be announced before its metadata arrives. One that is still missing after this time was deleted. */
 export const TOPIC_DELETED_AFTER_MS = 60_000
 
 export interface TopicImage {
   readonly name: string
-  /** 32 lower-case hexadecimal digits: the 16 bytes of the id. A topic created again under its name has another. */
+  /** The 16-byte id as 32 lower-case hexadecimal digits. A re-created topic has a new id. */
   readonly topicId: string
   /** By partition id. */
   readonly partitions: readonly PartitionImage[]
-  /** Only what was set on the topic itself; values are as they were given, checked. */
+  /** Only the configs set on the topic itself, validated and stored as given. */
   readonly configs: ReadonlyMap<string, string>
 }
 
 export interface BrokerImage extends BrokerRun {
-  /** Of its replica of the metadata log. */
+  /** Generation of its replica of the metadata log. */
   readonly metadataGeneration: number
   /** Kept free of leaders and new replicas, for maintenance. */
   readonly isDrained: boolean
-  /** Being emptied for good. */
+  /** Being emptied for permanent removal. */
   readonly isDecommissioning: boolean
 }
 
 export interface RemovedBroker {
   readonly brokerId: number
-  /** Of its last replica of the metadata log. */
+  /** Generation of its last replica of the metadata log. */
   readonly metadataGeneration: number
-  /** Data folders that may not come back. */
+  /** Data directories that may not register again. */
   readonly directoryIds: readonly string[]
 }
 
@@ -65,19 +65,19 @@ export interface MetadataImage {
   readonly topicsById: ReadonlyMap<string, TopicImage>
   readonly brokers: ReadonlyMap<number, BrokerImage>
   readonly removedBrokers: ReadonlyMap<number, RemovedBroker>
-  /** What was set while brokers ran; of those that exist, and at least one setting each. */
+  /** Dynamic settings. Has entries only for existing brokers (or `all`) with at least one setting. */
   readonly brokerSettings: StoredSettings
   readonly security: SecurityImage
   readonly balance: BalanceImage
-  /** Producer ids below this are taken, in blocks. */
+  /** Producer ids below this are allocated, in blocks. */
   readonly nextProducerId: number
   /** The last commands by id, the oldest first; at most {@link REMEMBERED_COMMAND_COUNT}. */
   readonly commands: ReadonlyMap<string, ExecutedCommand>
-  /** Commands ever executed: the serial of the next one. */
+  /** Total number of executed commands, which is the serial of the next one. */
   readonly commandCount: number
 }
 
-/** The image of a cluster in which nothing has happened. */
+/** The image before any record. */
 export const EMPTY_IMAGE: MetadataImage = {
   metadataOffset: 0,
   clusterId: null,
@@ -100,7 +100,10 @@ export interface MetadataMembers {
   readonly learners: readonly ReplicaId[]
 }
 
-/** Members of the metadata quorum as they should be: controllers vote, all other brokers are learners. Each by broker id. */
+/**
+ * Returns the intended members of the metadata quorum, each list by broker id: controllers are voters, and all other
+ * brokers are learners.
+ */
 export function metadataMembers(image: MetadataImage): MetadataMembers {
   const voting = new Set(image.controllers.map(({ brokerId }) => brokerId))
   const learners = [...image.brokers.values()]

@@ -75,7 +75,7 @@ function following(apply: (change: MetadataChange) => void, start: () => Promise
   return { start, apply: async (change) => apply(change), settled }
 }
 
-/** Whatever came of following must be this. */
+/** The image and rows that applying the log must produce. */
 async function expected(): Promise<{ image: MetadataImage; rows: Map<string, Buffer> }> {
   const log = new MemoryLogCluster()
   fill(log)
@@ -92,7 +92,7 @@ async function rowsOf(disk: MemoryStore): Promise<Map<string, Buffer>> {
   return rows
 }
 
-/** Stops with the power: at a batch of operations, before or after it is on the disk. */
+/** A store that simulates a power failure at a batch of operations, before or after it reaches the disk. */
 class PoweredStore implements KeyValueStore {
   readonly #disk: MemoryStore
   readonly #stopAt: number
@@ -134,7 +134,7 @@ class PoweredStore implements KeyValueStore {
   }
 }
 
-test('a crash at each batch of the store: it goes on with the first one that is not there', async (t) => {
+test('after a crash at each store batch, applying resumes with the first missing one', async (t) => {
   const { image, rows } = await expected()
   let crashes = 0
   for (const starts of [true, false]) {
@@ -243,9 +243,9 @@ test('a change that cannot be applied ends it; one that takes long holds up noth
   fill(log)
   await metadataLog.reached(log.committedEnd)
   assert.deepEqual(failures, [])
-  reject(new InvariantError('a broker must not go on like this'))
+  reject(new InvariantError('a broker must not continue like this'))
   await settled()
-  assert.match(String(failures[0]), /must not go on/)
+  assert.match(String(failures[0]), /must not continue/)
   assert.equal(failures.length, 1)
 })
 
@@ -318,7 +318,7 @@ function raw(text: string): Buffer {
   return builder.buildSync()
 }
 
-/** The last byte of its value is another one. */
+/** Changes the last byte of the batch's value. */
 function corrupted(batch: Buffer): Buffer {
   const position = batch.length - 2
   batch[position] = batch[position]! ^ 1

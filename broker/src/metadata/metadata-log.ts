@@ -5,10 +5,11 @@
  *  committed batch ─> new image ─> store (rows and offset, one synced write) ─> image ─┬─> listeners
  *                                                                                      └─> subscriber
  * ```
- * Invariant: a batch is applied whole or not at all, and `image` never shows what is not durable.
- * No change waits for the subscriber, nor for its start: thousands of partitions take a minute or two to be opened, and meanwhile
- * brokers register and producers get their ids.
- * A record that cannot be read or stored ends the log (`onFailed`), and the broker must stop: its image would be wrong.
+ * Invariant: a batch is applied atomically, and `image` shows only durable state.
+ * Changes do not wait for the subscriber or its start, because opening thousands of partitions takes a minute or two,
+ * during which brokers must register and producers must get ids.
+ * A record that cannot be read or stored fails the log (`onFailed`). The broker must then stop, because its image would
+ * be wrong.
  */
 import { invariant, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
@@ -24,10 +25,10 @@ import type { MetadataRecord } from './metadata-records.ts'
 import { checkFeatureLevel } from './metadata-rows.ts'
 import type { MetadataStore } from './metadata-store.ts'
 
-/** A record on its way into the log. Time and user are beside it: whoever applies it does not look at them. */
+/** A record to append. Its time and user are stored alongside it and do not affect how it is applied. */
 export interface SignedRecord {
   readonly value: Buffer
-  /** Who has asked for the change; null when nobody has, or nobody has logged in. */
+  /** The requesting user; null for internal or unauthenticated changes. */
   readonly user: string | null
 }
 
@@ -40,28 +41,31 @@ export interface MetadataChange {
   readonly records: readonly MetadataRecord[]
 }
 
-/** Opens and removes what the metadata says. `start` and `apply` reject only with what must end the broker. */
+/**
+ * Opens and removes replicas according to the metadata. `start` and `apply` reject only with errors that are fatal to
+ * the broker.
+ */
 export interface MetadataSubscriber {
-  /** With the image as it is now; every later change comes by `apply`, without waiting for this. */
+  /** Called with the current image. Later changes go to `apply` without waiting for this call. */
   start(image: MetadataImage): Promise<void>
   /** Called for the next change without waiting for this one. */
   apply(change: MetadataChange): Promise<void>
-  /** Resolves when all changes so far are applied to the topic of that name. */
+  /** Resolves when all changes so far are applied to the named topic. */
   settled(topic: string): Promise<void>
 }
 
 export interface MetadataLogOptions {
   readonly log: ReplicatedLog
   readonly store: MetadataStore
-  /** What this broker stores in the same write as the records, such as which folders are to be removed. */
+  /** Returns operations to store atomically with the records, such as markers for directories to remove. */
   readonly extraWrites?: (records: readonly MetadataRecord[], before: MetadataImage) => readonly StoreOperation[]
-  /** Why changes cannot be stored now, and wait; null while they can. Default: they always can. */
+  /** Returns the error that currently delays storing changes, or null. Default: always null. */
   readonly storeFault?: () => StratalogError | null
   /** MetadataError, StoreError or InvariantError. Called once; the broker must stop. */
   readonly onFailed: (error: unknown) => void
 }
 
-/** One for each broker. */
+/** Each broker has one instance. */
 export class MetadataLog implements ReplicatedState {
   readonly #options: MetadataLogOptions
   readonly #follower: LogFollower
@@ -86,12 +90,15 @@ export class MetadataLog implements ReplicatedState {
     return metadataLog
   }
 
-  /** The cluster, as far as this broker has applied the log. */
+  /** The cluster metadata that this broker has applied so far. */
   get image(): MetadataImage {
     return this.#image
   }
 
-  /** Why nothing is applied any more: STORAGE_ERROR after a failure, SHUTTING_DOWN after {@link close}; else null. */
+  /**
+   * The reason why applying has stopped: STORAGE_ERROR after a failure, SHUTTING_DOWN after {@link close}; otherwise
+   * null.
+   */
   get stoppedBy(): StratalogError | null {
     return this.#follower.stoppedBy
   }
@@ -101,7 +108,7 @@ export class MetadataLog implements ReplicatedState {
     return this.stoppedBy === null && this.#follower.log.isLeader
   }
 
-  /** Why changes cannot be stored here for now; null while they can. */
+  /** The error that currently prevents storing changes, or null. */
   get storeFault(): StratalogError | null {
     return this.#options.storeFault?.() ?? null
   }
@@ -120,22 +127,24 @@ export class MetadataLog implements ReplicatedState {
     return this.#follower.log.logEndOffset
   }
 
-  /** Calls `listener` after each change, once it is durable. Returns how to stop it. */
+  /** Calls `listener` after each change, once it is durable. Returns the unsubscribe function. */
   onChange(listener: (change: MetadataChange) => void): () => void {
     this.#changeListeners.add(listener)
     return () => this.#changeListeners.delete(listener)
   }
 
-  /** Calls `listener`, synchronously, when leadership may have changed or the image has. Returns how to stop it. */
+  /**
+   * Calls `listener` synchronously when the image has changed or leadership may have. Returns the unsubscribe function.
+   */
   onAdvance(listener: () => void): () => void {
     return this.#advanceListeners.add(listener)
   }
 
   /**
-   * From now on the subscriber applies the metadata, beginning with the present image. Resolves when it has started.
+   * Attaches the subscriber, starting with the current image. Resolves when it has started.
    *
-   * To be called when the image is known to contain this broker's registration: one that lost its storage must not open
-   * replicas of which the log still says, further down, that they were lost.
+   * Call it only once the image contains this broker's registration. Otherwise a broker that lost its storage could
+   * open replicas that later records declare lost.
    */
   async subscribe(subscriber: MetadataSubscriber): Promise<void> {
     invariant(this.#subscriber === null, 'the metadata log has one subscriber')
@@ -152,12 +161,14 @@ export class MetadataLog implements ReplicatedState {
     return this.#follower.reached(offset)
   }
 
-  /** Resolves when this broker holds the topic's replicas as the image has them now. At once while there is no subscriber. */
+  /**
+   * Resolves when this broker's replicas of the topic match the current image; immediately if there is no subscriber.
+   */
   async settled(topic: string): Promise<void> {
     await this.#subscriber?.settled(topic)
   }
 
-  /** Proposes records as one batch: they are applied together or not at all. Only on the leader. @param nowMs since 1970. */
+  /** Proposes records as one atomic batch. Only on the leader. @param nowMs since 1970. */
   append(records: readonly SignedRecord[], nowMs: number): PendingAppend {
     const builder = new RecordBatchBuilder({ codec: 'none' })
     for (const { value, user } of records) {
@@ -167,27 +178,27 @@ export class MetadataLog implements ReplicatedState {
     return this.#follower.log.append(builder.buildSync())
   }
 
-  /** Batches of the log from `offset` on, as they were written; for whoever looks back. */
+  /** Reads raw batches from `offset` on, for the change history. */
   readBack(offset: number, maxBytes: number): Promise<LogRead> {
     return this.#follower.log.read(offset, maxBytes)
   }
 
-  /** Continues with a replica that was opened in place of a damaged one. */
+  /** Switches to a replica that was opened in place of a corrupt one. */
   useLog(log: ReplicatedLog): void {
     this.#follower.start(log)
   }
 
-  /** Ends it, as log and store do not match. */
+  /** Fails the log because it does not match the store. */
   fail(error: unknown): void {
     this.#follower.fail(error)
   }
 
-  /** Ends it; resolves when the write that was begun is done. */
+  /** Stops applying, and resolves when the write in flight is complete. */
   close(): Promise<void> {
     return this.#follower.close()
   }
 
-  /** For the follower, as are the members below. */
+  /** Used by the follower, as are the members below. */
   get appliedEnd(): number {
     return this.#image.metadataOffset
   }
@@ -222,7 +233,7 @@ export class MetadataLog implements ReplicatedState {
     this.#advanceListeners.notify()
   }
 
-  /** The log's own errors, which operators are to know by their code and hint. */
+  /** Converts errors of the underlying log to metadata errors, whose code and hint guide operators. */
   #asMetadataError(error: unknown): unknown {
     if (!isStratalogError(error)) return error
     const { code, message } = error
@@ -242,7 +253,7 @@ function* decodeRecords({ baseOffset, records }: DecodedBatch): Generator<Metada
   for (const { value } of records) {
     if (value === null) throw new MetadataError('METADATA_CORRUPT', `${where} holds a record without a value`)
     const record = decodeMetadataRecord(value, where)
-    // Before what follows: that may be from a later release.
+    // Check the level immediately, because the following records may be from a later release.
     if ('featureLevel' in record) checkFeatureLevel(record.featureLevel)
     yield record
   }

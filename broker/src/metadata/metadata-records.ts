@@ -1,7 +1,7 @@
 /**
- * What the metadata log holds: facts, each decided once by the active controller and applied by every broker.
+ * The records of the metadata log. Each is decided once by the active controller and applied by every broker.
  *
- * None is ever taken back, only followed by another. Their bytes are in metadata-codec.ts.
+ * A record is never retracted, only superseded. The encoding is in metadata-codec.ts.
  */
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BalanceRecord } from './balance-image.ts'
@@ -12,14 +12,14 @@ export interface PartitionRecord {
   readonly partition: number
   /** The preferred leader first; at least one, each on another broker. */
   readonly replicas: readonly ReplicaId[]
-  /** The replicas after the move that is under way, the preferred leader first; null for none. */
+  /** The target replicas of the move in progress, the preferred leader first; null if there is no move. */
   readonly target: readonly ReplicaId[] | null
   /**
-   * Whether a move of it was ever completed: then `replicas` are not on the brokers that it was created on. At feature
-   * level 1 also once a move has begun, or a replica was renewed.
+   * Whether a move has ever completed, so that `replicas` are not the original ones. At feature level 1 it is also set
+   * once a move has started or a replica was renewed.
    */
   readonly moved: boolean
-  /** Highest generation of replicas that were removed, -1 for none: a new one gets the next. */
+  /** Highest generation among removed replicas, or -1. A new replica gets the next one. */
   readonly retiredGeneration: number
 }
 
@@ -28,7 +28,7 @@ interface PartitionName {
   readonly partition: number
 }
 
-/** Everything that the metadata log can hold. */
+/** All metadata record types. */
 export type MetadataRecord =
   /** The first record of the log. The controllers are the voters of the metadata quorum. */
   | {
@@ -37,7 +37,7 @@ export type MetadataRecord =
       readonly controllers: readonly ReplicaId[]
       readonly featureLevel: number
     }
-  /** Brokers may write more from here on; see config/feature-levels.ts. */
+  /** Enables further features from this record on; see config/feature-levels.ts. */
   | { readonly type: 'feature-level-raised'; readonly featureLevel: number }
   | { readonly type: 'controllers-changed'; readonly controllers: readonly ReplicaId[] }
   | {
@@ -49,7 +49,7 @@ export type MetadataRecord =
       readonly configs: Readonly<Record<string, string>>
     }
   | { readonly type: 'topic-deleted'; readonly topicId: string }
-  /** Keys in `unset` have their default again. */
+  /** Keys in `unset` are reset to their defaults. */
   | {
       readonly type: 'topic-config-changed'
       readonly topicId: string
@@ -57,23 +57,23 @@ export type MetadataRecord =
       readonly unset: readonly string[]
     }
   | { readonly type: 'partitions-added'; readonly topicId: string; readonly partitions: readonly PartitionRecord[] }
-  /** All producer ids below `nextProducerId` are taken. */
+  /** All producer ids below `nextProducerId` are allocated. */
   | { readonly type: 'producer-ids-allocated'; readonly nextProducerId: number }
-  /** A broker has started. Replaces what was known of it, except whether it is drained or decommissioning. */
+  /** A broker has started. Replaces its previous registration, except for the drained and decommissioning flags. */
   | ({ readonly type: 'broker-registered' } & BrokerRun)
-  /** For maintenance, a broker is kept free of leaders and new replicas, or no longer is. */
+  /** Starts or ends maintenance, in which a broker gets no leaders or new replicas. */
   | { readonly type: 'broker-drained'; readonly brokerId: number; readonly drained: boolean }
-  /** A broker is being emptied for good, or no longer is. */
+  /** Starts or cancels the decommissioning of a broker. */
   | { readonly type: 'broker-decommissioned'; readonly brokerId: number; readonly decommissioning: boolean }
-  /** An emptied broker is gone; its data folder may not come back. */
+  /** Removes an emptied broker. Its data directory may not register again. */
   | { readonly type: 'broker-removed'; readonly brokerId: number }
-  /** A partition moves to `target`. Replaces a move that is under way. */
+  /** Starts moving a partition to `target`, replacing any move in progress. */
   | ({ readonly type: 'partition-reassigned'; readonly target: readonly ReplicaId[] } & PartitionName)
   | ({ readonly type: 'reassignment-completed' } & PartitionName)
   | ({ readonly type: 'reassignment-cancelled' } & PartitionName)
-  /** A replica was lost; one of this generation, which begins empty, takes its place. */
+  /** Replaces a lost replica by an empty one of this generation. */
   | ({ readonly type: 'replica-renewed'; readonly brokerId: number; readonly generation: number } & PartitionName)
-  /** Settings that brokers take while they run. Names in `unset` have the value again that each broker was started with. */
+  /** Changes dynamic settings. Names in `unset` are reset to each broker's startup value. */
   | {
       readonly type: 'broker-settings-changed'
       readonly broker: number | 'all'
@@ -82,32 +82,32 @@ export type MetadataRecord =
     }
   | SecurityRecord
   | BalanceRecord
-  /** The answer to a command, for its repetitions. Last of the command's records. */
+  /** Stores a command's result for retries. It is the last of the command's records. */
   | { readonly type: 'command-executed'; readonly commandId: string; readonly result: CommandResult }
 
 export type RecordOf<Type extends MetadataRecord['type']> = Extract<MetadataRecord, { type: Type }>
 
 export interface BrokerRun {
   readonly brokerId: number
-  /** Where clients reach it. */
+  /** The address advertised to clients. */
   readonly host: string
   readonly port: number
   /** Failure domain; empty when not set. */
   readonly rack: string
-  /** Where brokers reach it. */
+  /** The address advertised to brokers. */
   readonly peerHost: string
   readonly peerPort: number
-  /** Names its data folder. */
+  /** Identifies its data directory. */
   readonly directoryId: string
-  /** Names the run of that folder that registered: an old backup of the folder does not know it. */
+  /** Identifies the run that registered. An old backup of the directory does not contain this id. */
   readonly run: string
-  /** The last runs of this broker before that one, whatever their folder: none of them can register again. */
+  /** The broker's recent earlier runs, from any directory. None of them can register again. */
   readonly formerRuns: readonly string[]
-  /** Whether it came without the data that it had: then each of its replicas was given the next generation. */
+  /** Whether it registered without its previous data, in which case each of its replicas got the next generation. */
   readonly storageLost: boolean
 }
 
-/** A small answer to a command, by name. */
+/** The result of a command, as a few named values. */
 export type CommandResult = Readonly<Record<string, string | number | boolean>>
 
 export function newPartition(partition: number, brokerIds: readonly number[]): PartitionRecord {

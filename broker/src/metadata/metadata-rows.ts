@@ -1,14 +1,14 @@
 /**
- * The image as rows of a key-value store, each with a part that can change by itself. Pure.
+ * Maps the image to rows of a key-value store, one for each part that can change independently. Pure.
  *
  * ```
- * meta/applied             how much of the log the rows contain     meta/broker/<id>     a broker
+ * meta/applied             the log offset that the rows reflect     meta/broker/<id>     a broker
  * meta/cluster             its id, controllers, feature level       meta/removed/<id>    a broker that was removed
  * meta/topic/<topic id>    a topic with its partitions              meta/producer-ids    the next producer id
  * meta/command/<slot>      an executed command, in a ring           meta/credential/<mechanism and user>
- * meta/acl/<id>            what somebody may or may not do          meta/quota/<key and entity>
- * meta/secret              the cluster's own                        meta/balancing       whether it is paused or under way
- * meta/kept/<partition>    moved by hand while it is under way      meta/settings/<id, all> set while brokers ran
+ * meta/acl/<id>            an ACL                                   meta/quota/<key and entity>
+ * meta/secret              the cluster's secret                     meta/balancing       paused or in progress
+ * meta/kept/<partition>    moved manually during a round            meta/settings/<id, all> dynamic settings
  * ```
  */
 import * as v from '@badrap/valita'
@@ -64,7 +64,7 @@ const clusterSchema = v.object({
   featureLevel: count,
   controllers: list(replicaSchema),
 })
-/** The part of that row which every release reads. */
+/** The part of the cluster row that every release can read. */
 const levelSchema = v.object({ featureLevel: count }).rest(v.unknown())
 const balancingSchema = v.object({ isPaused: v.boolean(), requestCount: count, isUnderWay: v.boolean() })
 const keptSchema: v.Type<KeptPartition> = v.object({ topicId: text, partition: count })
@@ -96,11 +96,11 @@ const commandSchema: v.Type<ExecutedCommand> = v.object({
   result: resultSchema,
 })
 
-/** The operations that make the rows of `before` those of `next`. */
+/** Returns the operations that turn the rows of `before` into those of `next`. */
 export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOperation[] {
   const operations: StoreOperation[] = [put(APPLIED_KEY, { metadataOffset: next.metadataOffset })]
   const { clusterId, featureLevel, controllers } = next
-  // The founding of the cluster writes all rows, as those of another one may be there.
+  // Founding writes all rows, because the store may contain those of another cluster.
   const isFounded = clusterId !== before.clusterId
   if (isFounded || featureLevel !== before.featureLevel || controllers !== before.controllers) {
     operations.push(put(CLUSTER_KEY, { clusterId, featureLevel, controllers }))
@@ -134,7 +134,7 @@ function securityChanges(before: SecurityImage, next: SecurityImage, isFounded: 
   ]
 }
 
-/** A cluster that has never been balanced has no row for it, as release 0.1.0 knows none. */
+/** A cluster that was never balanced has no balancing row, because release 0.1.0 cannot read one. */
 function balanceChanges(before: BalanceImage, next: BalanceImage, isFounded: boolean): StoreOperation[] {
   const { isPaused, requestCount, isUnderWay } = next
   const row = next === NO_BALANCING ? remove(BALANCING_KEY) : put(BALANCING_KEY, { isPaused, requestCount, isUnderWay })
@@ -159,7 +159,7 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
   let { nextProducerId } = EMPTY_IMAGE
   let metadataOffset: number | null = null
   let cluster: v.Infer<typeof clusterSchema> | null = null
-  // First of all: at a later feature level other rows may be unreadable.
+  // Check the feature level first, because at a later one other rows may be unreadable.
   for (const [key, value] of rows) {
     if (key === CLUSTER_KEY) checkFeatureLevel(decodeVersioned(value, levelSchema, `the row ${key}`).featureLevel)
   }
@@ -212,7 +212,7 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
   }
 }
 
-/** Errors: METADATA_TOO_NEW when the cluster uses what this release does not know. */
+/** Errors: METADATA_TOO_NEW if this release does not support the cluster's level. */
 export function checkFeatureLevel(featureLevel: number): void {
   if (featureLevel <= FEATURE_LEVEL_MAX) return
   const text = `the cluster is at feature level ${featureLevel}; this release knows up to ${FEATURE_LEVEL_MAX}`

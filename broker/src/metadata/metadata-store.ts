@@ -25,9 +25,9 @@ export class MetadataStore {
   }
 
   /**
-   * Replaces `before`, the stored image, by `next`. Durability: fsynced when it resolves. Errors: MetadataError.
+   * Replaces the stored image `before` by `next`. Durability: fsynced when it resolves. Errors: MetadataError.
    *
-   * @param extraWrites of other owners, which must take effect in the same write.
+   * @param extraWrites operations of other components that must be part of the same write.
    */
   async apply(before: MetadataImage, next: MetadataImage, extraWrites: readonly StoreOperation[] = []): Promise<void> {
     try {

@@ -1,11 +1,14 @@
-/** The topic whose one partition is the metadata log. Its group runs before there is metadata, so all of it is fixed. */
+/**
+ * The topic whose single partition is the metadata log. Its Raft group runs before any metadata exists, so its
+ * properties are constants.
+ */
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { resolveTopicConfig } from '../config/topic-config.ts'
 
-/** Its name; it is not among the topics of the image. */
+/** This topic is not among the topics of the image. */
 export const METADATA_TOPIC = '__cluster_metadata'
 
-/** Its id, 32 hexadecimal digits as of any topic. */
+/** 32 hexadecimal digits, like any topic id. */
 export const METADATA_TOPIC_ID = '00000000000000000000000000000001'
 
 export const METADATA_PARTITION = 0
@@ -13,7 +16,7 @@ export const METADATA_PARTITION = 0
 /** Largest batch of metadata records, header included: a topic of 10,000 partitions is one record of about 3 MiB. */
 export const METADATA_BATCH_BYTES_MAX: number = 16 * 1024 * 1024
 
-/** Its settings. The log is kept whole: it is what a new broker learns the cluster from. */
+/** The log is never trimmed, because new brokers replay it to learn the cluster state. */
 export const METADATA_PARTITION_CONFIG: PartitionConfig = {
   ...resolveTopicConfig(new Map(), new Map()),
   retentionMs: -1,

@@ -53,7 +53,7 @@ const configs = fc.constantFrom<Record<string, string>>(
 )
 const brokerId = fc.constantFrom(...BROKER_IDS, 9)
 
-/** A command, given the image as it will be: some name what is there. */
+/** Builds a command from the current image, so that it can refer to existing entities. */
 type Scripted = (image: MetadataImage) => Command
 
 function topicIdOf(image: MetadataImage, name: string): string {
@@ -138,7 +138,7 @@ const scripted: fc.Arbitrary<Scripted> = fc.oneof(
     }),
 )
 
-/** What the script leads to, batch by batch; refusals lead to nothing. */
+/** Returns the record batches that the script produces. Rejected commands produce none. */
 function recordsOf(script: readonly Scripted[], upSeed: number): MetadataRecord[][] {
   let image = FOUNDED
   const decided: MetadataRecord[][] = []
@@ -334,7 +334,7 @@ test('rows that cannot be read are refused, whatever is wrong with them', async 
     [(rows) => rows.set('meta/broker/1', Buffer.from('\u0003{}')), 'METADATA_TOO_NEW'],
     [(rows) => rows.set('meta/new-kind/1', Buffer.from('\u0002{}')), 'METADATA_TOO_NEW'],
     [
-      // Whatever a later release has made of the other rows, and of this one.
+      // Regardless of how a later release has changed this row and the others.
       (rows) => {
         rows.set('meta/cluster', Buffer.from('\u0002{"clusterId":"c","featureLevel":99,"new":[]}'))
         rows.set(`meta/topic/${hexId(1)}`, Buffer.from('\u0002{"new":1}'))

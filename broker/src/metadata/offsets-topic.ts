@@ -1,8 +1,8 @@
 /**
- * The topic that stores the consumer groups: members, assignments and committed offsets.
+ * The topic that stores consumer groups: members, assignments and committed offsets.
  *
- * The controller creates it when a client first asks for the coordinator of a group; clients cannot create, change, write or delete it.
- * The partition of a group must never change, so neither does the number of partitions.
+ * The controller creates it on the first lookup of a group coordinator; clients cannot create, change, write or delete
+ * it. A group must always map to the same partition, so the partition count never changes.
  */
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
@@ -11,8 +11,8 @@ export const OFFSETS_TOPIC = '__consumer_offsets'
 export const OFFSETS_REPLICATION_FACTOR = 3
 
 /**
- * Its settings. Retention is off: the coordinators trim the log after each checkpoint. As only whole segments are deleted,
- * segments are small.
+ * Retention is off, because the coordinators trim the log after each checkpoint. Segments are small, because only whole
+ * segments are deleted.
  */
 export const OFFSETS_TOPIC_CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'delete',

@@ -1,7 +1,7 @@
 /**
- * Who may log in, what they may do and how much: the part of the metadata image that `security` works from. Pure.
+ * Credentials, ACLs and quotas: the part of the metadata image that `security` uses. Pure.
  *
- * Values are as they are stored, in JSON; they were checked before their records were decided.
+ * Values are in their stored JSON form and were validated before their records were written.
  */
 import { invariant } from '@stratalog/proto'
 
@@ -23,7 +23,7 @@ export type Operation =
   | 'create-tokens'
   | 'describe-tokens'
 
-/** What checks a password; secret, as is all that it is stored in. Bytes are in base64. */
+/** A password verifier. It is secret, as is anything that stores it. Bytes are in base64. */
 export interface Credential {
   readonly user: string
   readonly mechanism: ScramMechanism
@@ -40,7 +40,7 @@ export interface Acl {
   /** `literal` with the name `*` means every name; `prefixed` means every name that begins with it. */
   readonly pattern: 'literal' | 'prefixed'
   readonly name: string
-  /** `User:NAME`; `User:*` = everybody. */
+  /** `User:NAME`; `User:*` matches all users. */
   readonly principal: string
   /** `*`, an address, or a range such as `10.0.0.0/8`. */
   readonly host: string
@@ -48,7 +48,10 @@ export interface Acl {
   readonly permission: 'allow' | 'deny'
 }
 
-/** Whom a quota is for; null = all that have none of their own. Either an address, or a user, a client id or both. */
+/**
+ * The entity of a quota: either an address, or a user, a client id or both. Null is the default for those without their
+ * own quota.
+ */
 export interface QuotaEntity {
   readonly user?: string | null | undefined
   readonly clientId?: string | null | undefined
@@ -70,10 +73,10 @@ export type SecurityRecord =
   | { readonly type: 'acl-removed'; readonly id: string }
   | ({ readonly type: 'quota-set' } & Quota)
   | ({ readonly type: 'quota-removed' } & Pick<Quota, 'entity' | 'key'>)
-  /** The cluster's own, from which the brokers make what they must agree on: 64 hexadecimal digits. Once. */
+  /** The cluster's secret, from which brokers derive shared values: 64 hexadecimal digits. Written once. */
   | { readonly type: 'secret-made'; readonly secret: string }
 
-/** A change makes a new image, in which the maps that stayed are the same objects. */
+/** Immutable. A change creates a new image that shares the unchanged maps. */
 export interface SecurityImage {
   /** By {@link credentialKey}. */
   readonly credentials: ReadonlyMap<string, Credential>
@@ -105,14 +108,14 @@ export function isSecurityRecord(record: { readonly type: string }): record is S
   return /^(credential|acl|quota|secret)-/.test(record.type)
 }
 
-/** What the image's maps hold. */
+/** The value types of the image's maps. */
 interface Entries {
   readonly credentials: Credential
   readonly acls: Acl
   readonly quotas: Quota
 }
 
-/** Applies records one after the other. A map is copied at its first change, so that a thousand changes cost as much as one. */
+/** Applies records in sequence. Each map is copied only on its first change, so many changes cost one copy. */
 export class SecurityDraft {
   #image: SecurityImage
   readonly #copied = new Set<keyof Entries>()
@@ -121,7 +124,7 @@ export class SecurityDraft {
     this.#image = image
   }
 
-  /** With all records so far. Its maps may change with the next one. */
+  /** The image with all records so far. Its maps may be modified by the next record. */
   get image(): SecurityImage {
     return this.#image
   }

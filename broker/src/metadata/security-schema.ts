@@ -1,4 +1,4 @@
-/** Reads the stored form of users, rights and quotas. */
+/** Schemas for the stored form of users, ACLs and quotas. */
 import * as v from '@badrap/valita'
 import type { Acl, Credential, Quota, SecurityRecord } from './security-image.ts'
 

@@ -1,4 +1,4 @@
-/** Which names a topic may have; they become folder names, so the set is small. Source: Kafka Topic.validate. */
+/** Validates topic names. They become directory names, so few characters are allowed. Source: Kafka Topic.validate. */
 import { StratalogError } from '@stratalog/proto'
 import type { Feature } from '../config/feature-levels.ts'
 
@@ -18,7 +18,7 @@ const RESERVED_TOPIC = /^__stratalog_[a-z_]*$/
 /** The names that release 0.2.0 treats as internal; release 0.1.0 does so with all that begin with two underscores. */
 const FORMERLY_RESERVED = /^__[a-z_]+$/
 
-/** Why `name` cannot name a topic, or null when it can. */
+/** Returns the error for an invalid topic name, or null. */
 export function checkTopicName(name: string): StratalogError | null {
   const fault = nameFault(name)
   return fault === null
@@ -37,7 +37,7 @@ export function topicNameFeatures(name: string): readonly Feature[] {
   return [FORMERLY_RESERVED.test(name) ? 'lowercase-underscored-topics' : 'underscored-topics']
 }
 
-/** Refuses a client what only the system may do with its own topics. */
+/** Returns the error for a client operation that is not allowed on an internal topic. */
 export function internalTopic(name: string): StratalogError {
   return new StratalogError('INVALID_TOPIC', `${name} is internal: the name is reserved for the brokers`, {
     topic: name,
@@ -46,7 +46,7 @@ export function internalTopic(name: string): StratalogError {
 
 function nameFault(name: string): string | null {
   if (name === '') return 'is empty'
-  if (name === '.' || name === '..') return 'means a folder'
+  if (name === '.' || name === '..') return 'is a reserved directory name'
   if (name.length > TOPIC_NAME_CHARS_MAX)
     return `has ${name.length} characters, at most ${TOPIC_NAME_CHARS_MAX} are allowed`
   const wrong = /[^a-zA-Z0-9._-]/.exec(name)

@@ -1,8 +1,8 @@
 /**
- * The topic that stores the transactions: which of them were committed, and who has to be told.
+ * The topic that stores transactions: their outcomes, and the participants to notify.
  *
- * The controller creates it when a client first wants to begin one; clients cannot create, change, write or delete it. A producer's id
- * says which partition it is kept in, so the number of partitions never changes.
+ * The controller creates it when a client first begins a transaction; clients cannot create, change, write or delete
+ * it. A producer id determines its partition, so the partition count never changes.
  */
 import { OFFSETS_TOPIC_CONFIGS } from './offsets-topic.ts'
 
@@ -10,5 +10,5 @@ export const TRANSACTIONS_TOPIC = '__transaction_state'
 
 export const TRANSACTIONS_PARTITION_COUNT = 6
 
-/** As of the groups: retention is off, and the coordinators delete what they have written again. */
+/** As for the offsets topic: retention is off, and the coordinators delete records that they have rewritten. */
 export const TRANSACTIONS_TOPIC_CONFIGS: Readonly<Record<string, string>> = OFFSETS_TOPIC_CONFIGS

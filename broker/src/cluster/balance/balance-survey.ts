@@ -1,4 +1,4 @@
-/** The cluster as its balancing sees it, from what brokers and leaders have just answered. Pure. */
+/** Builds the balancer's view of the cluster from the latest reports of brokers and leaders. Pure. */
 import type { BalancedBroker, BalancedDisk, BalancedPartition } from '../../controller/balance/balance-types.ts'
 import { takesReplicas } from '../../controller/placement.ts'
 import { partitionKey } from '../../metadata/balance-image.ts'
@@ -10,7 +10,7 @@ export interface BalanceSurvey {
   readonly brokers: readonly BalancedBroker[]
   readonly partitions: readonly BalancedPartition[]
   readonly movingCount: number
-  /** Why nothing should be moved for the balance now, for people; null when it can be. */
+  /** Human-readable reason why no balancing moves should start now; null if they can. */
   readonly obstacle: string | null
 }
 
@@ -18,11 +18,11 @@ export interface SurveyInput {
   readonly image: MetadataImage
   readonly brokers: readonly BrokerStatus[]
   readonly partitions: readonly PartitionStatus[]
-  /** A broker that has been down for so long that its replicas are to be made anew elsewhere; null for none. */
+  /** A broker that has been down long enough for its replicas to be re-created elsewhere; null if there is none. */
   readonly givenUp: number | null
 }
 
-/** Brokers that are registered and not up, and have replicas. */
+/** Returns the registered brokers that are down and have replicas. */
 export function lostBrokers(image: MetadataImage, isUp: (brokerId: number) => boolean): readonly number[] {
   const lost = [...image.brokers.keys()].filter((brokerId) => !isUp(brokerId))
   if (lost.length === 0) return []
@@ -38,7 +38,7 @@ export function lostBrokers(image: MetadataImage, isUp: (brokerId: number) => bo
 export function surveyOf({ image, brokers, partitions, givenUp }: SurveyInput): BalanceSurvey {
   const statuses = new Map(partitions.map((status) => [raftGroupKey(status.topicId, status.partition), status]))
   const balanced: BalancedPartition[] = []
-  /** Bytes that are on their way to each broker. */
+  /** Bytes being moved to each broker. */
   const arriving = new Map<number, number>()
   let movingCount = 0
   for (const { name, topicId, partitions: wanted } of image.topicsById.values()) {
@@ -86,7 +86,7 @@ function balancedBroker(
   return { brokerId, rack: broker.rack, takesReplicas: takes, isGivenUp: brokerId === givenUp, disk }
 }
 
-/** Problems of partitions that moving others could make worse, or would be made worse by. */
+/** Partition problems that block balancing, because they and the moves would aggravate each other. */
 const TROUBLES: Readonly<Partial<Record<PartitionProblemKind, string>>> = {
   leaderless: 'without a leader',
   damaged: 'damaged',
@@ -105,7 +105,7 @@ function obstacleOf(
     if (isDrained) return `broker ${brokerId} is drained`
     if (brokerId === givenUp) continue
     if (lost.includes(brokerId)) return `broker ${brokerId} is not up`
-    if (isUp && report === null) return `broker ${brokerId} does not answer`
+    if (isUp && report === null) return `broker ${brokerId} does not respond`
     if (report?.isStopping) return `broker ${brokerId} is stopping`
   }
   if (givenUp !== null) return null

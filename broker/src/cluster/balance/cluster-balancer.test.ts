@@ -1,4 +1,4 @@
-/** Whole brokers, simulated, that balance themselves: what starts a round, what ends it, and what it leaves alone. */
+/** Automatic balancing with simulated brokers: what starts a round, what ends it, and what it leaves unchanged. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -10,7 +10,7 @@ function imageOf(schedule: Schedule): MetadataImage {
   return schedule.brokers.find(({ core }) => core !== null)!.core!.image
 }
 
-/** Replicas and preferred leaders on each broker, by id from 1 on. */
+/** Counts the replicas and preferred leaders on each broker, by id starting at 1. */
 function placed(schedule: Schedule): { readonly replicas: readonly number[]; readonly leaders: readonly number[] } {
   const partitions = schedule.partitions().map(({ replicas }) => replicas.map(({ brokerId }) => brokerId))
   const count = (lists: readonly (readonly number[])[]): number[] =>
@@ -57,7 +57,7 @@ test('a broker that joins gets its share, a few partitions at a time, and then n
   }, 'the cluster is balanced')
   assert.deepEqual(placed(schedule), { replicas: [9, 9, 9, 9], leaders: [3, 3, 3, 3] })
   assert.equal(movingMax, 2)
-  // What is done by hand now stays.
+  // A manual move is not undone.
   const { partition } = schedule.partitions().find(({ replicas }) => replicas.every(({ brokerId }) => brokerId !== 4))!
   for (const moved of [partition, (partition + 1) % PARTITION_COUNT]) {
     schedule.command((controller) => controller.movePartition(schedule.topic, moved, [1, 2, 4]))
@@ -67,7 +67,7 @@ test('a broker that joins gets its share, a few partitions at a time, and then n
   const byHand = brokersOf(schedule)
   await schedule.pass(30_000)
   assert.equal(brokersOf(schedule), byHand)
-  // Until it is asked for.
+  // Until balancing is requested.
   schedule.command((controller) => controller.requestBalancing())
   await schedule.until(() => imageOf(schedule).balance.isUnderWay, 'a round begins')
   await schedule.until(() => isBalanced(schedule), 'the cluster is balanced again')
@@ -111,7 +111,7 @@ test('a partition that is moved by hand during a round stays where it was put', 
   assert.equal(imageOf(schedule).balance.kept.size, 0)
 })
 
-test('replicas of a lost broker are made anew after a time, and it gets others when it is back', async () => {
+test('replicas of a lost broker are re-created after a timeout, and it gets others when it returns', async () => {
   const lostBrokerMs = 20_000
   const schedule = new Schedule(4, { balance: { movesMax: 2, lostBrokerMs } })
   await schedule.startAll()
@@ -128,7 +128,7 @@ test('replicas of a lost broker are made anew after a time, and it gets others w
   assert.deepEqual(placed(schedule).replicas, [9, 9, 9, 9])
 })
 
-test('another controller continues the round, and two lost brokers are an outage that nobody moves for', async () => {
+test('another controller continues the round, and two lost brokers are an outage that causes no moves', async () => {
   const schedule = new Schedule(5, { balance: { movesMax: 2, lostBrokerMs: 5000 } })
   await withoutNewcomers(schedule)
   await schedule.startAll()

@@ -2,18 +2,18 @@
  * Balances the cluster while this broker is the active controller.
  *
  * ```
- *  a round is under way ─> ask all leaders ─> nothing in the way ─> plan ─> move a few partitions ─┐
- *                              ^                                                                   │
- *                              └────────── as soon as one of them has arrived ─────────────────────┘
+ *  round in progress ─> query all leaders ─> no obstacle ─> plan ─> move a few partitions ─┐
+ *                              ^                                                           │
+ *                              └────────────── as soon as one move completes ──────────────┘
  * ```
- * What is left to do follows from the metadata and from what leaders say, so that another controller continues. Each plan counts
- * the moves under way as done, and rests on fresh answers.
+ * The remaining work is derived from the metadata and the leaders' reports, so another controller can resume it. Each
+ * plan uses fresh reports and treats moves in progress as complete.
  *
- * Invariant: in one round a controller copies no partition more than twice to balance the cluster, however its load changes.
+ * Invariant: within one round, a controller copies a partition at most twice for balancing, however the load changes.
  *
- * The replicas of a broker that is lost are made anew on others once it has been down for a long time, and only if it is the only
- * one: a broker usually returns, and then has to copy only what it has missed; and when several are gone at once, something else is
- * wrong than one host.
+ * The replicas of a lost broker are re-created elsewhere only after a long outage, and only if no other broker is lost.
+ * A broker usually returns and then copies only what it missed, and several lost brokers indicate a problem larger than
+ * one host.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { BalancePlanner } from '../../controller/balance/balance-planner.ts'
@@ -25,9 +25,9 @@ import type { ClusterView } from '../cluster-view.ts'
 import { type BalanceSurvey, lostBrokers, surveyOf } from './balance-survey.ts'
 
 export interface BalanceLimits {
-  /** Partitions that are moved at the same time, at most. */
+  /** Maximum number of concurrent partition moves. */
   readonly movesMax: number
-  /** How long a broker is lost before its replicas are made anew elsewhere; 0 = that never happens. */
+  /** How long a broker must be down before its replicas are re-created elsewhere; 0 = never. */
   readonly lostBrokerMs: number
 }
 
@@ -35,24 +35,26 @@ export const DEFAULT_BALANCE_LIMITS: BalanceLimits = { movesMax: 4, lostBrokerMs
 
 export interface ClusterBalancerOptions {
   readonly controller: ControllerClient
-  /** Whether a broker is up, this one too. */
+  /** Whether a broker, including this one, is up. */
   readonly isUp: (brokerId: number) => boolean
   readonly cluster: Pick<ClusterView, 'brokerStatuses' | 'partitionStatuses'>
   readonly limits?: BalanceLimits | undefined
 }
 
 const INTERVAL_MS = 1000
-/** Answers of the leaders are megabytes in a large cluster: asking may take one part of the time in so many. */
+/** Surveys may take at most 1/N of the time, because the leaders' responses are megabytes in a large cluster. */
 const SURVEY_PART = 20
-/** At most between two questions: one to a broker that has just died takes long, and says nothing of the next. */
+/**
+ * Maximum pause between surveys. A query to a broker that has just crashed is slow, but does not predict the next one.
+ */
 const SURVEY_PAUSE_MAX_MS = 20_000
-/** For the answers of other brokers: maybe over a slow line. */
+/** Timeout for other brokers' responses, which may cross a slow link. */
 const SURVEY_TIMEOUT_MS = 15_000
-/** Between two questions while there is nothing to do but wait. */
+/** Interval between surveys while the balancer can only wait. */
 const WAITING_MS = 10_000
-/** The first copy may have been for a lost broker that is back. */
+/** Two, because the first copy may have replaced a lost broker that has since returned. */
 const COPIES_MAX = 2
-/** Changes of preferred leaders at a time: they copy nothing, but clients have to look up the leader. */
+/** Maximum concurrent changes of preferred leaders. They copy nothing, but clients have to look up the new leader. */
 const LEADER_STEPS_MAX = 20
 
 type Context = Pick<BrokerContext, 'clock' | 'image' | 'logger'>
@@ -64,10 +66,10 @@ export class ClusterBalancer {
   readonly #cancel: () => void
   #nextAtMs = 0
   #isBusy = false
-  /** Since when this broker, as the active controller, has found others lost. */
+  /** When this broker, as the active controller, first saw each lost broker down. */
   readonly #lostSinceMs = new Map<number, number>()
   #obstacle: string | null = null
-  /** How often each partition was copied in the present round. */
+  /** How often each partition was copied in the current round. */
   #copies: { readonly requestCount: number; readonly byName: Map<string, number> } = {
     requestCount: 0,
     byName: new Map(),
@@ -132,7 +134,7 @@ export class ClusterBalancer {
     } else if (survey.movingCount === 0) await this.#complete(requestCount)
   }
 
-  /** With partitions that were copied often enough where they are. */
+  /** Pins the partitions that have reached the copy limit to their current brokers. */
   #withoutRestless(survey: BalanceSurvey, givenUp: number | null): BalanceSurvey {
     const { requestCount } = this.#context.image().balance
     if (this.#copies.requestCount !== requestCount) this.#copies = { requestCount, byName: new Map() }
@@ -149,7 +151,7 @@ export class ClusterBalancer {
     byName.set(nameOf(step), (byName.get(nameOf(step)) ?? 0) + 1)
   }
 
-  /** What moves to a broker that is given up would never arrive. */
+  /** Cancels moves to an abandoned broker, which would never complete. */
   async #cancelMovesTo(brokerId: number): Promise<void> {
     for (const { name, partitions } of this.#context.image().topicsById.values()) {
       for (const { partition, replicas, target } of partitions) {
@@ -160,7 +162,9 @@ export class ClusterBalancer {
     }
   }
 
-  /** A round lasts until every broker is back or has left, so that one that was emptied meanwhile gets its share again. */
+  /**
+   * A round lasts until every broker has returned or left, so that one that was emptied meanwhile gets its share again.
+   */
   async #complete(requestCount: number): Promise<void> {
     const { image, logger } = this.#context
     const missing = [...image().brokers.keys()].filter((id) => !this.#options.isUp(id))
@@ -181,7 +185,7 @@ export class ClusterBalancer {
     return surveyOf({ image: this.#context.image(), brokers, partitions, givenUp })
   }
 
-  /** The only lost broker, once it has been away for long; null for none. */
+  /** Returns the only lost broker once it has been down long enough; otherwise null. */
   #givenUp(): number | null {
     const { lostBrokerMs } = this.#limits
     const lost = lostBrokers(this.#context.image(), this.#options.isUp)
@@ -212,7 +216,7 @@ export class ClusterBalancer {
   }
 }
 
-/** The first steps of the plan that can be taken together: each partition once. */
+/** Returns the first steps of the plan that can run concurrently, at most one per partition. */
 export function nextSteps(survey: BalanceSurvey, movesMax: number): readonly BalanceStep[] {
   const planner = new BalancePlanner(survey.brokers, survey.partitions)
   const steps: BalanceStep[] = []
@@ -232,7 +236,7 @@ function nameOf({ topic, partition }: Pick<BalanceStep, 'topic' | 'partition'>):
   return `${topic}/${partition}`
 }
 
-/** Whether a replica goes to another broker; else only the preferred leader changes. */
+/** Whether the step moves a replica to another broker, instead of only changing the preferred leader. */
 function isCopy({ from, to }: BalanceStep): boolean {
   return to.some((id) => !from.includes(id))
 }

@@ -1,9 +1,10 @@
 /**
- * How far the brokers' loads are from where they should be.
+ * Measures how far the brokers' loads are from their targets.
  *
- * Each goal is a quantity that partitions bring to the brokers that hold them, or lead them, and a share that each broker
- * should have. A broker is *off balance* in a goal when it is further from its share than the tolerance; only that starts a
- * step. How bad the balance is, is the sum over goals and brokers of (distance from the share / mean load)². A step must lower it.
+ * Each goal defines a load that partitions put on the brokers that hold or lead them, and a target share for each
+ * broker. A broker is *off balance* in a goal if it deviates from its share by more than the tolerance; only that
+ * triggers a step. The imbalance is the sum over goals and brokers of (deviation from the share / mean load)², and
+ * every step must lower it.
  */
 import type { BalancedBroker, BalancedPartition } from './balance-types.ts'
 
@@ -11,13 +12,13 @@ const MIB = 1024 * 1024
 const GIB = 1024 * MIB
 
 interface Goal {
-  /** What a partition brings to one broker. */
+  /** The load that a partition puts on one broker. */
   readonly load: (partition: BalancedPartition) => number
-  /** Below this load of a broker, differences do not matter. */
+  /** Broker load below which differences are ignored. */
   readonly floor: number
-  /** Part of its share by which a broker may be off. */
+  /** Allowed deviation, as a fraction of the broker's share. */
   readonly tolerance: number
-  /** Whether a broker's share follows the size of its disk, and is not the same for all. */
+  /** Whether shares are proportional to disk size instead of equal. */
   readonly followsDisk: boolean
 }
 
@@ -30,12 +31,12 @@ const WRITES: Goal = {
   followsDisk: false,
 }
 
-/** What a partition brings to a broker, by goal. */
+/** A partition's load on a broker, by goal. */
 export type Loads = readonly number[]
 
-/** For replicas: what each of them brings. */
+/** Goals for replica placement. */
 const REPLICA_GOALS: readonly Goal[] = [REPLICAS, BYTES, WRITES]
-/** For leaders: writes arrive there, and most reads do. */
+/** Goals for leader placement. Leaders receive all writes and most reads. */
 const LEADER_GOALS: readonly Goal[] = [REPLICAS, WRITES]
 
 export function replicaLoads(partition: BalancedPartition): Loads {
@@ -50,14 +51,14 @@ export function leaderLoads(partition: BalancedPartition): Loads {
 interface GoalState {
   /** Load minus share, by the broker's position. */
   readonly excess: number[]
-  /** Parts of the whole that the brokers should have; their sum is 1. */
+  /** Target fraction of the total for each broker; they sum to 1. */
   readonly shares: readonly number[]
   readonly tolerated: readonly number[]
   /** The mean load. */
   readonly scale: number
 }
 
-/** The loads of some brokers under some goals. Brokers are named by their position. */
+/** The loads of a set of brokers under a set of goals. Brokers are identified by their position. */
 export class GoalLoads {
   readonly #states: readonly GoalState[]
 
@@ -75,22 +76,22 @@ export class GoalLoads {
     })
   }
 
-  /** @param sums of {@link replicaLoads} of what each broker holds. */
+  /** @param sums for each broker, the sum of {@link replicaLoads} over its replicas. */
   static ofReplicas(brokers: readonly BalancedBroker[], sums: readonly Loads[]): GoalLoads {
     return new GoalLoads(REPLICA_GOALS, brokers, sums)
   }
 
-  /** @param sums of {@link leaderLoads} of what each broker should lead. */
+  /** @param sums for each broker, the sum of {@link leaderLoads} over the partitions that prefer it as leader. */
   static ofLeaders(brokers: readonly BalancedBroker[], sums: readonly Loads[]): GoalLoads {
     return new GoalLoads(LEADER_GOALS, brokers, sums)
   }
 
-  /** The larger, the more a broker should give away. */
+  /** How overloaded a broker is. Brokers with higher values should shed load first. */
   pressure(broker: number): number {
     return this.#states.reduce((sum, { excess, scale }) => sum + excess[broker]! / scale, 0)
   }
 
-  /** Whether one of them is off balance, so that a step from one to the other could be worth it. */
+  /** Whether either broker is off balance, so that a step between them could help. */
   isWorthAStep(from: number, to: number): boolean {
     return this.#states.some(({ excess, tolerated }) => {
       const isOff = excess[from]! >= tolerated[from]! || excess[to]! <= -tolerated[to]!
@@ -98,7 +99,7 @@ export class GoalLoads {
     })
   }
 
-  /** By how much the balance gets better when a partition goes from one broker to the other. */
+  /** The reduction in imbalance from moving a partition between the two brokers. */
   gain(loads: Loads, from: number, to: number): number {
     let gain = 0
     for (let g = 0; g < loads.length; g++) {
@@ -109,7 +110,7 @@ export class GoalLoads {
     return gain
   }
 
-  /** The same for one of a kind of replicas, of which one broker has so many more than the other. */
+  /** Like `gain`, for a class of replicas of which one broker has `difference` more than the other. */
   gainOfCount(difference: number): number {
     return (2 * (difference - 1)) / this.#states[0]!.scale ** 2
   }
@@ -121,7 +122,7 @@ export class GoalLoads {
     }
   }
 
-  /** A partition comes to one of the brokers from none of them. */
+  /** Adds a partition that was on none of the brokers. */
   add(loads: Loads, to: number): void {
     for (const [g, { excess, shares }] of this.#states.entries()) {
       for (const [i, share] of shares.entries()) excess[i]! -= loads[g]! * share
@@ -129,7 +130,7 @@ export class GoalLoads {
     }
   }
 
-  /** How bad the balance is; 0 is perfect. */
+  /** The imbalance; 0 is perfect. */
   get badness(): number {
     return this.#states.reduce(
       (sum, { excess, scale }) => sum + excess.reduce((part, value) => part + (value / scale) ** 2, 0),
@@ -138,17 +139,17 @@ export class GoalLoads {
   }
 }
 
-/** By the size of their disks; equal if one of these is unknown. */
+/** Returns shares proportional to disk size, or equal shares if a size is unknown. */
 function diskShares(brokers: readonly BalancedBroker[]): readonly number[] {
   const sizes = brokers.map(({ disk }) => disk?.totalBytes ?? 0)
   const total = sizes.reduce((sum, size) => sum + size, 0)
   return sizes.map((size) => (sizes.includes(0) ? 1 / brokers.length : size / total))
 }
 
-/** Part of a broker's mean bytes by which copying as much must at least improve the balance. */
+/** Minimum reduction in imbalance that justifies copying a broker's mean number of bytes. */
 const COPY_COST = 0.05
 
-/** What a replica's bytes cost, in the measure of {@link GoalLoads.gain}. @param meanBytes of a broker. */
+/** The cost of copying a replica, in the unit of {@link GoalLoads.gain}. @param meanBytes mean bytes per broker. */
 export function copyCost({ logBytes }: BalancedPartition, meanBytes: number): number {
   return (COPY_COST * logBytes) / Math.max(BYTES.floor, meanBytes)
 }

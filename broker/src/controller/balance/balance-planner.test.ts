@@ -116,7 +116,7 @@ test('fixed partitions, and brokers that take no replicas, stay as they are', ()
   assert.ok(steps.every(({ from, to }) => from[0] === 1 && to[0] === 2))
 })
 
-test('replicas of a broker that is given up are made anew, in other racks than the rest', () => {
+test('replicas of an abandoned broker are re-created in other racks than the remaining ones', () => {
   const racks = ['a', 'a', 'b', 'b', 'c', 'c']
   const brokers = racks.map((rack, i) =>
     broker(i + 1, { rack, ...(i === 5 ? { takesReplicas: false, isGivenUp: true } : {}) }),

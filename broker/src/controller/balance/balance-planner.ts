@@ -1,25 +1,27 @@
 /**
- * Plans the steps that balance a cluster, one after another.
+ * Plans the steps that balance a cluster, one at a time, in this order:
  *
  * ```
- *  replicas of brokers that are given up ─> replicas that share a rack without need
- *    ─> replicas, by number, bytes and writes ─> preferred leaders, which copies nothing
+ *  replicas of abandoned brokers ─> replicas that needlessly share a rack
+ *    ─> replicas, by count, bytes and writes ─> preferred leaders, which copies nothing
  * ```
- * Invariant: replicas of a partition stay on different brokers, as many as they were, and never share racks more than before.
- * Invariant: a step that copies data for the balance lowers {@link GoalLoads.badness} of the replicas by more than it costs, and one
- * that only changes a leader lowers that of the leaders. So a plan ends, and what it leads to needs no other plan.
+ * Invariant: a partition keeps its number of replicas, on distinct brokers, and never has more rack sharing than
+ * before.
+ * Invariant: a balancing step that copies data lowers the replicas' {@link GoalLoads.badness} by more than its cost,
+ * and a step that only changes a leader lowers that of the leaders. A plan therefore terminates, and its result needs
+ * no further plan.
  */
 import { copyCost, GoalLoads, type Loads, leaderLoads, replicaLoads } from './balance-goals.ts'
 import type { BalancedBroker, BalancedPartition, BalanceStep, BrokerLoad } from './balance-types.ts'
 
-/** Part of a disk that stays free on the broker that gets a replica. */
+/** Fraction of the disk that must stay free on the broker that receives a replica. */
 const FREE_SHARE_MIN = 0.15
 /**
- * One of so many partitions of a broker is chosen at a time, so that a whole plan for thousands of them takes little more than its first
- * steps. With fewer partitions each step is the best one.
+ * 1/N of a broker's partitions are selected at a time, so that a full plan for thousands of them costs little more than
+ * its first steps. With fewer partitions, each step is the best one.
  */
 const CHOSEN_PART = 64
-/** Against steps that only differences of rounding call for. */
+/** Prevents steps that are caused only by rounding errors. */
 const GAIN_MIN = 1e-9
 
 /** A partition in the plan. */
@@ -34,7 +36,7 @@ interface Placed {
   brokerIds: readonly number[]
 }
 
-/** A replica that could go from one broker to another, each by its position. */
+/** A possible replica move between two brokers, identified by position. */
 interface Candidate {
   readonly placed: Placed
   readonly from: number
@@ -42,22 +44,22 @@ interface Candidate {
 }
 
 export class BalancePlanner {
-  /** Those that take replicas. Others keep what they have, which counts for nobody's share. */
+  /** The brokers that accept replicas. Others keep their replicas, which count towards no share. */
   readonly #brokers: readonly BalancedBroker[]
   readonly #positions: ReadonlyMap<number, number>
   readonly #racks: ReadonlyMap<number, string>
   readonly #freeBytes: number[]
-  /** What each broker holds, by its position; fixed partitions too. */
+  /** The partitions on each broker, by position, including fixed ones. */
   readonly #held: readonly Set<Placed>[]
   readonly #partitions: readonly Placed[]
   readonly #replicas: GoalLoads
   readonly #leaders: GoalLoads
-  /** Brokers whose replicas are to be made anew, and the partitions that still have one there. */
+  /** Abandoned brokers, whose replicas must be re-created, and the partitions that still have a replica on one. */
   readonly #givenUp: ReadonlySet<number>
   readonly #orphans: Set<Placed>
   /** Partitions whose replicas could share fewer racks. */
   readonly #crowded: Set<Placed>
-  /** The best partitions between two brokers when these were last compared, the best one last. */
+  /** The best partitions to move between two brokers as of their last comparison, the best one last. */
   #chosen: { readonly from: number; readonly to: number; readonly partitions: Placed[] } = {
     from: 0,
     to: 0,
@@ -108,12 +110,12 @@ export class BalancePlanner {
     )
   }
 
-  /** How bad the balance is after the steps so far, of the replicas and of the leaders; 0 is perfect. */
+  /** The imbalance of replicas and of leaders after the steps so far; 0 is perfect. */
   get badness(): { readonly replicas: number; readonly leaders: number } {
     return { replicas: this.#replicas.badness, leaders: this.#leaders.badness }
   }
 
-  /** The next step, which the following ones take for done; null when the cluster is balanced. */
+  /** Returns the next step, which later steps treat as complete; null if the cluster is balanced. */
   next(): BalanceStep | null {
     const replacement = this.#nextReplacement()
     if (replacement !== null || this.#brokers.length < 2) return replacement
@@ -121,12 +123,14 @@ export class BalancePlanner {
     return candidate === null ? this.#nextLeaderStep() : this.#moveReplica(candidate)
   }
 
-  /** The broker that is given up and has a replica of the partition; null when there is none, or it has to stay. */
+  /**
+   * Returns the abandoned broker that has a replica of the partition; null if there is none or the replica must stay.
+   */
   #lostReplica({ partition, brokerIds }: Placed): number | null {
     return partition.isFixed ? null : (brokerIds.find((id) => this.#givenUp.has(id)) ?? null)
   }
 
-  /** Gives a lost replica to the least loaded broker, in a rack that has the fewest of the others. */
+  /** Assigns a lost replica to the least loaded broker in a rack with the fewest of the other replicas. */
   #nextReplacement(): BalanceStep | null {
     for (const placed of this.#orphans) {
       const lost = this.#lostReplica(placed)
@@ -162,7 +166,10 @@ export class BalancePlanner {
     return null
   }
 
-  /** Takes a replica out of the rack that has most of them into one that has fewer. @param needsRoom on the other broker. */
+  /**
+   * Moves a replica from the rack with the most replicas to one with fewer. @param needsRoom whether the target must
+   * have free space.
+   */
   #rackStep(placed: Placed, needsRoom: boolean): Candidate | null {
     if (placed.partition.isFixed || !this.#sharesRack(placed)) return null
     let best: Candidate | null = null
@@ -184,7 +191,7 @@ export class BalancePlanner {
     return best
   }
 
-  /** From the most to the least loaded broker that have a step worth its cost. */
+  /** Finds a move that is worth its cost, trying the most loaded sources and least loaded targets first. */
   #nextReplicaStep(): Candidate | null {
     const chosen = this.#nextChosen()
     if (chosen !== null) return chosen
@@ -224,13 +231,16 @@ export class BalancePlanner {
       .reverse()
   }
 
-  /** Among replicas that are worth moving: those of topics that are crowded there, and as many preferred leaders as the other lacks. */
+  /**
+   * Ranks worthwhile moves. Prefers topics that are concentrated on the source, and as many preferred leaders as the
+   * target lacks.
+   */
   #preference({ topicCounts, leaderLoads, brokerIds }: Placed, from: number, to: number): number {
     const crowd = this.#replicas.gainOfCount(topicCounts[from]! - topicCounts[to]!)
     return crowd + (brokerIds[0] === this.#brokers[from]!.brokerId ? this.#leaders.gain(leaderLoads, from, to) : 0)
   }
 
-  /** What moving a replica is worth beyond its cost; 0 when it cannot move. */
+  /** Returns the gain of moving a replica minus its cost; 0 if it cannot move. */
   #gain(placed: Placed, from: number, to: number): number {
     if (placed.partition.isFixed || !this.#held[from]!.has(placed) || this.#held[to]!.has(placed)) return 0
     const gain = this.#replicas.gain(placed.loads, from, to) - placed.copyCost
@@ -302,14 +312,14 @@ export class BalancePlanner {
     )
   }
 
-  /** Replicas in a broker's rack, without the one on `except`. */
+  /** Counts the partition's replicas in a broker's rack, excluding the one on `except`. */
   #inRackOf({ brokerIds }: Placed, brokerId: number, except: number): number {
     const rack = this.#racks.get(brokerId)
     return brokerIds.filter((id) => id !== except && this.#racks.get(id) === rack).length
   }
 }
 
-/** What each broker holds. */
+/** Computes the load of each broker. */
 export function brokerLoads(
   brokers: readonly BalancedBroker[],
   partitions: readonly BalancedPartition[],

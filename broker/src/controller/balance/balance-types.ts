@@ -1,8 +1,8 @@
-/** What is to be balanced, and the steps that do it. Plain data. */
+/** The inputs and steps of the balance planner. Plain data. */
 
 export interface BalancedDisk {
   readonly totalBytes: number
-  /** Less what replicas that are on their way there will take. */
+  /** Excludes the space that incoming replicas will need. */
   readonly freeBytes: number
 }
 
@@ -10,9 +10,9 @@ export interface BalancedBroker {
   readonly brokerId: number
   /** Failure domain; empty when it has none. */
   readonly rack: string
-  /** Up, and neither drained nor being emptied. Others neither get nor give replicas. */
+  /** Up, and neither drained nor being decommissioned. Other brokers neither receive nor give up replicas. */
   readonly takesReplicas: boolean
-  /** Its replicas are to be made anew on other brokers, as it has been down for long. */
+  /** Down for so long that its replicas must be re-created on other brokers. */
   readonly isGivenUp: boolean
   /** Null when unknown. */
   readonly disk: BalancedDisk | null
@@ -21,26 +21,26 @@ export interface BalancedBroker {
 export interface BalancedPartition {
   readonly topic: string
   readonly partition: number
-  /** After a move that is under way, the preferred leader first. */
+  /** The brokers after any move in progress, the preferred leader first. */
   readonly brokerIds: readonly number[]
   /** Bytes of segment files of one replica. */
   readonly logBytes: number
   readonly writtenBytesPerSecond: number
-  /** Counts, and stays where it is: it is being moved, has no leader, or was placed by hand. */
+  /** Counts towards the load but cannot move: it is being moved, has no leader, or was placed manually. */
   readonly isFixed: boolean
 }
 
 export interface BalanceStep {
   readonly topic: string
   readonly partition: number
-  /** Brokers before and after it, the preferred leader first. */
+  /** Brokers before and after the step, the preferred leader first. */
   readonly from: readonly number[]
   readonly to: readonly number[]
-  /** To be copied; none when only the preferred leader changes. */
+  /** Bytes to copy; 0 if only the preferred leader changes. */
   readonly bytes: number
 }
 
-/** What a broker holds once all moves under way are done. */
+/** A broker's load once all moves in progress are complete. */
 export interface BrokerLoad {
   readonly brokerId: number
   readonly replicaCount: number
