@@ -297,7 +297,7 @@ async function startParts(
   const startedMs = performance.now()
   const { embedding } = dependencies
   const directory = await openDirectory(config, embedding)
-  teardown.add('data folder', () => directory.close())
+  teardown.add('data directory', () => directory.close())
   const runs = await newIncarnation(directory.store, randomBytes)
   const { directoryId } = directory.properties
   warnOfSmallThreadPool(logger)

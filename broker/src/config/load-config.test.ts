@@ -87,7 +87,10 @@ test('settings of TLS must fit together', () => {
     'tls.key.file is not set, and tls = required needs it',
     'tls.ca.file is not set, and tls.client.certificates = requested needs it',
   ])
-  assert.match(problemsOf({ flags: { 'ssl.principal.mapping.rules': 'RULE:x' } }).join(), /"RULE:x" is not a valid rule/)
+  assert.match(
+    problemsOf({ flags: { 'ssl.principal.mapping.rules': 'RULE:x' } }).join(),
+    /"RULE:x" is not a valid rule/,
+  )
 })
 
 test('defaults of topics are those that were set, as text', () => {

@@ -53,7 +53,7 @@ test('a prefix of a star is no wildcard', () => {
   assert.equal(isAllowed([rule({ name: '*' })], 'read'), true)
 })
 
-test('with allow.everyone.if.no.acl.found the first rule of anybody shuts out the others', () => {
+test('with allow.everyone.if.no.acl.found the first rule for any user excludes the others', () => {
   const open = { ...SETTINGS, allowsWithoutRules: true }
   assert.equal(isAllowed([], 'read', 't', open), true)
   assert.equal(isAllowed([rule({ principal: 'User:bob', name: '', pattern: 'prefixed' })], 'read', 't', open), false)

@@ -72,7 +72,7 @@ test('every other token is refused', async () => {
     'without an audience': token({ aud: undefined }),
     'from another issuer': token({ iss: 'https://issuer/' }),
     'with an unknown key': token({}, { kid: 'new' }),
-    'signed by somebody else': token({}, {}, other.privateKey),
+    'signed with another key': token({}, {}, other.privateKey),
     'with another algorithm than the key': token({}, { alg: 'RS256', kid: 'ec' }, rsa.privateKey),
     'with another algorithm than the key is for': token({}, { alg: 'PS256', kid: 'rsa' }, rsa.privateKey),
     'not signed': unsigned,

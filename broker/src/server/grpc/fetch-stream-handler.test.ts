@@ -308,7 +308,7 @@ test('a reader that retention or a deletion overtakes always gets the offsets th
   assert.deepEqual([offset, logStartOffset, visibleEnd, reason], ['5', '8', '10', 'retention'])
 })
 
-test('a partition ends when the client may no longer read its topic, and the others go on', async () => {
+test('a partition ends when the client may no longer read its topic, and the others continue', async () => {
   const acls = new TestAcls()
   const { partition, request, settle } = open({ access: acls.access })
   const logs = ['a', 'b'].map((topic) => partition(topic, 0))

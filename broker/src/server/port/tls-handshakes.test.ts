@@ -248,7 +248,7 @@ test('clients that offer other protocols, or an old version, get an alert', asyn
   await waitFor(() => port.size === 0, 'the end of both')
 })
 
-test('a new certificate is for new connections; open ones go on, old sessions do not', async (t) => {
+test('a new certificate is for new connections; open ones continue, old sessions do not', async (t) => {
   const { secure, files, folder } = await start(t)
   const first = secure({ maxVersion: 'TLSv1.2' })
   const session = once(first, 'session')
