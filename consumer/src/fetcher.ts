@@ -366,7 +366,7 @@ export class Fetcher {
     cause: StratalogError | null,
   ): StratalogError {
     const { emit, stallTimeoutMs } = this.#options
-    const who = broker === null ? 'no leader was reached' : `nothing was heard from ${broker}`
+    const who = broker === null ? 'no leader was reached' : `no response from ${broker}`
     const error = new StratalogError('STALLED', `${who} for ${stallTimeoutMs} ms`, cause === null ? {} : { cause })
     const places = partitions.map(({ topic, partition }) => ({ topic, partition }))
     emit('stalled', { broker, partitions: places, silentMs: stallTimeoutMs, error })

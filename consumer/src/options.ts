@@ -83,14 +83,14 @@ const ADVICE: Advice = {
   group: 'a group is joined with consumer.subscribe({ group, topics, from })',
   groupId: 'a group is joined with consumer.subscribe({ group, topics, from })',
   topics: 'topics are given to consumer.subscribe or consumer.assign',
-  from: 'where to begin is given to consumer.subscribe or consumer.assign',
+  from: 'the start position is passed to consumer.subscribe or consumer.assign',
 }
 
 /** For options that are given to the client by mistake. */
 export const CONSUMER_OPTIONS_ADVICE: Advice = {
   ...ADVICE,
   ...Object.fromEntries(
-    Object.keys(OPTIONS).map((name) => [name, `it is the consumer's: createConsumer(clientOrOptions, { ${name} })`]),
+    Object.keys(OPTIONS).map((name) => [name, `it is a consumer option: createConsumer(clientOrOptions, { ${name} })`]),
   ),
 }
 

@@ -85,7 +85,7 @@ const OPTIONS: OptionNames<ProducerOptions<unknown, unknown>> = {
 
 /** Advice for producer options that were given to the client. */
 export const PRODUCER_OPTIONS_ADVICE: Advice = Object.fromEntries(
-  Object.keys(OPTIONS).map((name) => [name, `it is the producer's: createProducer(clientOrOptions, { ${name} })`]),
+  Object.keys(OPTIONS).map((name) => [name, `it is a producer option: createProducer(clientOrOptions, { ${name} })`]),
 )
 
 /** The resolved options, except those that are functions. */

@@ -247,7 +247,7 @@ export class LeaderStream {
     const [oldest] = this.#awaited.values()
     if (oldest === undefined || nowMs - Math.max(oldest.batch.sentAtMs, this.#throttledUntilMs) < limitMs) return
     this.#stream?.close({ discardConnection: true })
-    this.#lost(this.#networkError(`did not answer within ${limitMs} ms`))
+    this.#lost(this.#networkError(`did not respond within ${limitMs} ms`))
   }
 
   /**

@@ -470,7 +470,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       this.#closingTime?.end()
     }
     const unservedMs = this.#unservedMs()
-    const why = unservedMs < 1_000 ? '' : `, and no broker had answered for ${Math.round(unservedMs / 1_000)} s`
+    const why = unservedMs < 1_000 ? '' : `, and no broker had responded for ${Math.round(unservedMs / 1_000)} s`
     const error = new StratalogError('CLIENT_CLOSED', `the producer was closed before the acknowledgement came${why}`, {
       hint: 'The record may or may not have been written. Close with a longer timeoutMs, or await the sends first.',
     })

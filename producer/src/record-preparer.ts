@@ -122,7 +122,7 @@ function unserialisable(topic: string, field: RecordField, cause: unknown): Stra
   const hint =
     field === 'headers'
       ? 'Pass headers as an object of strings, or as a list of {key, value}.'
-      : `Give a string or bytes, or a serialiser: createProducer(client, { ${field}Serde: jsonSerde() }).`
+      : `Pass a string or bytes, or set a serializer: createProducer(client, { ${field}Serde: jsonSerde() }).`
   const text = `the ${field} of a record for topic ${topic}: ${messageOf(cause)}`
   return new StratalogError('SERIALIZATION_FAILED', text, { topic, hint, cause, metadata: { field } })
 }

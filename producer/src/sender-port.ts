@@ -17,7 +17,7 @@ export type KnownLeader =
   | { readonly kind: 'missing'; readonly error: StratalogError }
 
 export interface ProduceStream {
-  /** Bytes received on the stream's connection, answers to pings included. */
+  /** Bytes received on the stream's connection, including ping responses. */
   readonly receivedBytes?: number
   /** Sends the message; false when no more should be written before `onDrain`. Listeners are called later. */
   readonly write: (

@@ -376,7 +376,7 @@ export class Sender {
       this.#graceEndMs = nowMs + GRACE_MS
     }
     this.#lookUpSilent()
-    // Node runs timers before it reads sockets: read the answers that have arrived before anything times out.
+    // Node runs timers before it reads sockets: read the responses that have arrived before anything times out.
     this.#options.port.soon(() => this.#options.port.soon(() => this.#checkTimeouts()))
     this.#drain()
   }

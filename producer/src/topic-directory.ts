@@ -87,7 +87,7 @@ export class TopicDirectory {
 
   async #describe(topic: TopicBuffer): Promise<void> {
     const { metadata, config } = this.#options
-    let cause = new StratalogError('BROKER_NOT_AVAILABLE', 'no broker answered')
+    let cause = new StratalogError('BROKER_NOT_AVAILABLE', 'no broker responded')
     for (let failureCount = 1; topic.waiting.length > 0; failureCount++) {
       const deadlineMs = topic.waiting[0]!.record.takenMs + config.deliveryTimeoutMs
       const expiry = new AbortController()

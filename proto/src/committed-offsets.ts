@@ -47,7 +47,7 @@ export function encodeCommittedOffsets(lines: Iterable<string>): Buffer {
 export function decodeCommittedOffsets(bytes: Uint8Array): CommittedOffsets[] | null {
   const lines = Buffer.from(bytes).toString('utf8').split('\n')
   const [version, count] = lines
-  // What follows the last line's end is the empty string.
+  // The final line break leaves an empty last element.
   if (version !== VERSION || Number(count) !== lines.length - 3 || lines.at(-1) !== '') return null
   const all: CommittedOffsets[] = []
   for (const line of lines.slice(2, -1)) {

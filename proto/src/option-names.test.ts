@@ -14,7 +14,7 @@ test('an option that does not exist is refused with the nearest name and with al
   assert.throws(() => check({ linger: 5 }), {
     code: 'INVALID_CONFIG',
     message: 'make has no option linger: did you mean lingerMs?',
-    hint: /Of make: it takes lingerMs, acks/,
+    hint: /For make: it takes lingerMs, acks/,
     metadata: { field: 'linger', nearest: 'lingerMs' },
   })
   assert.throws(() => check({ colour: 5 }), { message: 'make has no option colour: it takes lingerMs, acks' })
@@ -38,7 +38,7 @@ test('a text where a list belongs is refused, and not taken apart into its chara
   assert.throws(() => checkOptions('read', { topics: 'flights' }, names), {
     code: 'INVALID_CONFIG',
     message: 'topics of read is "flights"; it must be a list',
-    hint: 'Put it in brackets, also when it is only one: topics: ["flights"].',
+    hint: 'Use a list, even for a single value: topics: ["flights"].',
     metadata: { field: 'topics' },
   })
   assert.throws(() => checkOptions('read', { topics: { topic: 'flights' } }, names), { message: /is an object/ })

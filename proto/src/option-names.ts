@@ -59,7 +59,7 @@ function noList(taker: string, name: string, value: unknown): StratalogError {
       ? JSON.stringify(shortText(value, 100))
       : String(value)
   return new StratalogError('INVALID_CONFIG', `${name} of ${taker} is ${text}; it must be a list`, {
-    hint: `Put it in brackets, also when it is only one: ${name}: [${isObject ? '{...}' : text}].`,
+    hint: `Use a list, even for a single value: ${name}: [${isObject ? '{...}' : text}].`,
     metadata: { field: name },
   })
 }
@@ -74,7 +74,7 @@ export function unknownOption(
   const known = `it takes ${names.join(', ')}`
   const instead = Object.hasOwn(advice, name) ? advice[name] : nearest === null ? known : `did you mean ${nearest}?`
   return new StratalogError('INVALID_CONFIG', `${taker} has no option ${shortText(name, 100)}: ${instead}`, {
-    hint: `Of ${taker}: ${known}. Leave out what is for something else.`,
+    hint: `For ${taker}: ${known}. Remove options that belong elsewhere.`,
     metadata: { field: name, ...(nearest === null ? {} : { nearest }) },
   })
 }

@@ -120,7 +120,7 @@ export class Membership {
   tick(nowMs: number): MemberEffect[] {
     const late = [...this.#owned.values()].filter(({ deadlineMs }) => deadlineMs <= nowMs)
     if (late.length > 0) {
-      const text = 'the partition was not given up in time: processing a record, a commit or a hook took too long'
+      const text = 'the partition was not released in time: processing a record, a commit or a hook took too long'
       this.#lose(late, new StratalogError('REQUEST_TIMED_OUT', text))
       this.#isUrgent = true
     }

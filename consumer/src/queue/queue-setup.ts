@@ -1,7 +1,7 @@
 /**
  * Creates a queue on first use, and again after its topic was deleted or replaced.
  *
- * What is known of the topic is read from the client's metadata, which the producer updates too, so there is no second cache to go stale.
+ * The topic's state is read from the client's metadata, which the producer updates too, so there is no second cache to go stale.
  * Invariant: callers of {@link QueueSetup.ensure} resume in the order of their calls, which keeps the order of their jobs.
  */
 import { abortError, backoffDelayMs, delay, onAbort, RETRY_BACKOFF, type TopicMetadata } from '@stratalog/client'

@@ -90,6 +90,6 @@ function contentOf(result: unknown, queue: string): { readonly value?: Uint8Arra
       failure: `the job is done, but its response has ${value.length} bytes; the limit is ${RESPONSE_BYTES_MAX}`,
     }
   } catch (error) {
-    return { failure: `the job is done, but its answer is no JSON: ${messageOf(error)}` }
+    return { failure: `the job is done, but its response is not JSON: ${messageOf(error)}` }
   }
 }

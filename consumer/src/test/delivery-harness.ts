@@ -23,7 +23,7 @@ export class DeliveryHarness<K = Buffer, V = Buffer> {
   readonly source: PullSource<K, V>
   readonly skipped: number[] = []
 
-  /** @param limits default: leaders check what they send, so that damage is an error at once. */
+  /** @param limits default: leaders check what they send, so that corruption fails immediately. */
   constructor(options: Partial<DeliveryOptions<K, V>> = {}, limits: Partial<SubscriptionLimits> = {}) {
     this.core = new SubscriptionState(
       { prefetchBytesMax: 1e9, partitionCreditBytes: 1e9, ...limits },
@@ -50,7 +50,7 @@ export class DeliveryHarness<K = Buffer, V = Buffer> {
     return state
   }
 
-  /** As if a fetch answer had brought these bytes. */
+  /** As if a fetch response had delivered these bytes. */
   feed(state: PartitionState, bytes: Buffer, nextOffset: number): void {
     this.core.receive({ handle: state.handle ?? 0, nextOffset }, bytes)
   }

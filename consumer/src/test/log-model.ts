@@ -15,7 +15,7 @@ export interface ModelBatch {
   readonly bytes: Buffer
 }
 
-/** What a log is made from: data batches of so many records, control batches, and gaps of so many offsets. */
+/** The parts of a log: data batches with a record count, control batches, and gaps with an offset count. */
 export type LogStep = { readonly data: number; readonly valueBytes?: number } | { readonly gap: number } | 'control'
 
 interface Handle {
@@ -106,7 +106,7 @@ export class ModelLeader {
     return [...this.#handles.keys()]
   }
 
-  /** What the leader would send for a handle: at most `batchesMax` batches and its credit; null when nothing. */
+  /** The data that the leader would send for a handle: at most `batchesMax` batches and its credit; null when nothing. */
   serve(handle: number, batchesMax: number): stratalog.v1.FetchData.$Properties | null {
     const open = this.#handles.get(handle)
     if (open === undefined) return null

@@ -5,7 +5,7 @@ import { type CompressionName, RecordBatchBuilder, type RecordInput } from '@str
 
 const IN_FLIGHT_MAX = 8
 
-/** What to write. */
+/** The data to write. */
 export interface RawProduce {
   readonly topic: string
   readonly partition?: number

@@ -26,7 +26,7 @@ import { type ModelBatch, ModelLeader, visibleEndOf } from './log-model.ts'
 
 type FetchCall = ServerDuplexStream<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>
 
-/** What a start of a handle is answered with instead of data; null = serve it. */
+/** The response to the start of a handle, instead of data; null = serve it. */
 export type StartFault = (start: stratalog.v1.FetchStart.$Properties) => StratalogError | null
 
 /** See the file's header. Serves topic `t` with one partition for each log. */
@@ -41,7 +41,7 @@ export class ScriptedBroker implements AsyncDisposable {
   /** Whether metadata knows the topic. */
   topicExists = true
   startFault: StartFault = () => null
-  /** Takes everything and answers nothing. */
+  /** Accepts all requests and never responds. */
   isSilent = false
   port = 0
   streamsOpened = 0

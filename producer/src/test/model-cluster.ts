@@ -12,11 +12,11 @@ import type { VirtualTime } from './virtual-time.ts'
 export interface FaultRates {
   /** The broker refuses before writing. */
   readonly refuse: number
-  /** The broker writes and answers with an error that leaves it open. */
+  /** The broker writes the batch and responds with an error that leaves the outcome unknown. */
   readonly doubt: number
   /** The connection breaks before the message is read. */
   readonly dropBefore: number
-  /** The connection breaks after the message was written, before the answer. */
+  /** The connection breaks after the message was written, before the response. */
   readonly dropAfter: number
   /** The leader moves. */
   readonly move: number
@@ -95,7 +95,7 @@ const BROKER_COUNT = 2
 export const ELECTION_MS = 1_500
 /** How long a crashed or frozen broker stays away. */
 const OUTAGE_MS = 4_000
-/** After so long without an answer to a ping a connection is given up. */
+/** A connection is closed after this time without a ping response. */
 const KEEPALIVE_MS = 3_000
 
 /** See the head of this file. */
@@ -176,7 +176,7 @@ export class ModelCluster {
     return null
   }
 
-  /** Brokers of an older release, and those that fail, answer false at once. */
+  /** Brokers of an older release, and those that fail, respond with false immediately. */
   async #nextLeader(partition: number, maxMs: number): Promise<boolean> {
     const endMs = this.#time.nowMs + maxMs
     const known = this.#known[partition]!

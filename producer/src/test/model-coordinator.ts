@@ -1,5 +1,5 @@
 /**
- * A model of what decides about transactions, for the model of a cluster: one outcome each, which raises the producer's epoch, and markers that
+ * A model of the transaction coordinator, for the model of a cluster: one outcome each, which raises the producer's epoch, and markers that
  * take a while. Partitions ask about transactions that stay open; undecided ones are aborted.
  */
 import { StratalogError } from '@stratalog/proto'
@@ -9,7 +9,7 @@ import type { ModelCluster, ModelPartition } from './model-cluster.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
 interface Row {
-  /** Of the next transaction. */
+  /** The epoch of the next transaction. */
   epoch: number
   committedEpoch: number
   /** The epoch of the last transaction that was aborted without a request from its client. */

@@ -147,7 +147,7 @@ test('close waits through a short outage and gives a lasting one some seconds', 
     assert.ok(error instanceof StratalogError)
     assert.equal(error.code, 'CLIENT_CLOSED')
     // The outage ended it: after at least 3 s, and before the default timeout of 30 s.
-    assert.match(error.message, /no broker had answered for ([3-9]|[12]\d) s/)
+    assert.match(error.message, /no broker had responded for ([3-9]|[12]\d) s/)
     return true
   })
   await hurried.close()

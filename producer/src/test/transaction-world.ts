@@ -96,7 +96,7 @@ export class TransactionWorld {
     while (await this.time.step()) await turn()
   }
 
-  /** What readers of committed records get, by partition. */
+  /** The records visible to read-committed consumers, by partition. */
   get committed(): number[][] {
     return this.cluster.partitions.map(({ committed }) => committed)
   }

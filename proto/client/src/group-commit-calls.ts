@@ -26,7 +26,7 @@ type Offsets = readonly stratalog.v1.CommittedOffset.$Properties[]
 /** A group's coordinator, and the partition that stores the group. */
 export interface Coordinator {
   readonly broker: BrokerAddress
-  /** Of `__consumer_offsets`; null = unknown. */
+  /** The partition of `__consumer_offsets`; null = unknown. */
   readonly partition: number | null
 }
 

@@ -47,7 +47,7 @@ export function checkedText(name: string, value: string): string {
 
 export function invalidOption(name: string, value: unknown, expected: string): StratalogError {
   return new StratalogError('INVALID_CONFIG', `option ${name} is ${String(value)}; it must be ${expected}`, {
-    hint: `Give ${name} as ${expected}.`,
+    hint: `Set ${name} to ${expected}.`,
     metadata: { field: name, value: String(value) },
   })
 }

@@ -32,7 +32,7 @@ const ZSTD_RLE_BLOCK = 1
 /** Each frame after the first costs a decompression context. */
 const ZSTD_FRAMES_MAX = 16
 
-/** What node:zlib returns with the option `info`. `bytesWritten` is the input that it consumed. */
+/** The result of node:zlib with the option `info`. `bytesWritten` is the input that it consumed. */
 interface ZlibResult {
   readonly buffer: Buffer
   readonly engine: Pick<Zlib, 'bytesWritten'>

@@ -1,7 +1,7 @@
 /**
  * gzip (one RFC 1952 stream) and zstd (one RFC 8878 frame) by node:zlib.
  *
- * Output beyond the limit ends the work at once. zstd also allocates the window that a frame asks for; zlib refuses
+ * Output beyond the limit stops decompression immediately. zstd also allocates the window that a frame asks for; zlib refuses
  * more than 128 MiB. Whatever follows the first zstd frame is ignored (see client-framing.ts). Small sections are always processed on the calling thread, as a stream and the thread pool cost
  * more than they do.
  */

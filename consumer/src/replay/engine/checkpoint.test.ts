@@ -197,7 +197,7 @@ test('another topic, plan or form is CHECKPOINT_MISMATCH and says what differs',
   checkSameReplay('out', header, header.manifest, { ...same, request: {} })
   const wrong: [ReplayManifest | null, unknown, RegExp][] = [
     [manifestOf('u', 'b'.repeat(32)), same, /of t \(0+\), not u \(0+\)/],
-    [manifestOf('t', 'b'.repeat(32)), same, /of t \(0+\), but with other offsets or pieces/],
+    [manifestOf('t', 'b'.repeat(32)), same, /of t \(0+\), but with other offsets or splits/],
     [null, { ...same, format: 'ndjson' }, /format was "csv", and is "ndjson"/],
     [null, { ...same, request: { from: '8d' } }, /request was \{"from":"7d"\}, and is \{"from":"8d"\}/],
     [null, { ...same, filter: { keys: ['a'] } }, /filter was not given/],

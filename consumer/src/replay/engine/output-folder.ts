@@ -128,13 +128,13 @@ export function checkSameReplay(
   asked: unknown,
 ): void {
   const mismatch = (message: string): StratalogError =>
-    new StratalogError('CHECKPOINT_MISMATCH', `the checkpoint in ${folder} is of another replay: ${message}`, {
+    new StratalogError('CHECKPOINT_MISMATCH', `the checkpoint in ${folder} belongs to another replay: ${message}`, {
       metadata: { path: folder },
     })
   if (manifest !== null && manifest.id !== found.manifest.id) {
     const mine = topicsOf(manifest)
     const theirs = topicsOf(found.manifest)
-    throw mismatch(mine === theirs ? `of ${theirs}, but with other offsets or pieces` : `of ${theirs}, not ${mine}`)
+    throw mismatch(mine === theirs ? `of ${theirs}, but with other offsets or splits` : `of ${theirs}, not ${mine}`)
   }
   const then = found.asked as Readonly<Record<string, unknown>>
   const now = JSON.parse(JSON.stringify(asked)) as Readonly<Record<string, unknown>>

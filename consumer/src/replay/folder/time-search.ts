@@ -1,5 +1,5 @@
 /**
- * Finds the first record at or after a timestamp in a folder. The checkpoint shows which segments are too old, and the time index where
+ * Finds the first record at or after a timestamp in a directory. The checkpoint shows which segments are too old, and the time index where
  * to begin in the others; only the batches themselves decide.
  */
 import type { FileHandle } from 'node:fs/promises'

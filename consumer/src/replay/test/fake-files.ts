@@ -6,7 +6,7 @@ import type { OutputFiles } from '../sinks/output-files.ts'
 
 interface FakeFile {
   bytes: Buffer
-  /** What a power loss leaves. */
+  /** The state that survives a power loss. */
   synced: Buffer
 }
 

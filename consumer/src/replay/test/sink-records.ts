@@ -2,7 +2,7 @@
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ByteTarget, RecordEncoder } from '../sinks/record-encoder.ts'
 
-/** What a record of a test says; the rest is empty. */
+/** The fields that a test sets in a record; the rest is empty. */
 export interface RecordParts {
   readonly offset?: number
   readonly timestamp?: number

@@ -51,7 +51,7 @@ test('nothing, null and what is no JSON are answers, too', async () => {
   const stop = work<string>('odd', { handler: ({ value }) => answers[value] })
   assert.equal(await queue.request('nothing'), undefined)
   assert.equal(await queue.request('null'), null)
-  await assert.rejects(queue.request('big'), { code: 'JOB_FAILED', message: /its answer is no JSON/ })
+  await assert.rejects(queue.request('big'), { code: 'JOB_FAILED', message: /its response is not JSON/ })
   await assert.rejects(queue.request('long'), { code: 'JOB_FAILED', message: /the limit is 1048576/ })
   await stop()
 })

@@ -1,5 +1,5 @@
 /**
- * A broker's data folder built by hand, and a model of what is in it: batches of all codecs, thinned by compaction,
+ * A broker's data directory built by hand, and a model of what is in it: batches of all codecs, thinned by compaction,
  * emptied by it, control batches, several segments with their indexes.
  */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -61,7 +61,7 @@ interface OpenSegment {
   indexedAt: number
 }
 
-/** One partition's folder. Append, then `finish`. */
+/** One partition's directory. Append, then `finish`. */
 export class LogFolder implements AsyncDisposable {
   readonly dataDir: string
   readonly topic: string
@@ -90,7 +90,7 @@ export class LogFolder implements AsyncDisposable {
     this.#segment = this.#open()
   }
 
-  /** In a temporary folder of its own unless one is named. */
+  /** In a temporary directory of its own unless one is named. */
   static async create(options: FolderOptions = {}): Promise<LogFolder> {
     const dataDir = options.dataDir ?? (await mkdtemp(join(tmpdir(), 'stratalog-folder-')))
     return new LogFolder(dataDir, options, options.dataDir === undefined)
@@ -134,7 +134,7 @@ export class LogFolder implements AsyncDisposable {
     this.#segment.bytes += bytes.length
   }
 
-  /** What follows goes into another file. */
+  /** Rolls the segment: later batches go into a new file. */
   roll(): void {
     if (this.#segment.bytes > 0) this.#segment = this.#open()
   }
@@ -208,7 +208,7 @@ export function noteOf(offsets: CommittedOffsets): Buffer {
   return encodeCommittedOffsets([encodeCommittedOffsetsLine(offsets)])
 }
 
-/** What a folder is made of. */
+/** The contents of a directory. */
 export interface FolderOptions {
   readonly dataDir?: string
   readonly topic?: string

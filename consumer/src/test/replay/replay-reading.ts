@@ -11,7 +11,7 @@ import {
 } from '../../index.ts'
 import type { ModelRecord } from './log-folder.ts'
 
-/** What reading brought. */
+/** The result of reading. */
 export interface Reading {
   readonly records: ModelRecord[]
   readonly gaps: ReplayGap[]
