@@ -201,7 +201,9 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   groups('list', ['--list'], { isSorted: true }),
   groups('list with states', ['--list', '--state'], { isSorted: true }),
   groups('describe', ['--describe', '--group', 'verifiers']),
-  groups('describe the state', ['--describe', '--group', 'verifiers', '--state']),
+  groups('describe the state', ['--describe', '--group', 'verifiers', '--state'], {
+    masks: [[/\(\d+\)/g, '(COORDINATOR)']],
+  }),
   groups('describe the members', ['--describe', '--group', 'verifiers', '--members']),
   groups('reset', ['--reset-offsets', '--group', 'verifiers', '--topic', 'verified', '--to-earliest', '--execute']),
   groups('delete offsets', ['--delete-offsets', '--group', 'verifiers', '--topic', 'verified']),

@@ -1,4 +1,5 @@
 /** Users, ACLs and quotas. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import {
   AlterClientQuotas,
   AlterUserScramCredentials,
@@ -28,17 +29,20 @@ async function aclNames({ connection }: RequestTarget, filter: object) {
 }
 
 const acls: readonly RequestCase[] = [
-  requestCase('CreateAcls: what is refused', (target) =>
-    createdAcls(target, [
-      { ...ACL, resourceName: '' },
-      { ...ACL, principal: 'alice' },
-      { ...ACL, resourceType: RESOURCE_TYPES.cluster, resourceName: 'other' },
-      { ...ACL, host: '10.0.0.0/99' },
-      { ...ACL, resourcePatternType: PATTERN_TYPES.match },
-      { ...ACL, resourceType: ANY },
-      { ...ACL, operation: ANY },
-      { ...ACL, permissionType: ANY },
-    ]),
+  requestCase(
+    'CreateAcls: what is refused',
+    (target) =>
+      createdAcls(target, [
+        { ...ACL, resourceName: '' },
+        { ...ACL, principal: 'alice' },
+        { ...ACL, resourceType: RESOURCE_TYPES.cluster, resourceName: 'other' },
+        { ...ACL, host: '10.0.0.0/99' },
+        { ...ACL, resourcePatternType: PATTERN_TYPES.match },
+        { ...ACL, resourceType: ANY },
+        { ...ACL, operation: ANY },
+        { ...ACL, permissionType: ANY },
+      ]),
+    'INVALID_REQUEST for each invalid entry',
   ),
   requestCase('DescribeAcls and DeleteAcls: filters', async (target) => {
     const created = await createdAcls(target, [
@@ -122,9 +126,13 @@ async function changedQuotas(
     return { entity, ops: [{ key, value: value ?? 0, remove: value === null }] }
   })
   const answer = await connection.ask(AlterClientQuotas, 1, { entries, validateOnly: false })
-  return answer.entries.map(({ entity, errorCode }) => `${JSON.stringify(entity)}: ${errorCode}`).sort()
+  return answer.entries
+    .map(({ entity, errorCode }) => `${entity.map((part) => JSON.stringify(part)).sort()}: ${errorCode}`)
+    .sort()
 }
 
+/** Kafka's broker applies a change shortly after its controller has acknowledged it. */
+const APPLY_MS = 1000
 const RATE = 'producer_byte_rate'
 
 const quotas: readonly RequestCase[] = [
@@ -144,6 +152,7 @@ const quotas: readonly RequestCase[] = [
       target,
       entities.map((entity, index) => [entity, RATE, 1000 + index]),
     )
+    await sleep(APPLY_MS)
     const found = []
     for (const [strict, ...components] of [
       [false],

@@ -13,7 +13,7 @@ import { RightsBroker } from './rights-broker.ts'
 const PAGE = fileURLToPath(new URL('../../../../docs/kafka.md', import.meta.url))
 const NOT_BEGUN = 'the coordinator is asked at once, and does not know the producer'
 const NO_FOLLOWERS = 'ClusterAction allows neither'
-const READ_ONLY = 'settings of brokers and groups can be read, not set'
+const TOPIC_FIRST = 'topics are authorized before the group is looked up'
 /** Texts of the page, by the names of the requests. */
 const DIFFERENCES: Readonly<Record<string, string>> = {
   'rights: Produce, in a transaction': NOT_BEGUN,
@@ -22,10 +22,10 @@ const DIFFERENCES: Readonly<Record<string, string>> = {
   'rights: FindCoordinator, of a transactional id': NOT_BEGUN,
   'rights: WriteTxnMarkers': 'Alter on the cluster lets operators abort, ClusterAction does not',
   'rights: Fetch, as a follower': NO_FOLLOWERS,
+  'rights: AlterShareGroupOffsets': TOPIC_FIRST,
+  'rights: DeleteShareGroupOffsets': TOPIC_FIRST,
   'rights: OffsetForLeaderEpoch': NO_FOLLOWERS,
   'rights: Metadata, that creates': 'a topic is made before the answer, not after it',
-  'rights: AlterConfigs, a group': READ_ONLY,
-  'rights: IncrementalAlterConfigs, a group': READ_ONLY,
 }
 
 type Row = (typeof KAFKA_ROWS)[number]
