@@ -10,9 +10,9 @@ export function renderErrorCodes(json) {
   )
   return `// Generated from proto/errors.json by proto/generate.mjs; do not edit.
 
-/** What the table says of one error. */
+/** One row of the error table. */
 export interface ErrorEntry {
-  /** int16; Kafka's number where Kafka has the error, from 1000 where it is ours, from 1100 where only clients raise it. */
+  /** int16: Kafka's code if Kafka has the error, from 1000 for Stratalog's own, from 1100 for client-only errors. */
   readonly code: number
   readonly scope: 'any' | 'partition' | 'topic' | 'group' | 'broker' | 'client'
   /** Name of the gRPC status when a whole call fails with it. */
@@ -47,17 +47,18 @@ export function renderErrorsPage(json) {
   )
   return `# Errors
 
-<!-- Generated from proto/errors.json by \`pnpm generate\`; do not edit. -->
+<!-- Generated from proto/errors.json by \`node proto/generate.mjs\`; do not edit. -->
 
-Every failure that a client can meet has one of these names. A whole call fails with the gRPC status of its row and an
-\`ErrorDetail\` in \`grpc-status-details-bin\`; where one call concerns several batches or partitions, each carries its own
-\`ErrorDetail\` in the response. Codes are Kafka's numbers where Kafka has the error, from 1000 where only Stratalog has it,
-and from 1100 where only client libraries raise it. Names and codes never change.
+Every error that a client can receive has one of the names below. Names and codes never change. Codes match Kafka's where
+Kafka has the same error. Codes from 1000 are specific to Stratalog, and codes from 1100 are raised only by client libraries.
 
-Texts and metadata that quote long input are cut in the middle, and say how much is missing. So the trailers of a failed call
-stay below the 8 KiB that gRPC clients take by default.
+A failed gRPC call returns the status in the table and an \`ErrorDetail\` in \`grpc-status-details-bin\`. When a call covers
+several batches or partitions, each has its own \`ErrorDetail\` in the response.
 
-| Name | Code | Scope | gRPC status | Retriable | What happened | What to do |
+Messages and metadata that quote long input are truncated in the middle and state how much was omitted. This keeps the trailers
+of a failed call below the default 8 KiB limit of gRPC clients.
+
+| Name | Code | Scope | gRPC status | Retriable | Description | What to do |
 | --- | --- | --- | --- | --- | --- | --- |
 ${rows.join('\n')}
 `

@@ -24254,4 +24254,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: c8af4bec310b4d082871085e76a4c42c04403012c4906304ba37e6c59905df3c
+// Seal: 4b2b11c7e4fa7dcb2c1a76023bb21df6152ee1772950960d29a0f89485d393fa

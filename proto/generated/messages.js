@@ -32946,4 +32946,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 6f85e7ca02f110c3e312d0a41f7b38f2ff1c3a68e01c90e8574e6eccc926bdcd
+// Seal: e2dc9fd0484acfeb4898ad6cc1a00443e09fc62ccd69e9bfc5f4b8370df83d04

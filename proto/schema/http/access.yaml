@@ -3,60 +3,60 @@ paths:
     get:
       operationId: describeSession
       security: []
-      summary: Who asks, and what they may do.
+      summary: The authenticated user and their permissions.
       x-rights: Nothing, so that a page can ask for a login.
       responses: { "200": { $ref: Session } }
     post:
       operationId: logIn
       security: []
-      summary: Begins a session by a cookie, for browsers. Other clients send the header `authorization` with each request.
+      summary: Starts a cookie session for browsers. Other clients send the `authorization` header with each request.
       x-rights: Nothing.
       requestBody: { $ref: LoginRequest }
       responses: { "200": { $ref: Session } }
     delete:
       operationId: logOut
       security: []
-      summary: Ends the session of the cookie.
+      summary: Ends the cookie session.
       x-rights: Nothing.
-      responses: { "204": { description: It has ended. } }
+      responses: { "204": { description: The session has ended. } }
   /v1/users:
     get:
       operationId: listUsers
-      summary: Users who log in with a password.
+      summary: Lists the users that authenticate with a password.
       x-rights: describe on the cluster
       responses: { "200": { $ref: UserList } }
   /v1/users/{user}:
     put:
       operationId: setPassword
-      summary: Gives a user a password, or another one.
+      summary: Sets or changes a user's password.
       x-rights: alter on the cluster
       parameters: [{ name: user, in: path, required: true, schema: { type: string } }, { $ref: dryRun }]
       requestBody: { $ref: PasswordRequest }
       description: |
-        It is not taken over a connection without TLS, unless from the broker's own host. Only what checks it is kept.
-      responses: { "204": { description: The user can log in with it. } }
+        Requires TLS unless the request comes from the broker's own host. Only a password verifier is stored.
+      responses: { "204": { description: The password is set. } }
     delete:
       operationId: removeUser
-      summary: Removes a user. ACLs stay.
+      summary: Removes a user. The user's ACLs are kept.
       x-rights: alter on the cluster
       parameters: [{ name: user, in: path, required: true, schema: { type: string } }, { $ref: dryRun }]
       responses: { "204": { description: The user is removed. } }
   /v1/acls:
     get:
       operationId: listAcls
-      summary: Who may do what.
+      summary: Lists ACLs.
       x-rights: describe on the cluster
       responses: { "200": { $ref: AclList } }
     post:
       operationId: createAcls
-      summary: Creates ACLs, all or none. One that exists already is no error.
+      summary: Creates ACLs atomically. An ACL that already exists is not an error.
       x-rights: alter on the cluster
       parameters: [{ $ref: dryRun }]
       requestBody: { $ref: AclRequest }
       responses: { "200": { $ref: AclChange } }
     delete:
       operationId: deleteAcls
-      summary: Deletes exactly these ACLs, all or none. The answer has those that there were.
+      summary: Deletes exactly these ACLs atomically, and returns those that existed.
       x-rights: alter on the cluster
       parameters: [{ $ref: dryRun }]
       requestBody: { $ref: AclRequest }
@@ -64,7 +64,7 @@ paths:
   /v1/access:
     get:
       operationId: checkAccess
-      summary: Whether a user may do something, and which ACL says so.
+      summary: Checks whether a user is authorized for an operation, and returns the deciding ACL.
       x-rights: describe on the cluster
       parameters:
         - { name: principal, in: query, required: true, description: "Such as `User:alice`.", schema: { type: string } }
@@ -76,31 +76,31 @@ paths:
   /v1/quotas:
     get:
       operationId: listQuotas
-      summary: How much users, client ids and addresses may write, read and change a second.
+      summary: Lists the rate quotas of users, client ids and addresses.
       x-rights: describe-configs on the cluster
       responses: { "200": { $ref: QuotaList } }
     patch:
       operationId: changeQuotas
-      summary: Sets and removes quotas, all or none.
+      summary: Sets and removes quotas atomically.
       x-rights: alter-configs on the cluster
       parameters: [{ $ref: dryRun }]
       requestBody: { $ref: QuotaRequest }
-      responses: { "204": { description: They are in force. } }
+      responses: { "204": { description: The quotas are applied. } }
 schemas:
   Session:
     type: object
     required: [user, mustLogIn, canLogIn, endsAtMs, isReadOnly, rights]
     properties:
-      user: { type: [string, "null"], description: Null when nobody has logged in. }
-      mustLogIn: { type: boolean, description: Whether other requests are refused until somebody has. }
+      user: { type: [string, "null"], description: Null for an unauthenticated client. }
+      mustLogIn: { type: boolean, description: Whether other requests require authentication. }
       canLogIn: { type: boolean }
       endsAtMs: { type: [integer, "null"] }
-      isReadOnly: { type: boolean, description: Whether the console offers no changes here. }
+      isReadOnly: { type: boolean, description: Whether the console is read-only. }
       rights:
         {
           type: array,
           items: { enum: [describe-cluster, alter-cluster, create-topics] },
-          description: What the user may do in the whole cluster.,
+          description: The user's cluster-wide permissions.,
         }
   LoginRequest:
     type: object
@@ -168,14 +168,14 @@ schemas:
     type: object
     required: [warnings]
     properties:
-      warnings: { type: array, items: { type: string }, description: What should be known of ACLs that have no effect. }
+      warnings: { type: array, items: { type: string }, description: Warnings about ACLs that have no effect. }
   AccessDecision:
     type: object
     required: [isAllowed, by, isEnforced]
     properties:
       isAllowed: { type: boolean }
       by: { type: string, description: "The ACL that decides, `super user` or `default`." }
-      isEnforced: { type: boolean, description: Whether ACLs count on the broker that answers. }
+      isEnforced: { type: boolean, description: Whether the responding broker enforces ACLs. }
   QuotaList:
     type: object
     required: [quotas]
@@ -185,7 +185,7 @@ schemas:
     type: object
     required: [key, value]
     properties:
-      user: { type: [string, "null"], description: Null for all that have none of their own. }
+      user: { type: [string, "null"], description: "Null for the default quota, which applies to users without their own." }
       clientId: { type: [string, "null"] }
       address: { type: [string, "null"] }
       key: { type: string }

@@ -1,15 +1,15 @@
-# The HTTP API, in the form of OpenAPI 3.1. The other files of this folder have its paths and schemas by area; proto/generate.mjs joins them
-# to openapi.json and the types of http-api.d.ts.
+# The HTTP API, in OpenAPI 3.1. The other files in this directory hold its paths and schemas by area; proto/generate.mjs merges them
+# into openapi.json and the types in src/generated/http-api.ts.
 openapi: 3.1.0
 info:
   title: Stratalog
   description: |
-    Every broker answers for the whole cluster, on the port of its other clients.
+    Every broker serves this API for the whole cluster, on its client port.
 
-    Offsets, sizes and times are whole numbers below 2^53, which every JSON parser reads exactly. Names end in their unit: `AtMs` is a time in ms since
-    1970, `Ms` a duration. What is unknown is null. Binary data comes in base64, in a field whose name ends in `Base64`.
+    Offsets, sizes and times are integers below 2^53, which every JSON parser reads exactly. Names end in their unit: `AtMs` is a time in ms since
+    1970, `Ms` a duration. Unknown values are null. Binary data is base64-encoded, in a field whose name ends in `Base64`.
 
-    With `dryRun=true` a change is checked and described, and not made. Unknown fields and parameters are refused.
+    With `dryRun=true` a change is validated and described, but not applied. Unknown fields and parameters are rejected.
   license: { name: Apache-2.0, identifier: Apache-2.0 }
 servers:
   - url: /
@@ -25,14 +25,14 @@ components:
     session: { type: apiKey, in: cookie, name: stratalog-session }
   responses:
     Error:
-      description: What is wrong, and what to do about it.
+      description: The error and a hint for resolving it.
       content: { application/json: { schema: { $ref: "#/components/schemas/ErrorAnswer" } } }
   parameters:
     dryRun:
       {
         name: dryRun,
         in: query,
-        description: Check and describe the change without making it.,
+        description: Validate and describe the change without applying it.,
         schema: { type: boolean, default: false },
       }
     topic: { name: topic, in: path, required: true, schema: { type: string } }
@@ -40,7 +40,7 @@ components:
       {
         name: topicId,
         in: query,
-        description: Nothing is deleted if the topic of this name has another id by now.,
+        description: The expected topic id. Nothing is deleted if the topic now has a different one.,
         schema: { type: string },
       }
     filter:
@@ -53,12 +53,12 @@ components:
     partition: { name: partition, in: path, required: true, schema: { type: integer, minimum: 0 } }
     group: { name: group, in: path, required: true, schema: { type: string } }
     queue: { name: queue, in: path, required: true, schema: { type: string } }
-    job: { name: job, in: path, required: true, description: As it came when it was taken., schema: { type: string } }
+    job: { name: job, in: path, required: true, description: The job handle that was returned when the job was taken., schema: { type: string } }
     workers:
       {
         name: group,
         in: query,
-        description: "Who works on the queue: the queue's name unless given. Each group gets all jobs.",
+        description: The worker group; defaults to the queue's name. Each group receives all jobs.,
         schema: { type: string },
       }
     brokerId: { name: brokerId, in: path, required: true, schema: { type: integer, minimum: 0 } }
@@ -72,9 +72,9 @@ schemas:
     type: object
     required: [code, message, hint, retriable]
     properties:
-      code: { type: string, description: "Of the table of errors, such as UNKNOWN_TOPIC_OR_PARTITION." }
+      code: { type: string, description: "A name from the error reference, such as UNKNOWN_TOPIC_OR_PARTITION." }
       message: { type: string }
-      hint: { type: string, description: What to do about it. }
+      hint: { type: string, description: How to resolve the error. }
       retriable: { type: boolean, description: Whether the same request may succeed later. }
       topic: { type: string }
       partition: { type: integer }
@@ -82,10 +82,10 @@ schemas:
         {
           type: object,
           additionalProperties: { type: string },
-          description: "For programs, such as `field` and `limit`.",
+          description: "Machine-readable details, such as `field` and `limit`.",
         }
   Place:
-    description: What something is about. Only the fields that apply are there.
+    description: The affected resource. Only the fields that apply are present.
     type: object
     properties:
       brokerId: { type: integer }

@@ -2,29 +2,29 @@ paths:
   /v1/balance:
     get:
       operationId: describeBalance
-      summary: How evenly the brokers are loaded, and what balancing them would do.
+      summary: The load on each broker, and the plan for balancing it.
       x-rights: describe on the cluster
       parameters:
         - name: withPlan
           in: query
-          description: Also what would be moved if a round began now.
+          description: Include the moves that a balancing round would make now.
           schema: { type: boolean, default: false }
       responses: { "200": { $ref: Balance } }
   /v1/balance/round:
     post:
       operationId: startBalancing
-      summary: Begins to balance the cluster although no broker has joined or left.
+      summary: Starts a balancing round even though no broker has joined or left.
       x-rights: alter on the cluster
-      responses: { "204": { description: Begun. } }
+      responses: { "204": { description: Started. } }
   /v1/balance/pause:
     post:
       operationId: pauseBalancing
-      summary: Begins no further move. Those under way end.
+      summary: Pauses balancing. Moves in progress run to completion.
       x-rights: alter on the cluster
       responses: { "204": { description: Paused. } }
     delete:
       operationId: resumeBalancing
-      summary: Ends the pause.
+      summary: Resumes balancing.
       x-rights: alter on the cluster
       responses: { "204": { description: Resumed. } }
 schemas:
@@ -34,13 +34,13 @@ schemas:
     properties:
       state:
         enum: [idle, balancing, waiting, paused]
-        description: "`idle`: nothing is moved until a broker joins or leaves, or somebody asks. `waiting`: for the obstacle to go."
-      obstacle: { type: [string, "null"], description: What is in the way. }
+        description: "`idle`: nothing moves until a broker joins or leaves, or a round is requested. `waiting`: blocked by `obstacle`."
+      obstacle: { type: [string, "null"], description: The reason why balancing is blocked. }
       brokers:
         type: array
-        description: As they are once all moves under way are done.
+        description: The load on each broker after all moves in progress complete.
         items: { $ref: BrokerBalance }
-      movingCount: { type: integer, description: "Partitions that are being moved, by hand or not." }
+      movingCount: { type: integer, description: "Partitions being moved, manually or automatically." }
       plan: { anyOf: [{ $ref: BalancePlan }, { type: "null" }] }
   BrokerBalance:
     type: object
@@ -51,22 +51,22 @@ schemas:
       replicaCount: { type: integer }
       leaderCount: { type: integer, description: Partitions of which it is the preferred leader. }
       logBytes: { type: integer }
-      writtenBytesPerSecond: { type: number, description: "By producers, in the partitions that it holds." }
+      writtenBytesPerSecond: { type: number, description: The produce rate of the partitions on this broker. }
       diskBytes: { type: [integer, "null"] }
       diskFreeBytes: { type: [integer, "null"] }
   BalancePlan:
     type: object
     required: [steps, stepCount, bytes]
     properties:
-      steps: { type: array, description: "The first 1,000, in their order.", items: { $ref: BalanceStep } }
+      steps: { type: array, description: "The first 1,000 steps, in order.", items: { $ref: BalanceStep } }
       stepCount: { type: integer }
-      bytes: { type: integer, description: To be copied from broker to broker. }
+      bytes: { type: integer, description: Bytes to copy between brokers. }
   BalanceStep:
     type: object
     required: [topic, partition, from, to, bytes]
     properties:
       topic: { type: string }
       partition: { type: integer }
-      from: { type: array, description: "Brokers before, the preferred leader first.", items: { type: integer } }
+      from: { type: array, description: "The replicas before the step, preferred leader first.", items: { type: integer } }
       to: { type: array, items: { type: integer } }
-      bytes: { type: integer, description: To be copied; none when only the preferred leader changes. }
+      bytes: { type: integer, description: Bytes to copy; 0 if only the preferred leader changes. }

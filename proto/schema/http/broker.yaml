@@ -3,14 +3,14 @@ paths:
     get:
       operationId: isLive
       security: []
-      summary: Whether the broker's process answers.
+      summary: Liveness check. Succeeds if the broker process responds.
       x-rights: Nothing.
       responses: { "200": { $ref: Liveness } }
   /readyz:
     get:
       operationId: isReady
       security: []
-      summary: Whether the broker is part of its cluster and takes requests.
+      summary: Readiness check. Succeeds if the broker has joined its cluster and accepts requests.
       description: A broker that is stopping, or whose metadata is stale, responds with 503.
       x-rights: Nothing.
       responses: { "200": { $ref: Liveness } }
@@ -23,7 +23,7 @@ paths:
         {
           "200":
             {
-              description: "In the format of Prometheus, or of OpenMetrics if the header `accept` names it.",
+              description: "Prometheus format, or OpenMetrics if the `accept` header requests it.",
               content: { text/plain: { schema: { type: string } } },
             },
         }
@@ -31,7 +31,7 @@ paths:
     get:
       operationId: describeApi
       security: []
-      summary: This description.
+      summary: This OpenAPI document.
       x-rights: Nothing.
       responses:
         {

@@ -2,14 +2,14 @@ paths:
   /v1/cluster:
     get:
       operationId: describeCluster
-      summary: The cluster, its brokers, and what is wrong with it.
+      summary: The cluster, its brokers and its problems.
       x-rights: Problems, processes and disks need describe on the cluster; they are left out without.
       responses: { "200": { $ref: Cluster } }
   /v1/cluster/changes:
     get:
       operationId: listChanges
-      summary: What has changed lately, the newest first.
-      description: "Changes of the metadata are those of its log, which outlives restarts. Lost brokers and new leaders are those that the broker has seen since its own start."
+      summary: Recent cluster events, newest first.
+      description: Metadata changes come from the metadata log and survive restarts. Broker failures and leader changes are those that the responding broker has seen since it started.
       x-rights: describe on the cluster
       parameters:
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 200, default: 50 } }
@@ -17,10 +17,10 @@ paths:
   /v1/cluster/history:
     get:
       operationId: readHistory
-      summary: One value a minute of what the whole cluster, a broker, a topic or a group did, up to now.
+      summary: Per-minute metrics of the cluster, a broker, a topic or a group, up to now.
       description: |
-        Every broker remembers a day of all brokers, in memory. Topics and groups have their last hour, of each broker the 800 busiest. At most
-        one of `brokerId`, `topic` and `group` is given.
+        Every broker keeps one day of history for all brokers in memory. For topics and groups it keeps one hour, for
+        the 800 busiest of each broker. Specify at most one of `brokerId`, `topic` and `group`.
       x-rights: describe on the cluster, the topic or the group
       parameters:
         - { name: minutes, in: query, schema: { type: integer, minimum: 1, maximum: 1440, default: 60 } }
@@ -31,8 +31,8 @@ paths:
   /v1/cluster/trends:
     get:
       operationId: listTrends
-      summary: The last hour of several topics and groups, for lists of them.
-      description: "Names are separated by commas. In a name write %25 for a percent sign and %2C for a comma, before the whole is encoded for the URL."
+      summary: The last hour of metrics for several topics and groups, for list views.
+      description: Names are comma-separated. Within a name, write %25 for a percent sign and %2C for a comma, then URL-encode the whole list.
       x-rights: Topics and groups without describe are left out.
       parameters:
         - { name: topics, in: query, description: At most 200., schema: { type: string, default: "" } }
@@ -47,7 +47,7 @@ paths:
   /v1/cluster/upgrade:
     post:
       operationId: upgradeCluster
-      summary: Raises the feature level, for good.
+      summary: Raises the feature level. This cannot be undone.
       x-rights: alter on the cluster
       parameters: [{ $ref: dryRun }]
       requestBody: { $ref: UpgradeRequest }
@@ -55,34 +55,34 @@ paths:
   /v1/events:
     get:
       operationId: watchChanges
-      summary: Server-sent events that name what has changed, so that it can be asked for again.
+      summary: Server-sent events that name what has changed, so that a client can reload it.
       description: "Events are `topics`, `groups`, `brokers` and `problems`, without data, each at most once a second."
       x-rights: A login, where the cluster wants one.
       responses: { "200": { description: Events., content: { text/event-stream: { schema: { type: string } } } } }
   /v1/brokers/{brokerId}/drain:
     post:
       operationId: drainBroker
-      summary: Hands over the leaderships of a broker, which then gets no new replicas.
+      summary: Drains a broker. It transfers its leaderships and receives no new replicas.
       x-rights: alter on the cluster
       parameters: [{ $ref: brokerId }, { $ref: dryRun }]
       requestBody: { $ref: DrainRequest }
       responses: { "200": { $ref: BrokerChange } }
     delete:
       operationId: undrainBroker
-      summary: Ends the maintenance of a broker.
+      summary: Takes a broker out of maintenance.
       x-rights: alter on the cluster
       parameters: [{ $ref: brokerId }, { $ref: dryRun }]
       responses: { "200": { $ref: BrokerChange } }
   /v1/brokers/{brokerId}/decommission:
     post:
       operationId: decommissionBroker
-      summary: Moves all replicas off a broker, which then leaves the cluster for good.
+      summary: Moves all replicas off a broker, which then leaves the cluster permanently.
       x-rights: alter on the cluster
       parameters: [{ $ref: brokerId }, { $ref: dryRun }]
       responses: { "200": { $ref: BrokerChange } }
     delete:
       operationId: keepBroker
-      summary: Keeps a broker that is being decommissioned. Replicas that have moved stay where they are.
+      summary: Cancels the decommissioning of a broker. Replicas that have moved are not moved back.
       x-rights: alter on the cluster
       parameters: [{ $ref: brokerId }, { $ref: dryRun }]
       responses: { "200": { $ref: BrokerChange } }
@@ -93,16 +93,16 @@ schemas:
     properties:
       clusterId: { type: string }
       foundingId:
-        { type: string, description: Random identity of this founding; it tells apart clusters with the same id. }
-      name: { type: string, description: Of the setting `cluster.name`; empty for none. }
-      brokerId: { type: integer, description: The broker that answers. }
-      version: { type: string, description: What it runs. }
+        { type: string, description: A random id generated when the cluster was created. It distinguishes clusters with the same cluster id. }
+      name: { type: string, description: The `cluster.name` setting; empty if unset. }
+      brokerId: { type: integer, description: The responding broker. }
+      version: { type: string, description: The responding broker's version. }
       controllerId: { type: [integer, "null"] }
       featureLevel: { type: integer }
       partitions: { $ref: PartitionCounts }
       brokers: { type: array, items: { $ref: Broker } }
       problems: { type: array, items: { $ref: Problem }, description: "One for each cause, the most urgent first." }
-      notices: { type: array, items: { type: string }, description: What should be known and is no problem. }
+      notices: { type: array, items: { type: string }, description: Informational notices that are not problems. }
   PartitionCounts:
     type: object
     required: [total, leaderless, underReplicated, moving, fragile]
@@ -113,7 +113,7 @@ schemas:
       moving: { type: integer }
       fragile:
         type: integer
-        description: Lose their majority if one more broker fails, the one that most depend on.
+        description: Partitions that would lose their majority if the most critical broker failed.
   Problem:
     type: object
     required: [kind, severity, title, text, sinceAtMs, place, command]
@@ -133,10 +133,10 @@ schemas:
           - broker
       severity: { enum: [urgent, warning] }
       title: { type: string, description: 'A sentence without a full stop, such as "Broker 4 is unreachable".' }
-      text: { type: string, description: What it means and what still works. }
+      text: { type: string, description: "The impact of the problem, and what still works." }
       sinceAtMs: { type: [integer, "null"] }
       place: { $ref: Place }
-      command: { type: [string, "null"], description: That shows or mends it. }
+      command: { type: [string, "null"], description: A command that diagnoses or fixes the problem. }
   Broker:
     type: object
     required:
@@ -168,7 +168,7 @@ schemas:
       version: { type: [string, "null"] }
       startedAtMs: { type: [integer, "null"] }
       leaderCount: { type: [integer, "null"] }
-      replicaCount: { type: integer, description: As the metadata say. }
+      replicaCount: { type: integer, description: According to the cluster metadata. }
       logBytes: { type: [integer, "null"] }
       diskBytes: { type: [integer, "null"] }
       diskFreeBytes: { type: [integer, "null"] }
@@ -186,7 +186,7 @@ schemas:
     properties:
       atMs: { type: integer }
       text: { type: string, description: 'Such as "orders: retention.ms 604800000 → 259200000".' }
-      user: { type: [string, "null"], description: Null for what the cluster did itself and where nobody logs in. }
+      user: { type: [string, "null"], description: Null for the cluster's own actions and for unauthenticated clients. }
       place: { $ref: Place }
   History:
     type: object
@@ -199,21 +199,21 @@ schemas:
       writeP99Ms:
         {
           $ref: Values,
-          description: "99 of 100 batches were acknowledged within this time, at the slowest broker. Of brokers and the cluster.",
+          description: The 99th percentile of batch acknowledgement latency at the slowest broker. For brokers and the cluster only.,
         }
-      lagMs: { $ref: Values, description: Of the slowest group. }
-      lagRecords: { $ref: Values, description: Of the group with the most. }
+      lagMs: { $ref: Values, description: The time lag of the slowest group. }
+      lagRecords: { $ref: Values, description: The largest record lag of any group. }
   TrendList:
     type: object
     required: [endAtMs, topics, groups]
     properties:
       endAtMs: { type: integer, description: The end of the last minute. }
       topics:
-        { type: object, additionalProperties: { $ref: Values }, description: "Records written to each, by the second." }
+        { type: object, additionalProperties: { $ref: Values }, description: "Records written per second, by topic." }
       groups:
-        { type: object, additionalProperties: { $ref: Values }, description: Records that each has still to read. }
+        { type: object, additionalProperties: { $ref: Values }, description: "Lag in records, by group." }
   Values:
-    description: A value a minute, the oldest first. Null where it is unknown; the list is empty where there is no such value.
+    description: One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply.
     type: array
     items: { type: [number, "null"] }
   Quorum:
@@ -239,7 +239,7 @@ schemas:
   UpgradeRequest:
     type: object
     properties:
-      featureLevel: { type: integer, minimum: 1, description: The highest that every broker knows unless given. }
+      featureLevel: { type: integer, minimum: 1, description: Defaults to the highest level that every broker supports. }
   Upgrade:
     type: object
     required: [featureLevel, previousFeatureLevel]
@@ -255,6 +255,6 @@ schemas:
     required: [state, leaderCount, replicaCount, logBytes]
     properties:
       state: { enum: [running, draining, decommissioning, unreachable, removed] }
-      leaderCount: { type: [integer, "null"], description: Partitions that it leads now. }
-      replicaCount: { type: integer, description: Replicas on it now. }
-      logBytes: { type: [integer, "null"], description: Their size. }
+      leaderCount: { type: [integer, "null"], description: Partitions that the broker currently leads. }
+      replicaCount: { type: integer, description: Replicas currently on the broker. }
+      logBytes: { type: [integer, "null"], description: The total size of those replicas. }

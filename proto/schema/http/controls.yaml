@@ -3,7 +3,7 @@ paths:
     get:
       operationId: listQueues
       summary: All queues with the job counts of their groups.
-      description: The topics of dead letters are not listed.
+      description: Dead-letter topics are not listed.
       x-rights: Topics and groups without describe are left out.
       responses: { "200": { $ref: QueueList } }
   /v1/queues/{queue}/controls:
@@ -31,7 +31,7 @@ schemas:
       byKey: { type: boolean, description: Whether a job waits for the earlier jobs of its key. }
       priorities: { type: boolean }
       scheduledCount: { type: [integer, "null"], description: Delayed jobs and schedules. }
-      deadCount: { type: [integer, "null"], description: Dead letters. Null also if it has no topic for them. }
+      deadCount: { type: [integer, "null"], description: Dead letters. Also null if the queue has no dead-letter topic. }
       groups: { type: array, items: { $ref: QueueGroupSummary } }
   QueueGroupSummary:
     description: See QueueState. Counts are null while the coordinator or the leader of a partition is unavailable.

@@ -17,7 +17,7 @@ paths:
       summary: Deletes a group without members.
       x-rights: delete on the group
       parameters: [{ $ref: group }]
-      responses: { "204": { description: It is deleted. } }
+      responses: { "204": { description: The group is deleted. } }
   /v1/groups/{group}/offsets:
     patch:
       operationId: resetOffsets
@@ -33,8 +33,8 @@ paths:
       parameters:
         - { $ref: group }
         - { name: topic, in: query, required: true, schema: { type: string } }
-        - { name: partition, in: query, description: All of them unless given., schema: { type: integer, minimum: 0 } }
-      responses: { "204": { description: They are deleted. } }
+        - { name: partition, in: query, description: Defaults to all partitions., schema: { type: integer, minimum: 0 } }
+      responses: { "204": { description: The offsets are deleted. } }
 schemas:
   GroupList:
     type: object
@@ -53,13 +53,13 @@ schemas:
       queues:
         type: array
         items: { type: string }
-        description: The queues that it works on; empty for a consumer group. Its lag is the number of unfinished jobs.
+        description: The queues that the group works on; empty for a consumer group. A queue group's lag is its number of unfinished jobs.
       lagRecords: { type: [integer, "null"] }
       lagMs: { type: [integer, "null"] }
-      stall: { anyOf: [{ $ref: Stall }, { type: "null" }], description: "The longest, if it is stuck." }
+      stall: { anyOf: [{ $ref: Stall }, { type: "null" }], description: "The longest stall, if the group is stuck." }
       emptySinceAtMs: { type: [integer, "null"] }
   Stall:
-    description: A record that a member has been processing for long.
+    description: A record that a member has been processing for a long time.
     type: object
     required: [memberId, topic, partition, offset, sinceAtMs]
     properties:
@@ -97,7 +97,7 @@ schemas:
       instanceId: { type: string }
       clientId: { type: string }
       address: { type: string }
-      silentMs: { type: integer, description: Since its last heartbeat. }
+      silentMs: { type: integer, description: Time since the member's last heartbeat. }
   GroupPartition:
     type: object
     required:
@@ -119,16 +119,16 @@ schemas:
       to:
         {
           type: string,
-          description: "An offset, `earliest`, `latest`, `+N` or `-N` from where it is, a time such as `2026-01-14T03:07:00Z`, or `group:NAME`.",
+          description: "An offset, `earliest`, `latest`, `+N` or `-N` relative to the committed offset, a time such as `2026-01-14T03:07:00Z`, or `group:NAME`.",
         }
       partitions:
-        { type: array, items: { $ref: TopicPartitions }, description: All with a committed offset unless given. }
+        { type: array, items: { $ref: TopicPartitions }, description: Defaults to all partitions with a committed offset. }
   TopicPartitions:
     type: object
     required: [topic]
     properties:
       topic: { type: string }
-      partitions: { type: array, items: { type: integer, minimum: 0 }, description: All of them unless given. }
+      partitions: { type: array, items: { type: integer, minimum: 0 }, description: Defaults to all partitions. }
   ResetAnswer:
     type: object
     required: [offsets]

@@ -2,48 +2,48 @@ paths:
   /v1/queues/{queue}:
     get:
       operationId: describeQueue
-      summary: How many jobs wait, are being worked on, and come again later.
+      summary: The numbers of ready, taken and delayed jobs.
       x-rights: describe on the topic and the group
       parameters: [{ $ref: queue }, { $ref: workers }]
       responses: { "200": { $ref: QueueState } }
     post:
       operationId: putJob
-      summary: Puts a job. The whole body is the job, whatever it is.
+      summary: Enqueues a job. The raw request body is the job's value.
       description: A queue that does not exist is created. The headers `traceparent` and `tracestate` are copied to the job.
       x-rights: write on the topic
       x-own-body: true
       parameters:
         - { $ref: queue }
-        - { name: key, in: query, description: Jobs of a key go to the same partition., schema: { type: string } }
+        - { name: key, in: query, description: Jobs with the same key go to the same partition., schema: { type: string } }
         - {
             name: priority,
             in: query,
-            description: A queue that is created with the first job has priorities if that has one.,
+            description: "If this job creates the queue, setting a priority creates it with priorities.",
             schema: { type: string, enum: [high, normal, low] },
           }
-        - { name: delayMs, in: query, description: When to put it., schema: { type: integer, minimum: 0, default: 0 } }
+        - { name: delayMs, in: query, description: The delay before the job is enqueued., schema: { type: integer, minimum: 0, default: 0 } }
         - {
             name: everyMs,
             in: query,
-            description: Puts it again and again; 0 is once.,
+            description: The interval of a recurring job; 0 runs it once.,
             schema: { type: integer, minimum: 0, default: 0 },
           }
         - {
             name: cron,
             in: query,
-            description: "Puts it again and again, such as `0 8 * * 1-5`.",
+            description: "The cron schedule of a recurring job, such as `0 8 * * 1-5`.",
             schema: { type: string, default: "" },
           }
         - {
             name: timeZone,
             in: query,
-            description: "For `cron`: such as Europe/Berlin; otherwise UTC.",
+            description: "The time zone for `cron`, such as Europe/Berlin. Defaults to UTC.",
             schema: { type: string, default: "" },
           }
         - {
             name: id,
             in: query,
-            description: "A job is dropped when one with its id was put in the last five minutes; one that is put later replaces the one that waits.",
+            description: A job is dropped if one with the same id was enqueued in the last five minutes. A delayed job replaces the waiting job with the same id.,
             schema: { type: string, maxLength: 255, default: "" },
           }
         - {
@@ -80,17 +80,17 @@ paths:
   /v1/queues/{queue}/request:
     post:
       operationId: requestJob
-      summary: Puts a job and waits for what its worker answers.
-      description: The whole body is the job. After REQUEST_TIMED_OUT it is done all the same. JOB_FAILED has the reason of the worker.
+      summary: Enqueues a job and waits for the worker's reply.
+      description: The request body is the job's value. The job still runs after REQUEST_TIMED_OUT. JOB_FAILED carries the worker's reason.
       x-rights: write on the topic
       x-own-body: true
       parameters:
         - { $ref: queue }
-        - { name: key, in: query, description: Jobs of a key go to the same partition., schema: { type: string } }
+        - { name: key, in: query, description: Jobs with the same key go to the same partition., schema: { type: string } }
         - {
             name: timeoutMs,
             in: query,
-            description: How long to wait for the answer.,
+            description: How long to wait for the reply.,
             schema: { type: integer, minimum: 1, maximum: 3600000, default: 30000 },
           }
         - {
@@ -109,21 +109,21 @@ paths:
         {
           "200":
             {
-              description: "What the worker has answered: JSON if it uses our client. Empty if it answered nothing.",
+              description: "The worker's reply, which is JSON if it uses the Stratalog client. Empty if the reply has no value.",
               content: { application/octet-stream: { schema: { type: string, format: binary } } },
             },
         }
   /v1/queues/{queue}/delayed/{job}:
     delete:
       operationId: cancelJob
-      summary: Takes back a job that was to be put later.
+      summary: Cancels a delayed job.
       x-rights: write on the topic
       parameters: [{ $ref: queue }, { $ref: job }]
       responses: { "200": { $ref: CancelAnswer } }
   /v1/queues/{queue}/take:
     post:
       operationId: takeJobs
-      summary: Takes jobs. Each is locked for the caller until it is ended, or its lock is over.
+      summary: Takes jobs. Each is locked for the caller until it is settled or its lock expires.
       description: A queue that does not exist is created, if the user may create it.
       x-rights: read on the topic and the group
       parameters:
@@ -141,7 +141,7 @@ paths:
   /v1/queues/{queue}/jobs:
     get:
       operationId: peekJobs
-      summary: The next jobs, which stay where they are.
+      summary: Returns the next jobs without taking them.
       x-rights: read on the topic and the group
       parameters:
         - { $ref: queue }
@@ -150,21 +150,21 @@ paths:
       responses: { "200": { $ref: JobList } }
     delete:
       operationId: purgeQueue
-      summary: Drops all jobs that are there now, also those that somebody works on.
+      summary: Drops all current jobs, including those that workers hold.
       x-rights: delete and read on the topic, read on the group
       parameters: [{ $ref: queue }, { $ref: workers }]
-      responses: { "204": { description: They are gone. } }
+      responses: { "204": { description: The jobs are dropped. } }
   /v1/queues/{queue}/jobs/{job}:
     delete:
       operationId: endJob
-      summary: The job is done, and never comes again.
+      summary: Acknowledges a job, so that it is not redelivered.
       x-rights: read on the topic and the group
       parameters: [{ $ref: queue }, { $ref: job }, { $ref: workers }]
-      responses: { "204": { description: It is done. } }
+      responses: { "204": { description: The job is acknowledged. } }
   /v1/queues/{queue}/jobs/{job}/retry:
     post:
       operationId: retryJob
-      summary: Gives the job back, for anybody to take.
+      summary: Releases a job for redelivery to any worker.
       x-rights: read on the topic and the group
       parameters:
         - { $ref: queue }
@@ -173,15 +173,15 @@ paths:
         - {
             name: delayMs,
             in: query,
-            description: "When it may be taken again. Unless given: 1 s after the first attempt, and twice as long each time, up to a minute.",
+            description: "The delay before redelivery. Defaults to 1 s after the first attempt and doubles with each attempt, up to a minute.",
             schema: { type: integer, minimum: 0, maximum: 86400000 },
           }
       requestBody: { $ref: JobFailure, required: false }
-      responses: { "204": { description: It comes again. } }
+      responses: { "204": { description: The job will be redelivered. } }
   /v1/queues/{queue}/jobs/{job}/fail:
     post:
       operationId: failJob
-      summary: Puts the job to the dead letters.
+      summary: Moves a job to the dead-letter queue.
       x-rights: read on the topic and the group
       parameters:
         - { $ref: queue }
@@ -189,14 +189,14 @@ paths:
         - { $ref: workers }
         - { name: reason, in: query, schema: { type: string, maxLength: 4096, default: "" } }
       requestBody: { $ref: JobFailure, required: false }
-      responses: { "204": { description: It is in the queue with `.dead` behind its name. } }
+      responses: { "204": { description: The job is in the queue with the suffix `.dead`. } }
   /v1/queues/{queue}/jobs/{job}/extend:
     post:
       operationId: extendJob
-      summary: Begins the lock of the job anew.
+      summary: Renews the lock of a job.
       x-rights: read on the topic and the group
       parameters: [{ $ref: queue }, { $ref: job }, { $ref: workers }]
-      responses: { "204": { description: It is locked for as long as when it was taken. } }
+      responses: { "204": { description: The lock is renewed for its original duration. } }
   /v1/queues/{queue}/jobs/{job}/progress:
     post:
       operationId: reportProgress
@@ -234,12 +234,12 @@ schemas:
     properties:
       queue: { type: string }
       group: { type: string }
-      readyCount: { type: integer, description: Jobs that somebody could take now. }
-      takenCount: { type: integer, description: Jobs that somebody works on. }
-      delayedCount: { type: integer, description: Jobs that come again later. }
-      scheduledCount: { type: integer, description: Jobs that are to be put later. }
-      deadCount: { type: [integer, "null"], description: Jobs with the dead letters. Null for a queue that has none. }
-      oldestAtMs: { type: [integer, "null"], description: When the oldest job that is not done was put. }
+      readyCount: { type: integer, description: Jobs available to workers now. }
+      takenCount: { type: integer, description: Jobs that workers hold. }
+      delayedCount: { type: integer, description: Jobs waiting for redelivery. }
+      scheduledCount: { type: integer, description: Delayed jobs that are not enqueued yet. }
+      deadCount: { type: [integer, "null"], description: Jobs in the dead-letter queue. Null if the queue has none. }
+      oldestAtMs: { type: [integer, "null"], description: When the oldest unfinished job was enqueued. }
       waitingWorkerCount: { type: integer }
       controls: { $ref: QueueControls }
   PutAnswer:
@@ -247,7 +247,7 @@ schemas:
     required: [id]
     properties:
       id:
-        { type: string, description: "Of the job: partition and offset. Of one that is put later: what takes it back." }
+        { type: string, description: "The job's partition and offset or, for a delayed job, the id with which to cancel it." }
       warnings:
         {
           type: array,
@@ -258,7 +258,7 @@ schemas:
     type: object
     required: [cancelled]
     properties:
-      cancelled: { type: boolean, description: "False when it is in the queue already, or never was." }
+      cancelled: { type: boolean, description: False if the job is already enqueued or is unknown. }
   JobList:
     type: object
     required: [jobs]
@@ -274,7 +274,7 @@ schemas:
     type: object
     required: [job, id, attempt, putAtMs]
     properties:
-      job: { type: string, description: What the requests that end it name. Another attempt has another one. }
+      job: { type: string, description: The handle with which to settle the job. It differs for each attempt. }
       id: { type: string, description: The same for each attempt. }
       putId: { type: string, description: The id with which the job or its schedule was put. }
       attempt:

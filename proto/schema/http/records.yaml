@@ -2,11 +2,12 @@ paths:
   /v1/topics/{topic}/records:
     post:
       operationId: writeRecords
-      summary: Writes records. Answers when they are as durable as the topic says.
+      summary: Writes records, and responds when they have the durability that the topic requires.
       description: |
-        Records that go to one partition are written together or not at all, in their order. If another partition fails, the status is that of its error,
-        and `records` says which were written. A request that is repeated writes all of its records again. The headers `traceparent` and `tracestate` of the request become
-        headers of its records, unless they have a `traceparent`.
+        Records for the same partition are written atomically and in order. If a partition fails, the response has the
+        status of its error, and `records` shows which records were written. Retrying a request writes all of its
+        records again. The request's `traceparent` and `tracestate` headers are copied to records that have no
+        `traceparent`.
       x-rights: write on the topic
       x-own-body: true
       parameters: [{ $ref: topic }]
@@ -38,18 +39,19 @@ paths:
       operationId: writeLines
       summary: Writes a record for each line of a body of any length.
       description: |
-        A line is a `NewRecord`. Lines are written as they arrive, some hundred at a time, in their order. After an error the lines before `nextLine` are
-        written, and none behind those that `records` has.
+        Each line is a `NewRecord`. Lines are written in order as they arrive, a few hundred at a time. After an error,
+        the lines before `nextLine` are written, and no line after those listed in `records` is.
       x-rights: write on the topic
       x-own-body: true
       parameters: [{ $ref: topic }]
       responses: { "200": { $ref: LinesAnswer }, "4XX": { $ref: LinesFailure }, "5XX": { $ref: LinesFailure } }
     get:
       operationId: readLines
-      summary: All records of a topic that match a filter, one a line, up to the end that it has now.
+      summary: Streams the records of a topic that match a filter, one per line, up to the topic's current end.
       description: |
-        Each line is a `Record`, or a `GapLine` where records were deleted before they could be sent. After an error the last line is an `ErrorAnswer`, and the
-        connection breaks. With `follow=true` it goes on; empty lines come while there is nothing else. It waits for live readers, as a replay does.
+        Each line is a `Record`, or a `GapLine` if records were deleted before they could be sent. After an error, the
+        last line is an `ErrorAnswer` and the connection is aborted. With `follow=true` the stream stays open and sends
+        empty lines while idle. Like a replay, it has lower priority than live reads.
       x-rights: read on the topic
       parameters:
         - { $ref: topic }
@@ -63,17 +65,18 @@ paths:
         - {
             name: follow,
             in: query,
-            description: Whether records are sent that come later.,
+            description: Whether to keep streaming new records.,
             schema: { type: boolean, default: false },
           }
       responses: { "200": { description: Lines., content: { application/x-ndjson: { schema: { type: string } } } } }
   /v1/topics/{topic}/tail:
     get:
       operationId: tailRecords
-      summary: Each record as it is committed, as server-sent events or over a WebSocket.
+      summary: Streams records as they are committed, as server-sent events or over a WebSocket.
       description: |
-        Each event has a `Record` as its data, and an `id` from which the next request goes on: in its header `last-event-id`, as browsers send it by themselves,
-        or as `from`. An event `gap` has a `Gap`; an event `problem` has an `ApiError` and is the last. A message of a WebSocket is a `TailMessage`.
+        Each event has a `Record` as its data and an `id`. To resume, send the `id` as `from` or in the `last-event-id`
+        header, as browsers do automatically. A `gap` event has a `Gap`; a `problem` event has an `ApiError` and ends
+        the stream. Each WebSocket message is a `TailMessage`.
       x-rights: read on the topic
       parameters:
         - { $ref: topic }
@@ -88,49 +91,50 @@ paths:
   /v1/topics/{topic}/value:
     post:
       operationId: writeValue
-      summary: Writes one record. The whole body is its value, whatever it is.
+      summary: Writes one record. The raw request body is its value.
       x-rights: write on the topic
       x-own-body: true
       parameters:
         - { $ref: topic }
         - { name: key, in: query, schema: { type: string } }
-        - { name: keyBase64, in: query, description: "A key of any bytes, instead.", schema: { type: string } }
+        - { name: keyBase64, in: query, description: "A binary key, instead of `key`.", schema: { type: string } }
         - {
             name: partition,
             in: query,
-            description: "By the key unless given, else any.",
+            description: "Defaults to the key's partition, or to any partition without a key.",
             schema: { type: integer, minimum: 0, maximum: 2147483647 },
           }
         - {
             name: timestamp,
             in: query,
-            description: "ms since 1970; now unless given.",
+            description: ms since 1970; defaults to now.,
             schema: { type: integer, minimum: 1 },
           }
         - {
             name: headers,
             in: query,
-            description: "Headers of the request that the record gets, such as `content-type,x-github-event`.",
+            description: "Request headers to copy to the record, such as `content-type,x-github-event`.",
             schema: { type: string, maxLength: 4096, default: "" },
           }
       responses: { "200": { $ref: WrittenRecord } }
   /v1/topics/{topic}/search:
     get:
       operationId: searchRecords
-      summary: The newest records first, of all partitions, that match a filter.
+      summary: Searches all partitions for records that match a filter, newest first.
       description: |
-        Terms of the filter must all match: `text`, `"two words"`, `key=C-20*`, `amount>500`, `depot.city=Porto`, `header.type=x`, `p=7`. A request looks at
-        records for at most 2 s and 64 MiB; the next one goes on from its `cursor`, and no record is left out or found twice. Records come in the order of
-        their times as far as a request has looked, and those of a partition always in that of their offsets. It waits for live readers, as a replay does.
+        All terms of the filter must match: `text`, `"two words"`, `key=C-20*`, `amount>500`, `depot.city=Porto`,
+        `header.type=x`, `p=7`. One request scans for at most 2 s and 64 MiB. The next request continues from its
+        `cursor` without skipping or repeating records. Records are ordered by timestamp within the range that a request
+        scanned, and always by offset within a partition. Like a replay, a search has lower priority than live reads.
       x-rights: read on the topic
       parameters:
         - { $ref: topic }
         - { $ref: filter }
-        - { name: cursor, in: query, description: Of the answer before., schema: { type: string, maxLength: 15000 } }
+        - { name: cursor, in: query, description: The `cursor` of the previous response., schema: { type: string, maxLength: 15000 } }
         - {
             name: before,
             in: query,
-            description: "Begins in each partition before its first record of this time or later, such as `2026-01-14T03:07:00Z`.",
+            description: "Starts in each partition before the first record at or after this time, such as `2026-01-14T03:07:00Z`.",
             schema: { type: string },
           }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
@@ -138,7 +142,7 @@ paths:
   /v1/topics/{topic}/activity:
     get:
       operationId: readActivity
-      summary: How many records there are in each part of the time that the topic covers.
+      summary: A histogram of record counts over the topic's time range.
       x-rights: describe on the topic
       parameters:
         - { $ref: topic }
@@ -149,8 +153,9 @@ paths:
       operationId: followRecords
       summary: Records as they are committed, as server-sent events.
       description: |
-        Each event `records` has a `LiveRecords` as its data, at most four a second. Above 500 records a second it has a sample. An event `problem` has an
-        `ApiError` and is the last. The filter is that of a search.
+        Each `records` event has a `LiveRecords` as its data, at most four per second. Above 500 records per second,
+        records are sampled. A `problem` event has an `ApiError` and ends the stream. The filter syntax is the same as
+        for a search.
       x-rights: read on the topic
       parameters:
         - { $ref: topic }
@@ -186,17 +191,17 @@ paths:
 schemas:
   NewRecord:
     description: |
-      A text is written as UTF-8, other JSON as its own text with all its digits, and null as nothing, which deletes the key in a compacted topic. One of
-      `value` and `valueBase64` must be there.
+      A string is written as UTF-8, and other JSON as its source text, with all digits preserved. Null is written as a
+      null value, which deletes the key in a compacted topic. One of `value` and `valueBase64` is required.
     type: object
     properties:
-      partition: { type: [integer, "null"], minimum: 0, description: "By the key unless given, else any." }
+      partition: { type: [integer, "null"], minimum: 0, description: "Defaults to the key's partition, or to any partition without a key." }
       key: { description: Text or other JSON. }
       keyBase64: { type: string }
       value: { description: Text or other JSON. }
       valueBase64: { type: string }
       headers: { type: array, items: { $ref: Header } }
-      timestamp: { type: [integer, "null"], minimum: 1, description: "ms since 1970; now unless given." }
+      timestamp: { type: [integer, "null"], minimum: 1, description: ms since 1970; defaults to now. }
   Header:
     type: object
     required: [key]
@@ -216,7 +221,7 @@ schemas:
       value: { type: [string, "null"] }
       valueBase64: { type: string }
       headers: { type: array, items: { $ref: Header } }
-      valueBytes: { type: integer, description: "Its whole length, where `value` has only the beginning." }
+      valueBytes: { type: integer, description: "The full length of the value, if `value` is truncated." }
   WriteRequest:
     type: object
     required: [records]
@@ -233,7 +238,7 @@ schemas:
     required: [error]
     properties:
       error: { $ref: ApiError }
-      records: { type: array, items: { $ref: WrittenRecord }, description: Missing when none was tried. }
+      records: { type: array, items: { $ref: WrittenRecord }, description: Absent if no write was attempted. }
   WrittenRecord:
     type: object
     required: [partition]
@@ -244,7 +249,7 @@ schemas:
       durability:
         {
           enum: [memory, replicated, fsynced],
-          description: "Where it is: in the leader's memory, in that of a majority of its replicas, or on their disks.",
+          description: "Where the record is stored: in the leader's memory, in the memory of a majority of replicas, or on their disks.",
         }
       error: { $ref: ApiError }
   LinesAnswer:
@@ -257,12 +262,12 @@ schemas:
     required: [error, nextLine]
     properties:
       error: { $ref: ApiError }
-      nextLine: { type: integer, description: "All lines before it are written, counted from 1." }
+      nextLine: { type: integer, description: All lines before this one are written. Lines count from 1. }
       records:
         {
           type: array,
           items: { $ref: WrittenRecord },
-          description: "Of the lines from `nextLine` on, where some of them were written: repeat those with an `error`, and all behind them.",
+          description: "Results for the lines from `nextLine` on, if some of them were written. Resend those with an `error` and all lines after the listed ones.",
         }
   Gap:
     description: Records that were deleted before they could be sent.
@@ -270,8 +275,8 @@ schemas:
     required: [partition, offset, nextOffset]
     properties:
       partition: { type: integer }
-      offset: { type: integer, description: Of the first one that is missing. }
-      nextOffset: { type: integer, description: Where it goes on. }
+      offset: { type: integer, description: The first missing offset. }
+      nextOffset: { type: integer, description: The offset at which records resume. }
   GapLine:
     type: object
     required: [gap]
@@ -281,7 +286,7 @@ schemas:
     description: A `Record` with a position, a gap, or the error after which the WebSocket is closed.
     type: object
     properties:
-      next: { type: string, description: "What `from` takes to go on behind the record or gap." }
+      next: { type: string, description: The value of `from` that resumes after this record or gap. }
       partition: { type: integer }
       offset: { type: integer }
       timestamp: { type: [integer, "null"] }
@@ -308,20 +313,20 @@ schemas:
         {
           type: array,
           items: { $ref: Record },
-          description: "The newest first. Long values are cut, see `valueBytes`.",
+          description: Newest first. Long values are truncated; see `valueBytes`.,
         }
-      searchedCount: { type: integer, description: Records that this request has looked at. }
+      searchedCount: { type: integer, description: Records scanned by this request. }
       searchedBackToMs:
         {
           type: [integer, "null"],
-          description: "All records after this time were looked at, by this request and those before it. Null while unknown.",
+          description: This request and earlier ones have scanned all records after this time. Null while unknown.,
         }
-      cursor: { type: [string, "null"], description: Null when all records were looked at. }
+      cursor: { type: [string, "null"], description: Null when all records have been scanned. }
       problems:
         {
           type: array,
           items: { $ref: ApiError },
-          description: "Why partitions, or records of them, were left out. The cursor leads back to what may be searched later.",
+          description: Why partitions or records were skipped. The cursor returns to those that can be searched later.,
         }
   Activity:
     type: object
@@ -333,10 +338,9 @@ schemas:
         {
           type: array,
           items: { type: integer },
-          description: "Of parts of equal length; there are fewer than asked for in a topic with more than 20 partitions. Counted by offsets, so that removed
-            records may be among them.",
+          description: "Counts for intervals of equal length. A topic with more than 20 partitions gets fewer intervals than requested. Counts are derived from offsets, so they may include removed records.",
         }
-      problems: { type: array, items: { $ref: ApiError }, description: Why partitions are left out. }
+      problems: { type: array, items: { $ref: ApiError }, description: Why partitions were skipped. }
   LiveRecords:
     type: object
     required: [records, committedCount, share]
@@ -345,7 +349,7 @@ schemas:
         {
           type: array,
           items: { $ref: Record },
-          description: "The oldest of each partition first. Long values are cut, see `valueBytes`.",
+          description: Oldest first within each partition. Long values are truncated; see `valueBytes`.,
         }
       committedCount:
         {
@@ -353,12 +357,12 @@ schemas:
           description: "Records that were committed since the last event, whether they match the filter or not.",
         }
       share:
-        { type: number, description: "The part of the matching records that is here: 1 unless there are too many." }
+        { type: number, description: The fraction of matching records included; 1 unless they are sampled. }
   RecordDetails:
     type: object
     required: [record, batch, previousOffset, nextOffset, groups, problems]
     properties:
-      record: { $ref: Record, description: "A value of more than 1 MiB is cut, see `valueBytes`." }
+      record: { $ref: Record, description: A value larger than 1 MiB is truncated; see `valueBytes`. }
       batch: { $ref: BatchFacts }
       previousOffset: { type: [integer, "null"] }
       nextOffset: { type: [integer, "null"] }
@@ -366,7 +370,7 @@ schemas:
         {
           type: array,
           items: { $ref: RecordReader },
-          description: Those that have committed an offset in the partition.,
+          description: The groups that have committed an offset in the partition.,
         }
       problems: { type: array, items: { $ref: ApiError }, description: Why groups may be missing. }
   BatchFacts:

@@ -2,12 +2,12 @@ paths:
   /v1/settings:
     get:
       operationId: describeSharedSettings
-      summary: What was set for all brokers while they ran.
+      summary: The cluster-wide dynamic broker settings.
       x-rights: describe-configs on the cluster
       responses: { "200": { $ref: BrokerSettingList } }
     patch:
       operationId: changeSharedSettings
-      summary: Changes settings of all brokers while they run, also of those that join later. All or none.
+      summary: Atomically changes dynamic settings for all brokers, including those that join later.
       x-rights: alter-configs on the cluster
       parameters: [{ $ref: dryRun }]
       requestBody: { $ref: ChangeBrokerSettingsRequest }
@@ -21,7 +21,7 @@ paths:
       responses: { "200": { $ref: BrokerSettingList } }
     patch:
       operationId: changeBrokerSettings
-      summary: Changes settings of a broker while it runs, all or none.
+      summary: Atomically changes dynamic settings of one broker.
       x-rights: alter-configs on the cluster
       parameters: [{ $ref: brokerId }, { $ref: dryRun }]
       requestBody: { $ref: ChangeBrokerSettingsRequest }
@@ -41,11 +41,11 @@ schemas:
       source:
         {
           enum: [broker, all-brokers, start, default],
-          description: "Set for this broker or for all while it ran; by a flag, variable or file when it started; or nowhere.",
+          description: "The origin of the value: set dynamically for this broker or for all brokers, set at startup by a flag, variable or file, or the default.",
         }
       isChangeable: { type: boolean, description: Whether it can be changed while the broker runs. }
-      text: { type: string, description: What it does. }
-      allowed: { type: string, description: 'In words, such as "1 to 65535".' }
+      text: { type: string, description: The description of the setting. }
+      allowed: { type: string, description: "The allowed values, such as \"1 to 65535\"." }
   ChangeBrokerSettingsRequest:
     type: object
     properties:
@@ -54,5 +54,5 @@ schemas:
         {
           type: array,
           items: { type: string },
-          description: Settings that go back to what the broker was started with.,
+          description: Settings to revert to their startup values.,
         }

@@ -8,13 +8,13 @@ paths:
         - {
             name: q,
             in: query,
-            description: "Words that the name must contain, whatever their case.",
+            description: "Words that the name must contain, ignoring case.",
             schema: { type: string, default: "" },
           }
         - {
             name: sort,
             in: query,
-            description: "All but the name begin with the most. `rate` is that of bytes written, `lag` the time of the slowest group.",
+            description: "Descending, except by name. `rate` is the byte rate of writes, and `lag` is the time lag of the slowest group.",
             schema: { enum: [name, partitions, rate, size, retention, lag], default: name },
           }
         - { name: offset, in: query, schema: { type: integer, minimum: 0, default: 0 } }
@@ -22,13 +22,13 @@ paths:
         - {
             name: internal,
             in: query,
-            description: Whether the system's own topics are among them.,
+            description: Whether to include internal topics.,
             schema: { type: boolean, default: false },
           }
       responses: { "200": { $ref: TopicList } }
     post:
       operationId: createTopic
-      summary: Creates a topic. Answers when its partitions have leaders.
+      summary: Creates a topic, and responds when its partitions have leaders.
       x-rights: create on the cluster or the topic
       parameters: [{ $ref: dryRun }]
       requestBody: { $ref: CreateTopicRequest }
@@ -52,13 +52,13 @@ paths:
   /v1/topics/{topic}/settings:
     get:
       operationId: describeTopicSettings
-      summary: All settings of a topic, those that it does not share with others first.
+      summary: All settings of a topic, with topic-level overrides first.
       x-rights: describe-configs on the topic
       parameters: [{ $ref: topic }]
       responses: { "200": { $ref: SettingList } }
     patch:
       operationId: changeTopicSettings
-      summary: Changes settings of a topic, all or none.
+      summary: Atomically changes settings of a topic.
       x-rights: alter-configs on the topic
       parameters: [{ $ref: topic }, { $ref: dryRun }]
       requestBody: { $ref: ChangeSettingsRequest }
@@ -79,7 +79,7 @@ paths:
       responses: { "200": { $ref: PartitionList } }
     post:
       operationId: addPartitions
-      summary: Adds partitions. Records of a key may then go to another partition than before.
+      summary: Adds partitions. This may change the partition of a key.
       x-rights: alter on the topic
       parameters: [{ $ref: topic }, { $ref: dryRun }]
       requestBody: { $ref: AddPartitionsRequest }
@@ -87,7 +87,7 @@ paths:
   /v1/topics/{topic}/partitions/{partition}:
     get:
       operationId: describePartition
-      summary: One partition, its leaders so far and its segments.
+      summary: One partition with its leader history and segments.
       x-rights: describe on the topic
       parameters: [{ $ref: topic }, { $ref: partition }]
       responses: { "200": { $ref: PartitionDetails } }
@@ -102,7 +102,7 @@ paths:
   /v1/topics/{topic}/partitions/{partition}/replicas:
     put:
       operationId: movePartition
-      summary: Moves a partition to other brokers while it serves.
+      summary: Moves a partition to other brokers while it stays online.
       x-rights: alter on the cluster
       parameters: [{ $ref: topic }, { $ref: partition }, { $ref: dryRun }]
       requestBody: { $ref: MoveRequest }
@@ -110,7 +110,7 @@ paths:
   /v1/topics/{topic}/partitions/{partition}/move:
     delete:
       operationId: cancelMove
-      summary: Cancels the move under way. The partition stays on its brokers.
+      summary: Cancels the move in progress. The partition stays on its original brokers.
       x-rights: alter on the cluster
       parameters: [{ $ref: topic }, { $ref: partition }]
       responses: { "200": { $ref: Placement } }
@@ -126,7 +126,7 @@ paths:
             name: before,
             in: query,
             required: true,
-            description: "The first offset that stays, or `end` to delete all that is committed.",
+            description: "The first offset to keep, or `end` to delete all committed records.",
             schema: { type: string, pattern: '^(end|\d{1,16})$' },
           }
         - { $ref: topicId }
@@ -138,7 +138,7 @@ schemas:
     required: [total, matching, topics]
     properties:
       total: { type: integer, description: Topics that the user may see. }
-      matching: { type: integer, description: Of them those that `q` finds. }
+      matching: { type: integer, description: The number of those topics that match `q`. }
       topics: { type: array, items: { $ref: Topic } }
   Topic:
     type: object
@@ -164,21 +164,21 @@ schemas:
       isInternal: { type: boolean }
       partitionCount: { type: integer }
       replicationFactor: { type: integer }
-      recordsInPerSecond: { type: [number, "null"], description: "Written over the last seconds, as all rates here." }
+      recordsInPerSecond: { type: [number, "null"], description: The write rate. All rates are averaged over the last few seconds. }
       bytesInPerSecond: { type: [number, "null"] }
       bytesOutPerSecond: { type: [number, "null"], description: Read by clients. }
-      logBytes: { type: [integer, "null"], description: "Of its leaders, without the other replicas." }
-      retentionMs: { type: [integer, "null"], description: Null for ever. }
+      logBytes: { type: [integer, "null"], description: The size of the leader replicas only. }
+      retentionMs: { type: [integer, "null"], description: Null for unlimited retention. }
       cleanupPolicy:
         { type: string, description: "Empty without describe-configs on the topic, and then `retentionMs` is null." }
-      groups: { type: array, items: { $ref: TopicGroup }, description: Those that read it. }
-      hasProblem: { type: boolean, description: "Whether a partition lacks a leader, a replica or room." }
-      isQueue: { type: boolean, description: Whether it is configured as a queue. Left out in lists. }
+      groups: { type: array, items: { $ref: TopicGroup }, description: The groups that read the topic. }
+      hasProblem: { type: boolean, description: "Whether a partition lacks a leader, a replica or disk space." }
+      isQueue: { type: boolean, description: Whether the topic is configured as a queue. Omitted in lists. }
       rights:
         {
           type: array,
           items: { enum: [read, write, alter, delete, alter-configs] },
-          description: "What the user may do with it. Left out in lists.",
+          description: The user's permissions on the topic. Omitted in lists.,
         }
   TopicGroup:
     type: object
@@ -201,9 +201,9 @@ schemas:
     required: [topicId, logBytes, recordsInPerSecond, groups]
     properties:
       topicId: { type: string }
-      logBytes: { type: [integer, "null"], description: What is deleted. }
-      recordsInPerSecond: { type: [number, "null"], description: What is still written to it. }
-      groups: { type: array, items: { type: string }, description: That read it. }
+      logBytes: { type: [integer, "null"], description: The size of the deleted data. }
+      recordsInPerSecond: { type: [number, "null"], description: The current write rate of the topic. }
+      groups: { type: array, items: { type: string }, description: The groups that read the topic. }
   SettingList:
     type: object
     required: [settings]
@@ -215,18 +215,18 @@ schemas:
     properties:
       name: { type: string }
       value: { type: string }
-      source: { enum: [topic, broker, default], description: Who has set it. }
-      inherited: { type: string, description: The value that it has unless the topic sets one. }
-      text: { type: string, description: What it does. }
+      source: { enum: [topic, broker, default], description: The origin of the value. }
+      inherited: { type: string, description: The value that applies without a topic-level override. }
+      text: { type: string, description: The description of the setting. }
       type: { enum: [boolean, choice, integer, decimal, text] }
       unit: { enum: [ms, bytes, null] }
-      allowed: { type: string, description: 'In words, such as "an integer from 1 to 10".' }
-      choices: { type: array, items: { type: string }, description: Empty unless it is a choice. }
+      allowed: { type: string, description: "The allowed values, such as \"an integer from 1 to 10\"." }
+      choices: { type: array, items: { type: string }, description: Empty unless the setting is an enumeration. }
   ChangeSettingsRequest:
     type: object
     properties:
       set: { type: object, additionalProperties: { type: string } }
-      unset: { type: array, items: { type: string }, description: Settings that go back to the broker's. }
+      unset: { type: array, items: { type: string }, description: Settings to revert to the broker's value. }
   SettingsChange:
     type: object
     required: [settings, deletedBytes]
@@ -235,7 +235,7 @@ schemas:
       deletedBytes:
         {
           type: [integer, "null"],
-          description: "About how much retention deletes because of the change, in all replicas together. Null while a broker does not answer.",
+          description: "An estimate of the bytes that retention deletes because of the change, across all replicas. Null while a broker does not respond.",
         }
   PartitionList:
     type: object
@@ -265,11 +265,11 @@ schemas:
       leaderEpoch: { type: integer }
       replicas: { type: array, items: { $ref: Replica } }
       targetReplicas:
-        { type: [array, "null"], items: { type: integer }, description: Its brokers after the move under way. }
+        { type: [array, "null"], items: { type: integer }, description: The replicas after the move in progress. }
       problems: { type: array, items: { enum: [leaderless, under-replicated, damaged, disk-full] } }
       logStartOffset: { type: [integer, "null"] }
       endOffset: { type: [integer, "null"], description: One past the last committed record. }
-      logBytes: { type: [integer, "null"], description: Of the leader. }
+      logBytes: { type: [integer, "null"], description: The size of the leader's log. }
       recordsInPerSecond: { type: [number, "null"] }
       bytesInPerSecond: { type: [number, "null"] }
       bytesOutPerSecond: { type: [number, "null"] }
@@ -283,24 +283,24 @@ schemas:
         {
           type: object,
           additionalProperties: { type: integer },
-          description: "By broker id, up to where its replica has the log on disk.",
+          description: "The offset up to which each replica has the log on disk, by broker id.",
         }
-      leaders: { type: array, items: { $ref: Leadership }, description: "The last 50, the oldest first." }
+      leaders: { type: array, items: { $ref: Leadership }, description: "The last 50 leaders, oldest first." }
       segments:
         {
           type: array,
           items: { $ref: Segment },
-          description: "At most the newest 200 of the leader, the oldest of them first.",
+          description: "Up to 200 of the leader's newest segments, oldest first.",
         }
       segmentCount: { type: [integer, "null"] }
   Leadership:
     type: object
     required: [leaderId, leaderEpoch, startOffset, sinceAtMs]
     properties:
-      leaderId: { type: [integer, "null"], description: Null where the log does not say. }
+      leaderId: { type: [integer, "null"], description: Null if the log does not record it. }
       leaderEpoch: { type: integer }
       startOffset: { type: integer }
-      sinceAtMs: { type: [integer, "null"], description: Known of the present leader only. }
+      sinceAtMs: { type: [integer, "null"], description: Known only for the current leader. }
   Segment:
     type: object
     required: [baseOffset, bytes, newestAtMs]
@@ -312,11 +312,11 @@ schemas:
     type: object
     required: [total]
     properties:
-      total: { type: integer, description: "The new number of partitions, more than now." }
+      total: { type: integer, description: "The new number of partitions, greater than the current one." }
   TransferRequest:
     type: object
     properties:
-      brokerId: { type: integer, minimum: 0, description: "The preferred leader unless given." }
+      brokerId: { type: integer, minimum: 0, description: Defaults to the preferred leader. }
   Leader:
     type: object
     required: [leaderId, leaderEpoch]
@@ -331,14 +331,14 @@ schemas:
         {
           type: array,
           items: { type: integer, minimum: 0 },
-          description: "Brokers that shall hold it, the preferred leader first.",
+          description: "The target brokers, preferred leader first.",
         }
   Placement:
     type: object
     required: [replicas, targetReplicas]
     properties:
       replicas: { type: array, items: { type: integer } }
-      targetReplicas: { type: array, items: { type: integer }, description: Empty when no move is under way. }
+      targetReplicas: { type: array, items: { type: integer }, description: Empty when no move is in progress. }
   RecordDeletion:
     type: object
     required: [logStartOffset, previousLogStartOffset, endOffset]

@@ -15,23 +15,23 @@ export type Operation =
   | 'create-tokens'
   | 'describe-tokens'
 export type AclResourceType = 'topic' | 'group' | 'cluster' | 'transactional-id' | 'delegation-token' | 'user'
-/** A value a minute, the oldest first. Null where it is unknown; the list is empty where there is no such value. */
+/** One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply. */
 export type Values = (number | null)[]
-/** A value a minute, the oldest first. Null where it is unknown; the list is empty where there is no such value. */
+/** One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply. */
 export type Values1 = (number | null)[]
-/** A value a minute, the oldest first. Null where it is unknown; the list is empty where there is no such value. */
+/** One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply. */
 export type Values2 = (number | null)[]
-/** A value a minute, the oldest first. Null where it is unknown; the list is empty where there is no such value. */
+/** One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply. */
 export type Values3 = (number | null)[]
 export type PartitionDetails = Partition & {
   highWatermark: number | null
-  /** By broker id, up to where its replica has the log on disk. */
+  /** The offset up to which each replica has the log on disk, by broker id. */
   flushedEndOffsets: {
     [k: string]: number
   }
-  /** The last 50, the oldest first. */
+  /** The last 50 leaders, oldest first. */
   leaders: Leadership[]
-  /** At most the newest 200 of the leader, the oldest of them first. */
+  /** Up to 200 of the leader's newest segments, oldest first. */
   segments: Segment[]
   segmentCount: number | null
 }
@@ -40,7 +40,7 @@ export interface AccessDecision {
   isAllowed: boolean
   /** The ACL that decides, `super user` or `default`. */
   by: string
-  /** Whether ACLs count on the broker that answers. */
+  /** Whether the responding broker enforces ACLs. */
   isEnforced: boolean
 }
 export interface Acl {
@@ -53,7 +53,7 @@ export interface Acl {
   resourceName: string
 }
 export interface AclChange {
-  /** What should be known of ACLs that have no effect. */
+  /** Warnings about ACLs that have no effect. */
   warnings: string[]
 }
 export interface AclList {
@@ -66,48 +66,48 @@ export interface Activity {
   /** Time of the oldest record; null without records. */
   startAtMs: number | null
   endAtMs: number
-  /** Of parts of equal length; there are fewer than asked for in a topic with more than 20 partitions. Counted by offsets, so that removed records may be among them. */
+  /** Counts for intervals of equal length. A topic with more than 20 partitions gets fewer intervals than requested. Counts are derived from offsets, so they may include removed records. */
   counts: number[]
-  /** Why partitions are left out. */
+  /** Why partitions were skipped. */
   problems: ApiError[]
 }
 export interface ApiError {
-  /** Of the table of errors, such as UNKNOWN_TOPIC_OR_PARTITION. */
+  /** A name from the error reference, such as UNKNOWN_TOPIC_OR_PARTITION. */
   code: string
   message: string
-  /** What to do about it. */
+  /** How to resolve the error. */
   hint: string
   /** Whether the same request may succeed later. */
   retriable: boolean
   topic?: string
   partition?: number
-  /** For programs, such as `field` and `limit`. */
+  /** Machine-readable details, such as `field` and `limit`. */
   details?: {
     [k: string]: string
   }
 }
 export interface AddPartitionsParameters {
   topic: string
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface AddPartitionsRequest {
-  /** The new number of partitions, more than now. */
+  /** The new number of partitions, greater than the current one. */
   total: number
 }
 export interface AlterQueueParameters {
   queue: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
 export interface Balance {
-  /** `idle`: nothing is moved until a broker joins or leaves, or somebody asks. `waiting`: for the obstacle to go. */
+  /** `idle`: nothing moves until a broker joins or leaves, or a round is requested. `waiting`: blocked by `obstacle`. */
   state: 'idle' | 'balancing' | 'waiting' | 'paused'
-  /** What is in the way. */
+  /** The reason why balancing is blocked. */
   obstacle: string | null
-  /** As they are once all moves under way are done. */
+  /** The load on each broker after all moves in progress complete. */
   brokers: BrokerBalance[]
-  /** Partitions that are being moved, by hand or not. */
+  /** Partitions being moved, manually or automatically. */
   movingCount: number
   plan: BalancePlan | null
 }
@@ -118,25 +118,25 @@ export interface BrokerBalance {
   /** Partitions of which it is the preferred leader. */
   leaderCount: number
   logBytes: number
-  /** By producers, in the partitions that it holds. */
+  /** The produce rate of the partitions on this broker. */
   writtenBytesPerSecond: number
   diskBytes: number | null
   diskFreeBytes: number | null
 }
 export interface BalancePlan {
-  /** The first 1,000, in their order. */
+  /** The first 1,000 steps, in order. */
   steps: BalanceStep[]
   stepCount: number
-  /** To be copied from broker to broker. */
+  /** Bytes to copy between brokers. */
   bytes: number
 }
 export interface BalanceStep {
   topic: string
   partition: number
-  /** Brokers before, the preferred leader first. */
+  /** The replicas before the step, preferred leader first. */
   from: number[]
   to: number[]
-  /** To be copied; none when only the preferred leader changes. */
+  /** Bytes to copy; 0 if only the preferred leader changes. */
   bytes: number
 }
 export interface BatchFacts {
@@ -167,7 +167,7 @@ export interface Broker {
   version: string | null
   startedAtMs: number | null
   leaderCount: number | null
-  /** As the metadata say. */
+  /** According to the cluster metadata. */
   replicaCount: number
   logBytes: number | null
   diskBytes: number | null
@@ -180,36 +180,36 @@ export interface Broker {
 }
 export interface BrokerChange {
   state: 'running' | 'draining' | 'decommissioning' | 'unreachable' | 'removed'
-  /** Partitions that it leads now. */
+  /** Partitions that the broker currently leads. */
   leaderCount: number | null
-  /** Replicas on it now. */
+  /** Replicas currently on the broker. */
   replicaCount: number
-  /** Their size. */
+  /** The total size of those replicas. */
   logBytes: number | null
 }
 export interface BrokerSetting {
   name: string
   /** Null for a secret. */
   value: string | null
-  /** Set for this broker or for all while it ran; by a flag, variable or file when it started; or nowhere. */
+  /** The origin of the value: set dynamically for this broker or for all brokers, set at startup by a flag, variable or file, or the default. */
   source: 'broker' | 'all-brokers' | 'start' | 'default'
   /** Whether it can be changed while the broker runs. */
   isChangeable: boolean
-  /** What it does. */
+  /** The description of the setting. */
   text: string
-  /** In words, such as "1 to 65535". */
+  /** The allowed values, such as "1 to 65535". */
   allowed: string
 }
 export interface BrokerSettingList {
   settings: BrokerSetting[]
 }
 export interface CancelAnswer {
-  /** False when it is in the queue already, or never was. */
+  /** False if the job is already enqueued or is unknown. */
   cancelled: boolean
 }
 export interface CancelJobParameters {
   queue: string
-  /** As it came when it was taken. */
+  /** The job handle that was returned when the job was taken. */
   job: string
 }
 export interface CancelMoveParameters {
@@ -220,11 +220,11 @@ export interface Change {
   atMs: number
   /** Such as "orders: retention.ms 604800000 → 259200000". */
   text: string
-  /** Null for what the cluster did itself and where nobody logs in. */
+  /** Null for the cluster's own actions and for unauthenticated clients. */
   user: string | null
   place: Place
 }
-/** What something is about. Only the fields that apply are there. */
+/** The affected resource. Only the fields that apply are present. */
 export interface Place {
   brokerId?: number
   topic?: string
@@ -235,37 +235,37 @@ export interface Place {
 }
 export interface ChangeBrokerSettingsParameters {
   brokerId: number
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface ChangeBrokerSettingsRequest {
   set?: {
     [k: string]: string
   }
-  /** Settings that go back to what the broker was started with. */
+  /** Settings to revert to their startup values. */
   unset?: string[]
 }
 export interface ChangeList {
   changes: Change[]
 }
 export interface ChangeQuotasParameters {
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface ChangeSettingsRequest {
   set?: {
     [k: string]: string
   }
-  /** Settings that go back to the broker's. */
+  /** Settings to revert to the broker's value. */
   unset?: string[]
 }
 export interface ChangeSharedSettingsParameters {
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface ChangeTopicSettingsParameters {
   topic: string
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface CheckAccessParameters {
@@ -278,13 +278,13 @@ export interface CheckAccessParameters {
 }
 export interface Cluster {
   clusterId: string
-  /** Random identity of this founding; it tells apart clusters with the same id. */
+  /** A random id generated when the cluster was created. It distinguishes clusters with the same cluster id. */
   foundingId?: string
-  /** Of the setting `cluster.name`; empty for none. */
+  /** The `cluster.name` setting; empty if unset. */
   name: string
-  /** The broker that answers. */
+  /** The responding broker. */
   brokerId: number
-  /** What it runs. */
+  /** The responding broker's version. */
   version: string
   controllerId: number | null
   featureLevel: number
@@ -292,7 +292,7 @@ export interface Cluster {
   brokers: Broker[]
   /** One for each cause, the most urgent first. */
   problems: Problem[]
-  /** What should be known and is no problem. */
+  /** Informational notices that are not problems. */
   notices: string[]
 }
 export interface PartitionCounts {
@@ -300,7 +300,7 @@ export interface PartitionCounts {
   leaderless: number
   underReplicated: number
   moving: number
-  /** Lose their majority if one more broker fails, the one that most depend on. */
+  /** Partitions that would lose their majority if the most critical broker failed. */
   fragile: number
 }
 export interface Problem {
@@ -319,19 +319,19 @@ export interface Problem {
   severity: 'urgent' | 'warning'
   /** A sentence without a full stop, such as "Broker 4 is unreachable". */
   title: string
-  /** What it means and what still works. */
+  /** The impact of the problem, and what still works. */
   text: string
   sinceAtMs: number | null
   place: Place
-  /** That shows or mends it. */
+  /** A command that diagnoses or fixes the problem. */
   command: string | null
 }
 export interface CreateAclsParameters {
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface CreateTopicParameters {
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface CreateTopicRequest {
@@ -344,7 +344,7 @@ export interface CreateTopicRequest {
 }
 export interface DecommissionBrokerParameters {
   brokerId: number
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 /** A schedule, or a job that runs once and is not in its queue yet. */
@@ -376,7 +376,7 @@ export interface DelayedJobList {
   nextPageToken: string | null
 }
 export interface DeleteAclsParameters {
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface DeleteGroupParameters {
@@ -385,29 +385,29 @@ export interface DeleteGroupParameters {
 export interface DeleteOffsetsParameters {
   group: string
   topic: string
-  /** All of them unless given. */
+  /** Defaults to all partitions. */
   partition?: number
 }
 export interface DeleteRecordsParameters {
   topic: string
   partition: number
-  /** The first offset that stays, or `end` to delete all that is committed. */
+  /** The first offset to keep, or `end` to delete all committed records. */
   before: string
-  /** Nothing is deleted if the topic of this name has another id by now. */
+  /** The expected topic id. Nothing is deleted if the topic now has a different one. */
   topicId?: string
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface DeleteTopicParameters {
   topic: string
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
-  /** Nothing is deleted if the topic of this name has another id by now. */
+  /** The expected topic id. Nothing is deleted if the topic now has a different one. */
   topicId?: string
 }
 export interface DescribeApiParameters {}
 export interface DescribeBalanceParameters {
-  /** Also what would be moved if a round began now. */
+  /** Include the moves that a balancing round would make now. */
   withPlan: boolean
 }
 export interface DescribeBrokerSettingsParameters {
@@ -423,7 +423,7 @@ export interface DescribePartitionParameters {
 }
 export interface DescribeQueueParameters {
   queue: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
 export interface DescribeQuorumParameters {}
@@ -442,7 +442,7 @@ export interface DownloadValueParameters {
 }
 export interface DrainBrokerParameters {
   brokerId: number
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface DrainRequest {
@@ -451,9 +451,9 @@ export interface DrainRequest {
 }
 export interface EndJobParameters {
   queue: string
-  /** As it came when it was taken. */
+  /** The job handle that was returned when the job was taken. */
   job: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
 export interface ErrorAnswer {
@@ -461,16 +461,16 @@ export interface ErrorAnswer {
 }
 export interface ExtendJobParameters {
   queue: string
-  /** As it came when it was taken. */
+  /** The job handle that was returned when the job was taken. */
   job: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
 export interface FailJobParameters {
   queue: string
-  /** As it came when it was taken. */
+  /** The job handle that was returned when the job was taken. */
   job: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
   reason: string
 }
@@ -509,9 +509,9 @@ export interface JobEntry {
 /** Records that were deleted before they could be sent. */
 export interface Gap {
   partition: number
-  /** Of the first one that is missing. */
+  /** The first missing offset. */
   offset: number
-  /** Where it goes on. */
+  /** The offset at which records resume. */
   nextOffset: number
 }
 export interface GapLine {
@@ -521,7 +521,7 @@ export interface GetJobParameters {
   queue: string
   /** `PARTITION@OFFSET`, or the id with which the job was put. */
   id: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
 export interface Group {
@@ -530,15 +530,15 @@ export interface Group {
   /** Members, or the workers of a queue group. */
   memberCount: number
   topics: string[]
-  /** The queues that it works on; empty for a consumer group. Its lag is the number of unfinished jobs. */
+  /** The queues that the group works on; empty for a consumer group. A queue group's lag is its number of unfinished jobs. */
   queues: string[]
   lagRecords: number | null
   lagMs: number | null
-  /** The longest, if it is stuck. */
+  /** The longest stall, if the group is stuck. */
   stall: Stall | null
   emptySinceAtMs: number | null
 }
-/** A record that a member has been processing for long. */
+/** A record that a member has been processing for a long time. */
 export interface Stall {
   memberId: string
   topic: string
@@ -571,7 +571,7 @@ export interface GroupMember {
   instanceId: string
   clientId: string
   address: string
-  /** Since its last heartbeat. */
+  /** Time since the member's last heartbeat. */
   silentMs: number
 }
 export interface GroupPartition {
@@ -603,7 +603,7 @@ export interface History {
 export interface IsLiveParameters {}
 export interface IsReadyParameters {}
 export interface Job {
-  /** What the requests that end it name. Another attempt has another one. */
+  /** The handle with which to settle the job. It differs for each attempt. */
   job: string
   /** The same for each attempt. */
   id: string
@@ -647,7 +647,7 @@ export interface JobRemoval {
 }
 export interface KeepBrokerParameters {
   brokerId: number
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface Leader {
@@ -655,11 +655,11 @@ export interface Leader {
   leaderEpoch: number
 }
 export interface Leadership {
-  /** Null where the log does not say. */
+  /** Null if the log does not record it. */
   leaderId: number | null
   leaderEpoch: number
   startOffset: number
-  /** Known of the present leader only. */
+  /** Known only for the current leader. */
   sinceAtMs: number | null
 }
 export interface LinesAnswer {
@@ -667,16 +667,16 @@ export interface LinesAnswer {
 }
 export interface LinesFailure {
   error: ApiError
-  /** All lines before it are written, counted from 1. */
+  /** All lines before this one are written. Lines count from 1. */
   nextLine: number
-  /** Of the lines from `nextLine` on, where some of them were written: repeat those with an `error`, and all behind them. */
+  /** Results for the lines from `nextLine` on, if some of them were written. Resend those with an `error` and all lines after the listed ones. */
   records?: WrittenRecord[]
 }
 export interface WrittenRecord {
   partition: number
   offset?: number
   timestamp?: number
-  /** Where it is: in the leader's memory, in that of a majority of its replicas, or on their disks. */
+  /** Where the record is stored: in the leader's memory, in the memory of a majority of replicas, or on their disks. */
   durability?: 'memory' | 'replicated' | 'fsynced'
   error?: ApiError
 }
@@ -693,7 +693,7 @@ export interface ListDelayedJobsParameters {
 export interface ListGroupsParameters {}
 export interface ListJobsParameters {
   queue: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
   state?: 'ready' | 'taken' | 'delayed'
   count: number
@@ -715,13 +715,13 @@ export interface ListTopicGroupsParameters {
   topic: string
 }
 export interface ListTopicsParameters {
-  /** Words that the name must contain, whatever their case. */
+  /** Words that the name must contain, ignoring case. */
   q: string
-  /** All but the name begin with the most. `rate` is that of bytes written, `lag` the time of the slowest group. */
+  /** Descending, except by name. `rate` is the byte rate of writes, and `lag` is the time lag of the slowest group. */
   sort: 'name' | 'partitions' | 'rate' | 'size' | 'retention' | 'lag'
   offset: number
   limit: number
-  /** Whether the system's own topics are among them. */
+  /** Whether to include internal topics. */
   internal: boolean
 }
 export interface ListTrendsParameters {
@@ -732,11 +732,11 @@ export interface ListTrendsParameters {
 }
 export interface ListUsersParameters {}
 export interface LiveRecords {
-  /** The oldest of each partition first. Long values are cut, see `valueBytes`. */
+  /** Oldest first within each partition. Long values are truncated; see `valueBytes`. */
   records: Record[]
   /** Records that were committed since the last event, whether they match the filter or not. */
   committedCount: number
-  /** The part of the matching records that is here: 1 unless there are too many. */
+  /** The fraction of matching records included; 1 unless they are sampled. */
   share: number
 }
 export interface Record {
@@ -749,7 +749,7 @@ export interface Record {
   value?: string | null
   valueBase64?: string
   headers?: Header[]
-  /** Its whole length, where `value` has only the beginning. */
+  /** The full length of the value, if `value` is truncated. */
   valueBytes?: number
 }
 export interface Liveness {
@@ -764,20 +764,20 @@ export interface LoginRequest {
 export interface MovePartitionParameters {
   topic: string
   partition: number
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface MoveRequest {
-  /** Brokers that shall hold it, the preferred leader first. */
+  /** The target brokers, preferred leader first. */
   replicas: number[]
 }
 /**
- * A text is written as UTF-8, other JSON as its own text with all its digits, and null as nothing, which deletes the key in a compacted topic. One of
- * `value` and `valueBase64` must be there.
+ * A string is written as UTF-8, and other JSON as its source text, with all digits preserved. Null is written as a
+ * null value, which deletes the key in a compacted topic. One of `value` and `valueBase64` is required.
  *
  */
 export interface NewRecord {
-  /** By the key unless given, else any. */
+  /** Defaults to the key's partition, or to any partition without a key. */
   partition?: number | null
   /** Text or other JSON. */
   key?: {
@@ -790,7 +790,7 @@ export interface NewRecord {
   }
   valueBase64?: string
   headers?: Header[]
-  /** ms since 1970; now unless given. */
+  /** ms since 1970; defaults to now. */
   timestamp?: number | null
 }
 export interface OffsetChange {
@@ -805,13 +805,13 @@ export interface Partition {
   leaderId: number | null
   leaderEpoch: number
   replicas: Replica[]
-  /** Its brokers after the move under way. */
+  /** The replicas after the move in progress. */
   targetReplicas: number[] | null
   problems: ('leaderless' | 'under-replicated' | 'damaged' | 'disk-full')[]
   logStartOffset: number | null
   /** One past the last committed record. */
   endOffset: number | null
-  /** Of the leader. */
+  /** The size of the leader's log. */
   logBytes: number | null
   recordsInPerSecond: number | null
   bytesInPerSecond: number | null
@@ -842,41 +842,41 @@ export interface PasswordRequest {
 export interface PauseBalancingParameters {}
 export interface PeekJobsParameters {
   queue: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
   count: number
 }
 export interface Placement {
   replicas: number[]
-  /** Empty when no move is under way. */
+  /** Empty when no move is in progress. */
   targetReplicas: number[]
 }
 export interface PurgeQueueParameters {
   queue: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
 export interface PutAnswer {
-  /** Of the job: partition and offset. Of one that is put later: what takes it back. */
+  /** The job's partition and offset or, for a delayed job, the id with which to cancel it. */
   id: string
   /** Guarantees that the queue cannot give. Omitted if there are none. */
   warnings?: string[]
 }
 export interface PutJobParameters {
   queue: string
-  /** Jobs of a key go to the same partition. */
+  /** Jobs with the same key go to the same partition. */
   key?: string
-  /** A queue that is created with the first job has priorities if that has one. */
+  /** If this job creates the queue, setting a priority creates it with priorities. */
   priority?: 'high' | 'normal' | 'low'
-  /** When to put it. */
+  /** The delay before the job is enqueued. */
   delayMs: number
-  /** Puts it again and again; 0 is once. */
+  /** The interval of a recurring job; 0 runs it once. */
   everyMs: number
-  /** Puts it again and again, such as `0 8 * * 1-5`. */
+  /** The cron schedule of a recurring job, such as `0 8 * * 1-5`. */
   cron: string
-  /** For `cron`: such as Europe/Berlin; otherwise UTC. */
+  /** The time zone for `cron`, such as Europe/Berlin. Defaults to UTC. */
   timeZone: string
-  /** A job is dropped when one with its id was put in the last five minutes; one that is put later replaces the one that waits. */
+  /** A job is dropped if one with the same id was enqueued in the last five minutes. A delayed job replaces the waiting job with the same id. */
   id: string
   /** A header of the job, as `NAME=VALUE`. Repeat it for more. */
   header?: string[]
@@ -931,24 +931,24 @@ export interface QueueSummary {
   priorities: boolean
   /** Delayed jobs and schedules. */
   scheduledCount: number | null
-  /** Dead letters. Null also if it has no topic for them. */
+  /** Dead letters. Also null if the queue has no dead-letter topic. */
   deadCount: number | null
   groups: QueueGroupSummary[]
 }
 export interface QueueState {
   queue: string
   group: string
-  /** Jobs that somebody could take now. */
+  /** Jobs available to workers now. */
   readyCount: number
-  /** Jobs that somebody works on. */
+  /** Jobs that workers hold. */
   takenCount: number
-  /** Jobs that come again later. */
+  /** Jobs waiting for redelivery. */
   delayedCount: number
-  /** Jobs that are to be put later. */
+  /** Delayed jobs that are not enqueued yet. */
   scheduledCount: number
-  /** Jobs with the dead letters. Null for a queue that has none. */
+  /** Jobs in the dead-letter queue. Null if the queue has none. */
   deadCount: number | null
-  /** When the oldest job that is not done was put. */
+  /** When the oldest unfinished job was enqueued. */
   oldestAtMs: number | null
   waitingWorkerCount: number
   controls: QueueControls
@@ -961,7 +961,7 @@ export interface Quorum {
   learners: Replica[]
 }
 export interface Quota {
-  /** Null for all that have none of their own. */
+  /** Null for the default quota, which applies to users without their own. */
   user?: string | null
   clientId?: string | null
   address?: string | null
@@ -998,7 +998,7 @@ export interface ReadLinesParameters {
   filter: string
   /** `earliest`, `latest`, a time such as `2026-01-14T03:07:00Z`, or offsets by partition such as `0@17,1@4`. */
   from: string
-  /** Whether records are sent that come later. */
+  /** Whether to keep streaming new records. */
   follow: boolean
 }
 export interface ReadMetricsParameters {}
@@ -1026,12 +1026,12 @@ export interface RecordDetails {
   batch: BatchFacts
   previousOffset: number | null
   nextOffset: number | null
-  /** Those that have committed an offset in the partition. */
+  /** The groups that have committed an offset in the partition. */
   groups: RecordReader[]
   /** Why groups may be missing. */
   problems: ApiError[]
 }
-/** A value of more than 1 MiB is cut, see `valueBytes`. */
+/** A value larger than 1 MiB is truncated; see `valueBytes`. */
 export interface Record1 {
   partition: number
   offset: number
@@ -1042,7 +1042,7 @@ export interface Record1 {
   value?: string | null
   valueBase64?: string
   headers?: Header[]
-  /** Its whole length, where `value` has only the beginning. */
+  /** The full length of the value, if `value` is truncated. */
   valueBytes?: number
 }
 export interface RecordReader {
@@ -1067,26 +1067,26 @@ export interface RemoveJobParameters {
   queue: string
   /** `PARTITION@OFFSET`, or the id with which the job was put. */
   id: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
 export interface RemoveUserParameters {
   user: string
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface ReportProgressParameters {
   queue: string
-  /** As it came when it was taken. */
+  /** The job handle that was returned when the job was taken. */
   job: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
 }
 export interface RequestJobParameters {
   queue: string
-  /** Jobs of a key go to the same partition. */
+  /** Jobs with the same key go to the same partition. */
   key?: string
-  /** How long to wait for the answer. */
+  /** How long to wait for the reply. */
   timeoutMs: number
   /** A header of the job, as `NAME=VALUE`. Repeat it for more. */
   header?: string[]
@@ -1098,83 +1098,83 @@ export interface ResetAnswer {
 }
 export interface ResetOffsetsParameters {
   group: string
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface ResetRequest {
-  /** An offset, `earliest`, `latest`, `+N` or `-N` from where it is, a time such as `2026-01-14T03:07:00Z`, or `group:NAME`. */
+  /** An offset, `earliest`, `latest`, `+N` or `-N` relative to the committed offset, a time such as `2026-01-14T03:07:00Z`, or `group:NAME`. */
   to: string
-  /** All with a committed offset unless given. */
+  /** Defaults to all partitions with a committed offset. */
   partitions?: TopicPartitions[]
 }
 export interface TopicPartitions {
   topic: string
-  /** All of them unless given. */
+  /** Defaults to all partitions. */
   partitions?: number[]
 }
 export interface ResumeBalancingParameters {}
 export interface RetryJobParameters {
   queue: string
-  /** As it came when it was taken. */
+  /** The job handle that was returned when the job was taken. */
   job: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
-  /** When it may be taken again. Unless given: 1 s after the first attempt, and twice as long each time, up to a minute. */
+  /** The delay before redelivery. Defaults to 1 s after the first attempt and doubles with each attempt, up to a minute. */
   delayMs?: number
 }
 export interface SearchAnswer {
-  /** The newest first. Long values are cut, see `valueBytes`. */
+  /** Newest first. Long values are truncated; see `valueBytes`. */
   records: Record[]
-  /** Records that this request has looked at. */
+  /** Records scanned by this request. */
   searchedCount: number
-  /** All records after this time were looked at, by this request and those before it. Null while unknown. */
+  /** This request and earlier ones have scanned all records after this time. Null while unknown. */
   searchedBackToMs: number | null
-  /** Null when all records were looked at. */
+  /** Null when all records have been scanned. */
   cursor: string | null
-  /** Why partitions, or records of them, were left out. The cursor leads back to what may be searched later. */
+  /** Why partitions or records were skipped. The cursor returns to those that can be searched later. */
   problems: ApiError[]
 }
 export interface SearchRecordsParameters {
   topic: string
   /** Such as `key=C-20* amount>500`; see searches. */
   filter: string
-  /** Of the answer before. */
+  /** The `cursor` of the previous response. */
   cursor?: string
-  /** Begins in each partition before its first record of this time or later, such as `2026-01-14T03:07:00Z`. */
+  /** Starts in each partition before the first record at or after this time, such as `2026-01-14T03:07:00Z`. */
   before?: string
   limit: number
 }
 export interface Session {
-  /** Null when nobody has logged in. */
+  /** Null for an unauthenticated client. */
   user: string | null
-  /** Whether other requests are refused until somebody has. */
+  /** Whether other requests require authentication. */
   mustLogIn: boolean
   canLogIn: boolean
   endsAtMs: number | null
-  /** Whether the console offers no changes here. */
+  /** Whether the console is read-only. */
   isReadOnly: boolean
-  /** What the user may do in the whole cluster. */
+  /** The user's cluster-wide permissions. */
   rights: ('describe-cluster' | 'alter-cluster' | 'create-topics')[]
 }
 export interface SetPasswordParameters {
   user: string
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface Setting {
   name: string
   value: string
-  /** Who has set it. */
+  /** The origin of the value. */
   source: 'topic' | 'broker' | 'default'
-  /** The value that it has unless the topic sets one. */
+  /** The value that applies without a topic-level override. */
   inherited: string
-  /** What it does. */
+  /** The description of the setting. */
   text: string
   type: 'boolean' | 'choice' | 'integer' | 'decimal' | 'text'
   unit: 'ms' | 'bytes' | null
-  /** In words, such as "an integer from 1 to 10". */
+  /** The allowed values, such as "an integer from 1 to 10". */
   allowed: string
-  /** Empty unless it is a choice. */
+  /** Empty unless the setting is an enumeration. */
   choices: string[]
 }
 export interface SettingList {
@@ -1182,13 +1182,13 @@ export interface SettingList {
 }
 export interface SettingsChange {
   settings: Setting[]
-  /** About how much retention deletes because of the change, in all replicas together. Null while a broker does not answer. */
+  /** An estimate of the bytes that retention deletes because of the change, across all replicas. Null while a broker does not respond. */
   deletedBytes: number | null
 }
 export interface StartBalancingParameters {}
 /** A `Record` with a position, a gap, or the error after which the WebSocket is closed. */
 export interface TailMessage {
-  /** What `from` takes to go on behind the record or gap. */
+  /** The value of `from` that resumes after this record or gap. */
   next?: string
   partition?: number
   offset?: number
@@ -1210,7 +1210,7 @@ export interface TailRecordsParameters {
 }
 export interface TakeJobsParameters {
   queue: string
-  /** Who works on the queue: the queue's name unless given. Each group gets all jobs. */
+  /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
   count: number
   /** How long to wait for a job. */
@@ -1224,24 +1224,24 @@ export interface Topic {
   isInternal: boolean
   partitionCount: number
   replicationFactor: number
-  /** Written over the last seconds, as all rates here. */
+  /** The write rate. All rates are averaged over the last few seconds. */
   recordsInPerSecond: number | null
   bytesInPerSecond: number | null
   /** Read by clients. */
   bytesOutPerSecond: number | null
-  /** Of its leaders, without the other replicas. */
+  /** The size of the leader replicas only. */
   logBytes: number | null
-  /** Null for ever. */
+  /** Null for unlimited retention. */
   retentionMs: number | null
   /** Empty without describe-configs on the topic, and then `retentionMs` is null. */
   cleanupPolicy: string
-  /** Those that read it. */
+  /** The groups that read the topic. */
   groups: TopicGroup[]
-  /** Whether a partition lacks a leader, a replica or room. */
+  /** Whether a partition lacks a leader, a replica or disk space. */
   hasProblem: boolean
-  /** Whether it is configured as a queue. Left out in lists. */
+  /** Whether the topic is configured as a queue. Omitted in lists. */
   isQueue?: boolean
-  /** What the user may do with it. Left out in lists. */
+  /** The user's permissions on the topic. Omitted in lists. */
   rights?: ('read' | 'write' | 'alter' | 'delete' | 'alter-configs')[]
 }
 export interface TopicGroup {
@@ -1252,17 +1252,17 @@ export interface TopicGroup {
 }
 export interface TopicDeletion {
   topicId: string
-  /** What is deleted. */
+  /** The size of the deleted data. */
   logBytes: number | null
-  /** What is still written to it. */
+  /** The current write rate of the topic. */
   recordsInPerSecond: number | null
-  /** That read it. */
+  /** The groups that read the topic. */
   groups: string[]
 }
 export interface TopicList {
   /** Topics that the user may see. */
   total: number
-  /** Of them those that `q` finds. */
+  /** The number of those topics that match `q`. */
   matching: number
   topics: Topic[]
 }
@@ -1271,24 +1271,24 @@ export interface TransferLeadershipParameters {
   partition: number
 }
 export interface TransferRequest {
-  /** The preferred leader unless given. */
+  /** Defaults to the preferred leader. */
   brokerId?: number
 }
 export interface TrendList {
   /** The end of the last minute. */
   endAtMs: number
-  /** Records written to each, by the second. */
+  /** Records written per second, by topic. */
   topics: {
     [k: string]: Values
   }
-  /** Records that each has still to read. */
+  /** Lag in records, by group. */
   groups: {
     [k: string]: Values
   }
 }
 export interface UndrainBrokerParameters {
   brokerId: number
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface Upgrade {
@@ -1296,11 +1296,11 @@ export interface Upgrade {
   previousFeatureLevel: number
 }
 export interface UpgradeClusterParameters {
-  /** Check and describe the change without making it. */
+  /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
 export interface UpgradeRequest {
-  /** The highest that every broker knows unless given. */
+  /** Defaults to the highest level that every broker supports. */
   featureLevel?: number
 }
 export interface User {
@@ -1317,7 +1317,7 @@ export interface WriteAnswer {
 }
 export interface WriteFailure {
   error: ApiError
-  /** Missing when none was tried. */
+  /** Absent if no write was attempted. */
   records?: WrittenRecord[]
 }
 export interface WriteLinesParameters {
@@ -1334,13 +1334,13 @@ export interface WriteRequest {
 export interface WriteValueParameters {
   topic: string
   key?: string
-  /** A key of any bytes, instead. */
+  /** A binary key, instead of `key`. */
   keyBase64?: string
-  /** By the key unless given, else any. */
+  /** Defaults to the key's partition, or to any partition without a key. */
   partition?: number
-  /** ms since 1970; now unless given. */
+  /** ms since 1970; defaults to now. */
   timestamp?: number
-  /** Headers of the request that the record gets, such as `content-type,x-github-event`. */
+  /** Request headers to copy to the record, such as `content-type,x-github-event`. */
   headers: string
 }
 /** `null`: no body; as an answer also what is not JSON. */
