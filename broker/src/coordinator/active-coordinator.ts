@@ -1,16 +1,16 @@
 /**
- * The groups of one partition of the offsets topic while this broker leads it, for one term: requests, timers, topics and
+ * Serves the groups of one offsets-topic partition for one leader term: requests, timers, topic changes and
  * checkpoints.
  *
  * ```
- *   command -> GroupShard (changed at once) -> records -> log -> committed -> answer
+ *   command -> GroupShard (updated immediately) -> records -> log -> committed -> response
  * ```
- * The state in memory is ahead of what is committed, so every answer waits for the records before it, also one that made none. If
- * a batch fails, the owner drops the whole state (`onFailed`).
+ * The in-memory state is ahead of the committed log, so every response waits for all earlier records to commit, even if
+ * its request wrote none. If a batch fails, the owner discards the whole state (`onFailed`).
  *
- * A heartbeat that would bring nothing waits: it is handled again when an event changes something for its member, and answered at
- * its deadline otherwise. So a rebalance does not wait for the next heartbeats. JoinGroup and SyncGroup of classic members wait until
- * the group answers them.
+ * A heartbeat with nothing to report is parked until its member's state changes or its deadline passes, so a rebalance
+ * does not wait for the next heartbeat interval. JoinGroup and SyncGroup requests of classic members wait until the
+ * group responds to them.
  */
 
 import { type ErrorName, StratalogError, withResolvers } from '@stratalog/proto'
@@ -45,7 +45,7 @@ import { WaitingRequests } from './waiting-requests.ts'
 /** A request to the groups. It must be synchronous. */
 export type ShardCommand<Response> = (shard: GroupShard, nowMs: number) => Result<Response>
 
-/** How long the answer to a heartbeat may wait for a change. */
+/** Long-poll options of a heartbeat. */
 export interface HeartbeatWait {
   /** 0 = not at all. */
   readonly maxWaitMs: number
@@ -53,7 +53,7 @@ export interface HeartbeatWait {
   readonly onGone: (listener: () => void) => void
 }
 
-/** What a command led to. It may be answered once `committed` has resolved. */
+/** The result of a command. The response may be sent once `committed` resolves. */
 interface Executed<Response> {
   readonly outcome: Response | StratalogError
   readonly committed: Promise<void>
@@ -62,43 +62,46 @@ interface Executed<Response> {
 interface ParkedHeartbeat extends Parked {
   readonly request: HeartbeatRequest
   readonly arrivedMs: number
-  /** Its answer when nothing changes. */
+  /** The response to send if nothing changes. */
   readonly executed: Executed<HeartbeatResponse>
   readonly answer: (answer: Promise<HeartbeatResponse>) => void
 }
 
 export interface ActiveCoordinatorOptions {
-  /** All that is committed is applied to it. */
+  /** A shard with all committed records applied. */
   readonly shard: GroupShard
   readonly log: ReplicatedLog
-  /** Of the partition's records. */
+  /** The store of the partition's records. */
   readonly store: GroupRecordStore
   readonly clock: Clock
   readonly topics: TopicCatalog
   /** Resolves when {@link ActiveCoordinator.topicsChanged} has had all metadata that was committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
-  /** Whether this run of the broker has not coordinated the groups before. Its stored in-process members are dead then. */
+  /**
+   * Whether this broker process coordinates the groups for the first time. If so, its stored in-process members are
+   * dead.
+   */
   readonly isFirstLead?: boolean
   /** See CheckpointWriter. */
   readonly checkpointBytesMin: number
   /** A batch was not committed, so the state in memory is invalid. Called once. */
   readonly onFailed: (error: StratalogError) => void
-  /** The store is to have the log up to there as soon as that is committed. */
+  /** Requests that the log be applied to the store up to `offset` as soon as that is committed. */
   readonly applyUpTo: (offset: number) => void
-  /** A group's partitions were assigned anew. */
+  /** Called when a group's partitions are reassigned. */
   readonly onRebalance?: (() => void) | undefined
   readonly logger: EventLog
 }
 
 /** How late a deadline may be noticed while no request arrives. */
 const TICK_MS = 100
-/** A tick that is so late shows that the process was paused or busy, for which members are not blamed. */
+/** A tick this late means that the process was paused or busy. The lost time does not count against members. */
 const CLOCK_GAP_MS = 200
-/** Of records that are not committed yet; beyond it requests get OVERLOADED. */
+/** Limit on uncommitted record bytes; above it, requests fail with OVERLOADED. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024
 /** Pause before a metadata barrier or a leadership confirmation is repeated. */
 const RETRY_MS = 500
-/** After these, members join again by themselves. */
+/** Errors after which members rejoin automatically. */
 const ROUTINE_REFUSALS: ReadonlySet<ErrorName> = new Set([
   'ILLEGAL_GENERATION',
   'REBALANCE_IN_PROGRESS',
@@ -114,14 +117,14 @@ export class ActiveCoordinator {
   readonly #waiting = new WaitingRequests()
   readonly #stopTicking: () => void
   #tickDueMs: number
-  /** In the order of their ends. */
+  /** Sorted by end offset. */
   readonly #appliedWaits: Array<{ readonly endOffset: number; readonly resolve: () => void }> = []
   #appliedEnd: number
   #isOver = false
   #cancelRetry: (() => void) | null = null
   readonly #endListeners = new Set<(error: StratalogError) => void>()
   readonly #recordListeners: ((records: readonly GroupRecord[]) => void)[] = []
-  /** Of the term that it leads. */
+  /** The leader epoch of this term. */
   readonly epoch: number
   /** Set when no heartbeat may wait any more. */
   #parkingError: StratalogError | null = null
@@ -163,8 +166,8 @@ export class ActiveCoordinator {
   }
 
   /**
-   * A heartbeat that would bring nothing waits for a change, for `maxWaitMs` at most. An earlier one of the same member that
-   * still waits is answered. Errors: as {@link run}.
+   * Parks a heartbeat with nothing to report for up to `maxWaitMs`, and completes the member's previously parked one.
+   * Errors: as {@link run}.
    */
   async heartbeat(request: HeartbeatRequest, { maxWaitMs, onGone }: HeartbeatWait): Promise<HeartbeatResponse> {
     this.#refuseOverload()
@@ -238,12 +241,12 @@ export class ActiveCoordinator {
     return this.#options.shard.offsets.staged(this.#time.nowMs())
   }
 
-  /** What transactions have staged of queues. */
+  /** The jobs that transactions have staged. */
   get stagedJobs(): StagedJobRequests {
     return this.#options.shard.queues.staged
   }
 
-  /** Where jobs are that are to be put later. */
+  /** The store that holds delayed jobs. */
   get store(): GroupRecordStore {
     return this.#options.store
   }
@@ -343,7 +346,10 @@ export class ActiveCoordinator {
     this.#endListeners.add(listener)
   }
 
-  /** A topic may have been deleted while no broker coordinated the groups. Only current metadata tells it from one that is new. */
+  /**
+   * Drops topics that were deleted while the groups had no coordinator. Only current metadata distinguishes them from
+   * new topics.
+   */
   #dropDeletedTopics(): void {
     if (this.#isOver) return
     const { shard, clock, catchUpMetadata } = this.#options
@@ -387,7 +393,7 @@ export class ActiveCoordinator {
     return { outcome: result.response, committed }
   }
 
-  /** @param command makes the request with the id under which it is answered. */
+  /** @param command issues the request with the id that its response will carry. */
   async #exchange(
     groupId: string,
     command: (requestId: number) => ShardCommand<null>,
@@ -408,7 +414,7 @@ export class ActiveCoordinator {
     return (await answer) as JoinAnswer | SyncAnswer
   }
 
-  /** Classic members are told a number only, so the reason is for whoever reads the log. */
+  /** Logs why a request was rejected, because classic members receive only an error code. */
   #logRefusal(group: string, { code, message }: StratalogError): void {
     if (!ROUTINE_REFUSALS.has(code)) this.#options.logger.warn({ group, code }, `a member was refused: ${message}`)
   }
@@ -448,7 +454,7 @@ export class ActiveCoordinator {
     }
   }
 
-  /** With each new assignment the group gets another epoch, or generation, which is in its record. */
+  /** Counts rebalances from group records: each new assignment increments the epoch or generation. */
   #countRebalances(records: readonly GroupRecord[]): void {
     const { onRebalance } = this.#options
     if (onRebalance === undefined) return

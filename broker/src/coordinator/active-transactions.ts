@@ -1,11 +1,12 @@
 /**
- * The transactions of one partition of `__transaction_state` while this broker leads it, for one term: requests, expiry, the size of the log.
+ * Serves the transactions of one `__transaction_state` partition for one leader term: requests, expiry and log
+ * trimming.
  *
  * ```
- *   command -> TransactionShard (changed at once) -> records -> log -> committed -> answer, and markers on their way
+ *   command -> TransactionShard (updated immediately) -> records -> log -> committed -> respond and send markers
  * ```
- * The state in memory is ahead of what is committed, so every answer waits for the records before it, also one that made none. If a
- * batch fails, the owner drops the whole state (`onFailed`).
+ * The in-memory state is ahead of the committed log, so every response waits for all earlier records to commit, even if
+ * its request wrote none. If a batch fails, the owner discards the whole state (`onFailed`).
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
@@ -21,7 +22,7 @@ import type { Marker } from './transactions/transaction-types.ts'
 /** A request to the transactions. It must be synchronous. */
 export type TransactionCommand<Response> = (shard: TransactionShard, nowMs: number) => Result<Response>
 
-/** What a coordinator needs of the partition that it is kept in, beside its log. */
+/** The partition operations that a coordinator needs in addition to its log. */
 export interface TransactionStorage {
   /** Bytes of the log. */
   readonly logBytes: number
@@ -30,33 +31,33 @@ export interface TransactionStorage {
 }
 
 export interface ActiveTransactionsOptions {
-  /** All that is committed is applied to it. */
+  /** A shard with all committed records applied. */
   readonly shard: TransactionShard
   readonly log: ReplicatedLog
   readonly storage: TransactionStorage
   readonly clock: Clock
-  /** Producer ids of this partition that nobody has had. */
+  /** Allocates unused producer ids that map to this partition. */
   readonly newProducerIds: (count: number) => Promise<readonly number[]>
-  /** Takes markers whose decision is committed, to bring them to their participants. */
+  /** Sends the markers of committed decisions to their participants. */
   readonly send: (markers: readonly Marker[], from: ActiveTransactions) => void
   /** A batch was not committed, so the state in memory is invalid. Called once. */
   readonly onFailed: (error: StratalogError) => void
-  /** The log may have so many bytes before its live records are written again. */
+  /** Minimum log size before the live records are rewritten. */
   readonly logBytesMin: number
   readonly logger: EventLog
 }
 
 const TICK_MS = 1000
-/** Of records that are not committed yet; beyond it requests get OVERLOADED. */
+/** Limit on uncommitted record bytes; above it, requests fail with OVERLOADED. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024
 /** Kept ready for new producers, and for those that have used up their epochs. */
 const FRESH_ID_COUNT = 200
-/** As many times the live state the log may grow to. */
+/** Maximum log size, as a multiple of the live state. */
 const GROWTH_MAX = 4
 const REWRITTEN_AT_ONCE = 500
 
 export class ActiveTransactions {
-  /** Of the term that it leads. */
+  /** The leader epoch of this term. */
   readonly epoch: number
   readonly #options: ActiveTransactionsOptions
   readonly #time: MonotonicTime
@@ -64,10 +65,10 @@ export class ActiveTransactions {
   readonly #stopTicking: () => void
   #refill: Promise<void> | null = null
   #isRewriting = false
-  /** Bytes of the log after it was last written again. */
+  /** Log size after the last rewrite. */
   #rewrittenBytes = 0
   #ended: StratalogError | null = null
-  /** What ends the waits for it when the term is over. */
+  /** Callbacks that reject pending leadership confirmations when the term ends. */
   readonly #confirmations = new Set<(error: StratalogError) => void>()
 
   constructor(options: ActiveTransactionsOptions) {
@@ -87,7 +88,7 @@ export class ActiveTransactions {
     return this.#ended !== null
   }
 
-  /** Resolves when there are fresh ids for so many producers. Errors: those of getting them. */
+  /** Resolves when `count` unused producer ids are available. Errors: those of allocating them. */
   async prepare(count: number): Promise<void> {
     while (this.#options.shard.freshIdCount < count && this.#ended === null) await this.#refillIds()
   }
@@ -130,7 +131,7 @@ export class ActiveTransactions {
     for (const reject of this.#confirmations) reject(error)
   }
 
-  /** Resolves when this broker led after the call for certain. Errors: those of {@link end}. */
+  /** Resolves when leadership has been confirmed after the call. Errors: those of {@link end}. */
   async #confirmLead(): Promise<void> {
     if (this.#ended !== null) throw this.#ended
     const { promise, resolve, reject } = withResolvers<void>()
@@ -183,7 +184,7 @@ export class ActiveTransactions {
       await storage.deleteBelow(beginOffset)
       this.#rewrittenBytes = storage.logBytes
     } catch (err) {
-      // A term that is over ends it; the next leader does it.
+      // The end of the term aborts the rewrite; the next leader repeats it.
       if (this.#ended === null) logger.warn({ err }, 'the log of transactions was not shortened')
     } finally {
       this.#isRewriting = false

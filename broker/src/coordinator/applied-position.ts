@@ -1,8 +1,8 @@
 /**
- * Up to where the log of a coordinator partition is applied to the rows, and where its last checkpoint lies.
+ * Tracks how much of a coordinator partition's log is applied to the store, and where its last checkpoint is.
  *
- * A checkpoint is all live records appended again, between two marks. A replica that has applied the end mark needs nothing that
- * lies before the begin mark. A checkpoint without an end, because its leader was lost, counts for nothing.
+ * A checkpoint is a copy of all live records between a begin mark and an end mark. A replica that has applied the end
+ * mark needs nothing before the begin mark. A checkpoint without an end mark (its leader failed) is ignored.
  */
 import { invariant } from '@stratalog/proto'
 import type { CheckpointMark, CoordinatorRecord } from './consumer-groups/group-records.ts'

@@ -1,11 +1,12 @@
 /**
  * Writes checkpoints: appends all live records again, so that the log before them can be trimmed.
  *
- * Group by group, each as it is when its turn comes, while requests go on: what changes between the two marks is in the log
- * after the first one anyway, so the records from there on give the whole state (applied-position.ts). The next groups are
- * written once those before them are committed, so that requests do not wait for long.
- * Jobs that are to be put later are not in memory: they come from the store, but for those that have changed since the checkpoint began.
- * Owner: the led shard, for one term; a checkpoint that is cut short by its end counts for nothing.
+ * Groups are written one at a time while requests continue. Any change between the two marks is in the log after the
+ * begin mark, so replaying from there yields the whole state (applied-position.ts). Each chunk commits before the next
+ * is written, which keeps request latency low. Delayed jobs are not in memory: they are read from the store, except
+ * those changed since the checkpoint began.
+ *
+ * Owner: the shard's leader, for one term. A checkpoint interrupted by the end of the term is ignored.
  */
 
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
@@ -24,13 +25,13 @@ export interface CheckpointWriterOptions {
   readonly clock: Clock
   /** Appends; resolves when it is committed. Rejects when the term is over. */
   readonly append: (records: readonly CoordinatorRecord[]) => Promise<void>
-  /** Bytes of log since the last checkpoint that call for the next one, at least. */
+  /** Minimum log growth between checkpoints, in bytes. */
   readonly bytesMin: number
 }
 
-/** As many times the live state the log may grow to. */
+/** Maximum log size, as a multiple of the live state. */
 const GROWTH_MAX = 4
-/** Records of a group count as so large, roughly; chunks are closed by count. */
+/** Chunks are limited by record count, as an approximation of their size. */
 const CHUNK_RECORDS_MAX = 2000
 const CHUNK_JOBS_MAX = 200
 const JOB_BYTES = 100
@@ -42,7 +43,7 @@ export class CheckpointWriter {
   #lastId = 0
   /** Null while no checkpoint is being written. */
   #changedJobs: Set<string> | null = null
-  /** Of the jobs that the last checkpoint held. */
+  /** Size of the delayed jobs in the last checkpoint. */
   #delayedBytes = 0
 
   constructor(options: CheckpointWriterOptions) {
@@ -56,7 +57,7 @@ export class CheckpointWriter {
     if (bytesSinceCheckpoint <= Math.max(bytesMin, GROWTH_MAX * (shard.stateBytes + this.#delayedBytes))) return false
     this.#writtenEnd = null
     this.#changedJobs = new Set()
-    // A term that is over ends it; the next leader begins another.
+    // The end of the term aborts the checkpoint; the next leader starts another.
     this.#write().catch(() => undefined)
     return true
   }

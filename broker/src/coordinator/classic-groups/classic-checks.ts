@@ -1,4 +1,4 @@
-/** Who a classic member is, and errors about that. */
+/** Validates the identity of classic members. */
 import { StratalogError } from '@stratalog/proto'
 import type { ClassicGroup, ClassicMember } from './classic-group.ts'
 import type { ClassicIdentity } from './classic-types.ts'
@@ -30,8 +30,8 @@ export function checkGeneration(
 }
 
 /**
- * For a request under the instance id of another member. A process without a member id is about to join, and is not fenced for what
- * it still sent: librdkafka commits like that when its session has timed out, and takes FENCED_INSTANCE_ID for its end.
+ * The error for a request that uses another member's instance id. A process without a member id is about to rejoin and
+ * is not fenced: librdkafka commits this way after a session timeout, and treats FENCED_INSTANCE_ID as fatal.
  */
 export function notHolder(groupId: string, memberId: string, instanceId: string | null): StratalogError {
   return memberId === '' ? unknownClassicMember(groupId, memberId) : fencedInstance(groupId, memberId, instanceId)

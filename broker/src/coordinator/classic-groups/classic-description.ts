@@ -1,4 +1,7 @@
-/** Describes the members of classic groups for operators: consumers as those of other groups, and all as they described themselves. */
+/**
+ * Describes classic groups for operators: consumers in the format of other groups, and all members with their raw
+ * metadata.
+ */
 import { type Assignment, EMPTY_ASSIGNMENT } from '../consumer-groups/assignment.ts'
 import type { MemberDescription } from '../consumer-groups/group-types.ts'
 import type { TopicCatalog } from '../consumer-groups/topic-catalog.ts'
@@ -6,7 +9,7 @@ import { type ClassicGroup, type ClassicMember, type ClassicState, metadataFor }
 import { NO_BYTES } from './classic-value.ts'
 import { CONSUMER_PROTOCOL, readAssignment, readSubscription } from './consumer-protocol.ts'
 
-/** With the bytes that only members read. */
+/** A group description that includes the members' opaque protocol bytes. */
 export interface ClassicDescription {
   readonly groupId: string
   readonly state: ClassicState

@@ -1,5 +1,5 @@
 /**
- * A group whose members assign the partitions among themselves, as its coordinator knows it.
+ * The coordinator's state of a classic group, whose members assign partitions among themselves.
  *
  * ```
  *            a member joins          all have joined, or time is up        the leader has sent the assignment
@@ -8,8 +8,8 @@
  *     +---- all have left ----+  |   +---- a member joins or leaves, or its session ends -----+
  *                                +------------------------------+
  * ```
- * Only the last whole generation is stored. A new coordinator goes on with it, so members notice nothing but a changed address; a
- * rebalance that was under way begins anew.
+ * Only the last completed generation is stored. A new coordinator resumes from it, so members see only a change of
+ * address. A rebalance in progress restarts.
  */
 import type { JoinAnswer, SyncAnswer } from './classic-types.ts'
 import type { ClassicMemberValue, ClassicProtocol, ClassicValue } from './classic-value.ts'
@@ -17,18 +17,18 @@ import { NO_BYTES } from './classic-value.ts'
 
 export type ClassicState = 'empty' | 'preparing' | 'completing' | 'stable'
 
-/** How long a JoinGroup may wait whose sender does not know its member id yet, and so cannot send heartbeats. */
+/** Maximum wait for the JoinGroup of a client that has no member id yet, and so cannot send heartbeats. */
 const NEW_MEMBER_TIMEOUT_MS = 300_000
 
 export class ClassicMember {
   readonly memberId: string
   value: Omit<ClassicMemberValue, 'memberId' | 'assignment'>
-  /** Of the last whole generation: the member may be reading these partitions until it is assigned others. */
+  /** The assignment of the last completed generation. The member may read these partitions until it gets a new one. */
   assignment: Buffer = NO_BYTES
-  /** Whether no answer has told it yet that it is a member. */
+  /** Whether the member has yet to receive its first join response. */
   isNew = false
   lastHeartbeatMs: number
-  /** What it presents until it joins again, if the group was of the other kind until now; null = the group's generation. */
+  /** The generation that it sends until it rejoins, after a conversion of the group; null = the group's generation. */
   formerGeneration: number | null = null
 
   constructor(memberId: string, value: ClassicMember['value'], nowMs: number) {
@@ -47,7 +47,7 @@ export class ClassicGroup {
   readonly members: Map<string, ClassicMember> = new Map()
   /** Static members: instance id to member id. */
   readonly instances: Map<string, string> = new Map()
-  /** Ids that new members were given and have not joined with yet, and until when they may. */
+  /** Member ids that were issued but not yet used to join, with their expiry times. */
   readonly invited: Map<string, number> = new Map()
   /** Members whose JoinGroup waits for the next generation, and the request's id. */
   readonly joining: Map<ClassicMember, number> = new Map()
@@ -59,12 +59,12 @@ export class ClassicGroup {
   joinDeadlineMs: number = Number.POSITIVE_INFINITY
   /** When members that have not sent a SyncGroup are removed. */
   syncDeadlineMs: number = Number.POSITIVE_INFINITY
-  /** How much longer than the join deadline an empty group may wait for its first members; null in any other rebalance. */
+  /** How far an empty group may still extend the join deadline for its first members; null in any other rebalance. */
   delayLeftMs: number | null = null
   /** Whether a member has joined since the first rebalance was delayed last. */
   hasNewMember = false
 
-  /** @param generation of the group before, whatever kind it was. */
+  /** @param generation the previous generation or epoch of the group, of either kind. */
   constructor(generation: number) {
     this.generation = generation
   }
@@ -79,13 +79,13 @@ export class ClassicGroup {
     return Object.assign(group, { protocolType, protocol, leaderId, state: members.length === 0 ? 'empty' : 'stable' })
   }
 
-  /** In the words for groups of any kind. */
+  /** The state in the terms shared by all kinds of group. */
   get summaryState(): 'empty' | 'reconciling' | 'stable' {
     if (this.members.size === 0) return 'empty'
     return this.state === 'stable' ? 'stable' : 'reconciling'
   }
 
-  /** Whether nobody is in it or about to join it. */
+  /** Whether the group has neither members nor pending members. */
   get isUnused(): boolean {
     return this.members.size === 0 && this.invited.size === 0
   }
@@ -109,7 +109,7 @@ export class ClassicGroup {
     return next
   }
 
-  /** When the member is removed for its silence. One that waits for an answer cannot send heartbeats. */
+  /** The session deadline of a member. A member that waits for a response cannot send heartbeats. */
   deadlineOf(member: ClassicMember): number {
     if (member.isNew) return member.lastHeartbeatMs + NEW_MEMBER_TIMEOUT_MS
     if (this.joining.has(member) || this.syncing.has(member)) return Number.POSITIVE_INFINITY
@@ -133,7 +133,7 @@ export class ClassicGroup {
     if (this.leaderId === member.memberId) this.leaderId = null
   }
 
-  /** Whether somebody who knows these protocols can join. */
+  /** Whether a client that supports these protocols can join. */
   accepts(protocolType: string, protocols: readonly ClassicProtocol[]): boolean {
     if (this.members.size === 0) return true
     const common = this.#commonProtocols()
@@ -171,7 +171,7 @@ export class ClassicGroup {
     return { protocolType, protocol, generation, leaderId, members }
   }
 
-  /** Of the present generation. @param skipsAssignment see {@link JoinAnswer}. */
+  /** The join response for the current generation. @param skipsAssignment see {@link JoinAnswer}. */
   joinAnswer(member: ClassicMember, skipsAssignment = false): JoinAnswer {
     const { memberId } = member
     const { generation, protocolType } = this

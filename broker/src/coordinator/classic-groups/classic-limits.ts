@@ -5,7 +5,7 @@ import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicJoin, ClassicSync } from './classic-types.ts'
 import { classicBytes } from './classic-value.ts'
 
-/** Of what a group's members say of themselves, and of their assignments: each is stored in one record of the log. */
+/** Limit on a group's member metadata, and on its assignments: each is stored in a single log record. */
 const GROUP_BYTES_MAX = 8 * 1024 * 1024
 
 export function checkJoin(request: ClassicJoin, config: GroupConfig): StratalogError | null {

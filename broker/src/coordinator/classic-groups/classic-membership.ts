@@ -1,4 +1,4 @@
-/** What members of a classic group do between rebalances: they get their assignment, send heartbeats, leave, or fall silent. */
+/** Handles classic members between rebalances: SyncGroup, heartbeats, leaving and session expiry. */
 import { StratalogError } from '@stratalog/proto'
 import { checkGeneration, checkMember, rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicMember } from './classic-group.ts'
@@ -89,7 +89,7 @@ function leaveOne(change: ClassicChange, { memberId, instanceId }: ClassicLeave)
   return holder
 }
 
-/** Does what is due. */
+/** Applies the deadlines that have passed. */
 export function expireClassic(change: ClassicChange): void {
   const { classic, pending } = change
   const { nowMs } = pending

@@ -1,8 +1,8 @@
 /**
- * Requests of classic members and of their operators, while this broker coordinates the group.
+ * Handles requests of classic members, and admin requests about their groups, while this broker is the coordinator.
  *
- * JoinGroup and SyncGroup are answered under the id of their request, at once or when other members have done their part
- * (`Outcome.answers`). They return an error when nothing has changed.
+ * JoinGroup and SyncGroup responses carry their request's id in `Outcome.answers`, either immediately or once the other
+ * members have acted. A returned error means that nothing changed.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Assignment } from '../consumer-groups/assignment.ts'
@@ -76,7 +76,10 @@ export class ClassicRequests {
     return this.#table.finish(change.pending, leaveAll(change, leaves))
   }
 
-  /** The sender of a JoinGroup is gone. If it has not learnt its member id, nobody can be that member any more. */
+  /**
+   * Handles the disconnect of a JoinGroup's sender. A member that never received its id is removed, because no client
+   * can use that id.
+   */
   abandon(groupId: string, requestId: number, nowMs: number): Result<null> {
     const change = this.#changeOf(groupId, '', nowMs)
     if (change instanceof StratalogError) return change
@@ -109,7 +112,7 @@ export class ClassicRequests {
     if (group instanceof StratalogError) return group
     const pending = this.#table.pendingOf(group, nowMs)
     const member = identity !== null && identity.generation < 0 && group.memberCount === 0 ? null : identity
-    // Clients of old versions do not say who they are when they commit with a transaction: as in Kafka, that is enough.
+    // Older clients send no member identity with a transactional commit. Kafka accepts that, and so do we.
     const outsider = isTransactional ? null : checkOutsider(group)
     const error =
       (member === null ? outsider : checkInsider(pending, member, isTransactional)) ??
@@ -149,7 +152,7 @@ export class ClassicRequests {
   #beatMixed(pending: PendingRecords, identity: ClassicIdentity): Result<null> {
     const error = beatMixed(pending, identity)
     const member = pending.group.members.get(identity.memberId)
-    // It has a time for joining again.
+    // The member now has a deadline for rejoining.
     if (member !== undefined) this.#table.deadlines.schedule(member)
     return error ?? NOTHING
   }

@@ -1,4 +1,4 @@
-/** Requests of classic members, whose leader assigns the partitions, and their answers. Independent of wire formats. */
+/** Request and response types of the classic group protocol, independent of wire formats. */
 import type { StratalogError } from '@stratalog/proto'
 import type { ClassicProtocol } from './classic-value.ts'
 
@@ -6,7 +6,7 @@ export interface ClassicJoin {
   readonly groupId: string
   /** Empty for a new member. */
   readonly memberId: string
-  /** Unique: what a new member will be called. */
+  /** The unique id to give to a new member. */
   readonly newMemberId: string
   /** Null for a dynamic member. */
   readonly instanceId: string | null
@@ -18,7 +18,10 @@ export interface ClassicJoin {
   readonly protocolType: string
   /** In the order of preference. */
   readonly protocols: readonly ClassicProtocol[]
-  /** A new dynamic member first gets its id, with MEMBER_ID_REQUIRED, and joins with it: so a lost answer leaves no member behind. */
+  /**
+   * Whether a new dynamic member first receives its id with MEMBER_ID_REQUIRED, so that a lost response leaves no
+   * orphaned member.
+   */
   readonly takesIdFirst: boolean
   /** Whether the member understands {@link JoinAnswer.skipsAssignment}. */
   readonly canSkipAssignment: boolean
@@ -52,9 +55,9 @@ export interface ClassicIdentity {
 
 export interface ClassicSync extends ClassicIdentity {
   readonly groupId: string
-  /** Null = not said. */
+  /** Null = not specified. */
   readonly protocolType: string | null
-  /** Null = not said. */
+  /** Null = not specified. */
   readonly protocol: string | null
   /** By member id; from the leader only. */
   readonly assignments: ReadonlyMap<string, Buffer>
@@ -72,7 +75,7 @@ export interface ClassicLeave {
   readonly instanceId: string | null
 }
 
-/** The answer to a JoinGroup or SyncGroup, which may have waited for other members. */
+/** The response to a JoinGroup or SyncGroup, which may have waited for other members. */
 export interface ClassicAnswer {
   readonly requestId: number
   readonly answer: JoinAnswer | SyncAnswer | StratalogError

@@ -1,9 +1,9 @@
-/** What is stored of a classic group: its last generation, with the bytes that its members gave. */
+/** The stored state of a classic group: its last generation, with the members' opaque bytes. */
 
-/** A way to assign partitions that a member knows, such as `range`, and what it says about itself for it. */
+/** An assignment strategy that a member supports, such as `range`, with the member's metadata for it. */
 export interface ClassicProtocol {
   readonly name: string
-  /** Only members read it, except where `consumer-protocol.ts` does. */
+  /** Opaque to the broker, except in `consumer-protocol.ts`. */
   readonly metadata: Buffer
 }
 

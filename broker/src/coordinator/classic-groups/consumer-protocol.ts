@@ -1,8 +1,9 @@
 /**
- * What consumers write into the metadata and assignments of classic groups. The broker reads it for descriptions, and where members
- * of both kinds share a group; other protocol types, such as `connect`, have bytes of their own, which only their members read.
+ * Reads and writes the consumer protocol that is embedded in the metadata and assignments of classic groups. The broker
+ * needs it for descriptions and for mixed groups. Other protocol types, such as `connect`, stay opaque.
  *
- * A version of two bytes comes first. Later versions add fields at the end, so each can be read as the last one known.
+ * The format starts with a two-byte version. Later versions only append fields, so they can be read as the latest known
+ * one.
  */
 import { type Draft, KafkaMessageError, KafkaReader, KafkaWriter, type MessageType } from '@stratalog/kafka'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '@stratalog/kafka/records'
@@ -16,9 +17,12 @@ export const CONSUMER_PROTOCOL = 'consumer'
 export interface ConsumerSubscription {
   readonly version: number
   readonly topics: readonly string[]
-  /** What the member keeps while the group rebalances; of topics that exist. */
+  /** The partitions of existing topics that the member keeps during a rebalance. */
   readonly owned: Assignment
-  /** In which it had `owned`: leaders ignore what a member has from before one that it has missed. -1 when unknown. */
+  /**
+   * The generation of `owned`; -1 when unknown. Leaders ignore ownership from before a generation that the member
+   * missed.
+   */
   readonly generation: number
   /** Empty when unknown. */
   readonly rack: string
@@ -33,13 +37,13 @@ export function readSubscription(metadata: Buffer, topics: TopicCatalog): Consum
   return { version, topics: message.topics, owned, generation: message.generationId, rack: message.rackId ?? '' }
 }
 
-/** Whether a member reads the topic. Of members that are no consumers nobody can tell, so they may read any. */
+/** Whether any member reads the topic. Members that are not consumers are assumed to read every topic. */
 export function isReadByClassic({ members, protocolType }: ClassicGroup, topic: string, topics: TopicCatalog): boolean {
   if (protocolType !== CONSUMER_PROTOCOL) return members.size > 0
   return [...members.values()].some(({ value }) => subscriptionIn(value.protocols, topics)?.topics.includes(topic))
 }
 
-/** The first protocol's metadata say what a consumer subscribes to, as all of them do. Null for members of other types. */
+/** A consumer's subscription, read from its first protocol (all carry the same one). Null for other member types. */
 export function subscriptionIn(
   protocols: readonly ClassicProtocol[],
   topics: TopicCatalog,

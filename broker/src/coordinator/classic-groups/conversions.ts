@@ -1,9 +1,9 @@
 /**
- * A group changes its kind while it runs: when the first member joins that leaves assigning to the coordinator, and when the last one
- * of those has gone.
+ * Converts a running group between client-side and server-side assignment. This happens when the first member that uses
+ * server-side assignment joins, and when the last one leaves.
  *
- * The members of the classic protocol stay in it. They learn of the change with their next heartbeat, and join again. Until then each
- * keeps its partitions, and the generation that it knows, so that it can still commit.
+ * Classic members stay in the group. They learn of the change from their next heartbeat and rejoin. Until then each
+ * keeps its partitions and its generation, so that it can still commit.
  */
 import { StratalogError } from '@stratalog/proto'
 import {
@@ -32,7 +32,7 @@ import {
 } from './consumer-protocol.ts'
 import { beginRebalance, storeGeneration } from './rebalance.ts'
 
-/** Whether the coordinator can assign the partitions of a group that has done it itself. Null for a group without classic members. */
+/** Checks whether a classic group can convert to server-side assignment. Null for a group without classic members. */
 export function checkCoordinated({ group, context }: PendingRecords): StratalogError | null {
   const { classic, groupId } = group
   if (classic === null || classic.members.size === 0) return null
@@ -43,7 +43,7 @@ export function checkCoordinated({ group, context }: PendingRecords): StratalogE
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }
 
-/** The coordinator assigns the partitions from now on. {@link checkCoordinated} has agreed. */
+/** Converts the group to server-side assignment. Requires that {@link checkCoordinated} passed. */
 export function becomeCoordinated(pending: PendingRecords): void {
   const { group, answers, nowMs } = pending
   const { classic, groupId } = group
@@ -61,7 +61,7 @@ export function becomeCoordinated(pending: PendingRecords): void {
     groupId,
     value: { epoch, targetEpoch, assignor: '', topicsVersion, emptySinceMs: null },
   })
-  // Nobody knows a member that has got no answer yet: it joins again.
+  // A member that has not received a join response is dropped; it will join again.
   const members = [...classic.members.values()].filter(({ isNew }) => !isNew)
   const assigned = assignmentOf(members.flatMap((each) => [...readAssignment(each.assignment, pending.context.topics)]))
   for (const member of members) {
@@ -87,7 +87,7 @@ export function maybeBecomeClassic(pending: PendingRecords): boolean {
   if (members.length === 0 || members.some(({ value }) => value.classic === undefined)) return false
   const classic = new ClassicGroup(group.nextEpoch())
   classic.protocolType = CONSUMER_PROTOCOL
-  // The latest that any of them can name: their leader ignores what is from an earlier one.
+  // The highest generation that any member can report. Their leader ignores ownership from earlier ones.
   const generation = Math.max(...members.map(({ current }) => current.memberEpoch))
   for (const member of members) {
     classic.add(classicMember(member, context.topics, generation))
@@ -126,7 +126,7 @@ function isConsumer(protocols: readonly ClassicProtocol[], topics: TopicCatalog)
   return subscriptionIn(protocols, topics) !== null
 }
 
-/** @param assignedToAll by their leader. */
+/** @param assignedToAll all partitions that the group's leader assigned. */
 function convertMember(
   pending: PendingRecords,
   classic: ClassicGroup,
@@ -138,7 +138,7 @@ function convertMember(
   const { memberId, value, assignment } = member
   const subscription = subscriptionIn(value.protocols, context.topics)
   if (subscription === null) return
-  // If it has not got the last assignment, it may still be reading what it had when it joined, unless the leader knew better.
+  // If it missed the last assignment, it may still read what it owned when joining, unless the leader assigned that.
   const held = union(readAssignment(assignment, context.topics), difference(subscription.owned, assignedToAll))
   // Their leader may have assigned a partition twice.
   const assigned = filterAssignment(held, (topicId, partition) => group.ownerOf(topicId, partition) === undefined)

@@ -1,4 +1,4 @@
-/** JoinGroup: a member joins, comes back, or takes part in a rebalance. */
+/** Handles JoinGroup for new members, returning members and rebalances. */
 import { StratalogError } from '@stratalog/proto'
 import { checkMember, fencedInstance, rebalanceInProgress } from './classic-checks.ts'
 import { ClassicMember } from './classic-group.ts'
@@ -62,7 +62,9 @@ function addMember(change: ClassicChange, request: ClassicJoin, requestId: numbe
   rebalance(change, `member ${memberId} joined`)
 }
 
-/** A static member's next process takes its place. In a stable group it gets the same partitions, and the others notice nothing. */
+/**
+ * Replaces a static member with its restarted process. In a stable group it keeps its partitions without a rebalance.
+ */
 function replaceStatic(change: ClassicChange, former: ClassicMember, request: ClassicJoin, requestId: number): void {
   const { classic, pending } = change
   const { groupId, newMemberId, canSkipAssignment } = request
@@ -79,7 +81,7 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   pending.events.push(`member ${newMemberId} of group ${groupId} joined in the place of ${former.memberId}`)
   if (classic.state !== 'stable' || classic.votedProtocol() !== classic.protocol) {
     park(change, member, requestId)
-    // In `completing` the leader may assign to the former id, which nobody has any more.
+    // In `completing` the leader may assign partitions to the old member id, which no longer exists.
     if (classic.state === 'preparing') rebalance(change, '')
     else beginRebalance(change, `static member ${newMemberId} joined`)
     return
@@ -87,7 +89,7 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   storeGeneration(change)
   const isLeader = classic.leaderId === newMemberId
   const answer = classic.joinAnswer(member, isLeader && canSkipAssignment)
-  // The leader of old would assign anew if it were told that it leads.
+  // An older client would recompute the assignment if the response named it as leader.
   const told = isLeader && !canSkipAssignment ? { ...answer, leaderId: former.memberId, members: [] } : answer
   pending.answers.push({ requestId, answer: told })
 }
@@ -100,7 +102,7 @@ function mustRebalance({ classic }: ClassicChange, { memberId, value }: ClassicM
 
 function park({ classic, pending }: ClassicChange, member: ClassicMember, requestId: number): void {
   const former = classic.joining.get(member)
-  // Its sender does not wait for it any more.
+  // The client no longer waits for its earlier JoinGroup.
   if (former !== undefined) {
     pending.answers.push({ requestId: former, answer: rebalanceInProgress(pending.group.groupId) })
   }
@@ -116,7 +118,7 @@ function memberValue(request: ClassicJoin): ClassicMember['value'] {
   return { instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs, protocols }
 }
 
-/** While members join, those who have not yet joined again do not count. */
+/** Checks the group size limit. During a rebalance, only members that have rejoined count. */
 function checkRoom({ classic, pending }: ClassicChange, memberId: string): StratalogError | null {
   const { groupSizeMax } = pending.context.config
   const isJoining = classic.state === 'preparing'

@@ -1,12 +1,12 @@
 /**
- * Members that speak the classic protocol, in a group whose partitions the coordinator assigns as others there have asked for.
+ * Handles classic-protocol members in a group that uses server-side assignment.
  *
  * ```
- *   JoinGroup  says what the member owns, and brings its epoch as the generation
- *   SyncGroup  brings what it is assigned
- *   Heartbeat  REBALANCE_IN_PROGRESS when it is to release or to take partitions: it joins again
+ *   JoinGroup  reports the owned partitions; the response has the member epoch as the generation
+ *   SyncGroup  returns the assignment
+ *   Heartbeat  REBALANCE_IN_PROGRESS if the member must release or take partitions, so that it rejoins
  * ```
- * A member that joins owns no more than it says, as it has released the rest before. So none of these requests waits.
+ * A joining member has already released everything that it does not report, so none of these requests waits.
  */
 import { StratalogError } from '@stratalog/proto'
 import { type Assignment, filterAssignment, intersection, union } from '../consumer-groups/assignment.ts'
@@ -143,7 +143,7 @@ function checkIdentity(
   return known === undefined && former === undefined ? checkSize(pending) : null
 }
 
-/** A member that was removed for its silence, and does not know it, must first release what others have got since. */
+/** A member whose session expired without its knowledge must first release the partitions that others now own. */
 function checkLost(
   { groupId, memberId }: ClassicJoin,
   known: Member | undefined,
@@ -152,7 +152,7 @@ function checkLost(
   return known === undefined && memberId !== '' && owned.size > 0 ? unknownClassicMember(groupId, memberId) : null
 }
 
-/** With those of topics that this coordinator does not know yet, and so could not read. */
+/** The owned partitions, including those of topics that this coordinator does not know yet and could not decode. */
 function ownedBy({ group, context }: PendingRecords, { current }: Member, owned: Assignment): Assignment {
   if (!group.isRetargetDue) return owned
   const held = union(current.assigned, current.revoking)
@@ -170,7 +170,9 @@ function release(pending: PendingRecords, member: Member, owned: Assignment): vo
   pending.putCurrent(member.memberId, { ...member.current, ...kept })
 }
 
-/** Classic members must be able to do without the coordinator again, when the others have left. */
+/**
+ * Whether the classic members share a protocol, which they need if the group converts back to client-side assignment.
+ */
 function hasCommonProtocol({ members }: Group, { memberId, protocols }: ClassicJoin): boolean {
   const others = [...members.values()].filter(
     ({ value, memberId: id }) => value.classic !== undefined && id !== memberId,

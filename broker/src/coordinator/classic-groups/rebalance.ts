@@ -1,4 +1,6 @@
-/** How a classic group comes to its next generation: members join, the leader assigns partitions, members get theirs. */
+/**
+ * The rebalance of a classic group: members join, the leader assigns partitions, and members fetch their assignments.
+ */
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicGroup, ClassicMember } from './classic-group.ts'
@@ -19,7 +21,7 @@ export function rebalance(change: ClassicChange, why: string): void {
 /** After members were removed. */
 export function rebalanceWithout(change: ClassicChange, why: string): void {
   const { classic } = change
-  // Somebody who joined an empty group and left again: the group need not wait for others.
+  // The only member of a new group has left again, so there is no need to wait for others.
   if (classic.state === 'preparing' && classic.isUnused) completeJoins(change)
   else if (classic.state !== 'empty') rebalance(change, why)
 }
@@ -52,7 +54,7 @@ function continueRebalance(change: ClassicChange): void {
   if (classic.delayLeftMs === null && classic.haveAllJoined) completeJoins(change)
 }
 
-/** The time for joining is up; that of an empty group is prolonged while members keep coming. */
+/** Handles the join deadline. For an empty group, the deadline is extended while new members keep joining. */
 export function endJoining(change: ClassicChange): void {
   const { classic, pending } = change
   const { delayLeftMs } = classic
@@ -66,7 +68,7 @@ export function endJoining(change: ClassicChange): void {
   classic.delayLeftMs = delayLeftMs - delayMs
 }
 
-/** Begins the next generation with those who have joined, and with static members, which may come back. */
+/** Starts the next generation with the members that joined, and with static members, which may return. */
 function completeJoins(change: ClassicChange): void {
   const { classic, pending } = change
   const { nowMs, events, group } = pending
@@ -95,7 +97,7 @@ function completeJoins(change: ClassicChange): void {
   classic.syncDeadlineMs = nowMs + classic.rebalanceTimeoutMs
   for (const member of classic.members.values()) {
     classic.unsynced.add(member)
-    // Also of static members that did not join: others may get what they had.
+    // Also for static members that did not rejoin: their partitions may go to others.
     member.formerGeneration = null
   }
   for (const [member, requestId] of classic.joining) {
@@ -158,8 +160,8 @@ function becomeEmpty(change: ClassicChange): void {
 }
 
 /**
- * The next coordinator must not give out the generation again, also if this one is lost before the group is stable: its members would
- * pass for those of the other.
+ * Records the generation, so that the next coordinator never reuses it, even if this one fails before the group is
+ * stable. Otherwise members of the two generations would be indistinguishable.
  */
 function noteGeneration({ classic, pending }: ClassicChange): void {
   const { groupId, value } = pending.group

@@ -1,8 +1,8 @@
 /**
- * Finds what is due. A heap of deadlines in which postponing one costs nothing, as heartbeats do all the time: what comes up is
- * checked against its present deadline, and put back when that is later.
+ * A heap of deadlines in which postponing, as every heartbeat does, is free: a popped entry is checked against the
+ * item's current deadline and reinserted if that is later.
  *
- * Invariant: everything with a deadline has an entry at that time or earlier.
+ * Invariant: every item with a deadline has an entry at that time or earlier.
  */
 import { Heap } from './heap.ts'
 

@@ -1,8 +1,8 @@
-/** Says why a group, or a partition of it, does not move: a sentence for each cause, the most likely first. */
+/** Explains why a group or one of its partitions makes no progress: one sentence per cause, the most likely first. */
 import { type Assignment, partitionCount } from './assignment.ts'
 import type { GroupDescription, MemberDescription } from './group-types.ts'
 
-/** What keeps a partition from being read, as its leader reports it. */
+/** The reason why a partition cannot be read, as reported by its leader. */
 export type PartitionIssue =
   | { readonly kind: 'no-leader'; readonly topicId: string; readonly partition: number }
   | {
@@ -19,7 +19,7 @@ const MISSED_HEARTBEATS = 3
 
 export type TopicNames = (topicId: string) => string
 
-/** Empty when all moves. */
+/** Empty if the group is making progress. */
 export function diagnoseGroup(
   group: GroupDescription,
   issues: readonly PartitionIssue[],
@@ -97,7 +97,7 @@ function ofAssignment(group: GroupDescription): string[] {
   if (group.isClassic && group.state === 'reconciling') {
     return ['Rebalancing: the partitions are assigned when all members have joined again.']
   }
-  // What other members than consumers read is known to them alone.
+  // The subscriptions of members that are not consumers are opaque.
   if (group.protocolType !== 'consumer' || hasTargets(group)) return []
   return ['No member subscribes to a topic that exists.']
 }

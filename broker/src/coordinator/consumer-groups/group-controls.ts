@@ -11,7 +11,7 @@ const PERIOD_MS_MAX = 24 * 3_600_000
 const BINDINGS_MAX = 100
 const PATTERN_BYTES_MAX = 255
 const HEADERS_MAX = 16
-/** Of all bindings together. */
+/** Limit on the total size of all bindings. */
 const BINDING_BYTES_MAX = 64 * 1024
 
 /** Null if the change is within the limits, else INVALID_REQUEST. */

@@ -2,9 +2,11 @@
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { AssignorName, GroupConfig, HeartbeatRequest, OffsetCommit, Subscription } from './group-types.ts'
 
-/** Of group, member, instance and client ids, and of racks, in UTF-8: the longest string of the Kafka protocol. */
+/**
+ * UTF-8 size limit of group, member, instance and client ids, and of racks: the longest string of the Kafka protocol.
+ */
 export const ID_BYTES_MAX = 32_767
-/** Of group ids below feature level 3. */
+/** Length limit of group ids below feature level 3. */
 const SHORT_ID_CHARS_MAX = 255
 /** Every offset record repeats the group id. This bounds the sum for a group with a longer id. */
 const REPEATED_ID_BYTES_MAX = 64 * 1024 * 1024
@@ -14,7 +16,10 @@ export const SUBSCRIBED_TOPICS_MAX = 10_000
 export const SUBSCRIBED_CHARS_MAX = 524_288
 export const TOPIC_NAME_CHARS_MAX = 249
 export const TOPIC_PATTERN_CHARS_MAX = 32_767
-/** Of a pattern with a counted repetition such as `{1000}`, which multiplies the size of the compiled program. */
+/**
+ * Length limit of a pattern with a counted repetition such as `{1000}`, which multiplies the size of the compiled
+ * program.
+ */
 const COUNTED_PATTERN_CHARS_MAX = 1000
 /** In UTF-16 code units, as Kafka counts them. */
 export const OFFSET_METADATA_CHARS_MAX = 4096
@@ -23,7 +28,7 @@ export const TRANSACTION_BYTES_MAX: number = 1024 * 1024
 /** Open transactions with offsets of one group, and the bytes of these. */
 export const STAGED_TRANSACTIONS_MAX = 10_000
 export const STAGED_BYTES_MAX: number = 8 * 1024 * 1024
-/** Kafka clients say as much when they want no limit. */
+/** The value that Kafka clients send for "no limit". */
 export const REBALANCE_TIMEOUT_MAX_MS: number = 2 ** 31 - 1
 
 export const ASSIGNOR_NAMES: readonly AssignorName[] = ['uniform', 'range']

@@ -1,4 +1,4 @@
-/** How far each group has got, for lists of all groups: what it has committed, and records that its members take long for. */
+/** The progress of each group for group listings: committed offsets and stalled records. */
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
 import type { Group } from './group.ts'
 import type { GroupStateName } from './group-types.ts'

@@ -1,9 +1,9 @@
 /**
- * A Kafka consumer of the classic protocol under simulation: it joins, assigns partitions when it leads, reads, commits, and joins again
- * when it is told to. Its requests go over one connection, so they arrive in their order, unless the connection breaks.
+ * A simulated Kafka consumer of the classic protocol. It joins, assigns partitions when it leads, reads, commits, and
+ * rejoins on request. It uses one connection, so its requests arrive in order unless the connection breaks.
  *
- * An eager member releases everything before it joins. A cooperative one keeps reading, releases what it is not assigned any more, and
- * then joins again.
+ * An eager member releases everything before it joins. A cooperative one keeps reading, releases the revoked
+ * partitions, and then rejoins.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
@@ -59,9 +59,9 @@ export class SimClassicMember {
   memberId = ''
   generation = -1
   isDead = false
-  /** It reads on, as nobody has told it yet that its partitions are with others. */
+  /** The member keeps reading, unaware that its partitions were reassigned. */
   hasMissedGeneration = false
-  /** The leader assigns anew when topics have changed; -1 for the others. */
+  /** The topics version of the leader's last assignment, which it redoes when topics change; -1 for other members. */
   #assignedVersion = -1
   #joinCount = 0
   #isJoining = false

@@ -26,11 +26,11 @@ export function assignAsLeader(members: readonly JoinedMember[], topics: TopicCa
   const free: { readonly name: string; readonly topicId: string; readonly partition: number }[] = []
   for (const { name, topicId, partitionCount: count } of topics.byId.values()) {
     for (let partition = 0; partition < count; partition++) {
-      // As Kafka's leaders do, it ignores what somebody had before a generation without him.
+      // Like Kafka's leaders, ignore ownership from before a generation that the member missed.
       const owner = readers.find((reader) => {
         return reader.generation === latest && reader.owned.get(topicId)?.includes(partition)
       })
-      // One that is to move is given to nobody until its owner has released it.
+      // A partition that must move stays unassigned until its owner has released it.
       if (owner === undefined) free.push({ name, topicId, partition })
       else if (owner.topics.has(name) && owner.assigned.length < quota) owner.assigned.push([topicId, [partition]])
     }

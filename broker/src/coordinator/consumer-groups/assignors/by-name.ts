@@ -7,7 +7,7 @@ import { assignUniform } from './uniform.ts'
 
 export const ASSIGNORS: Readonly<Record<AssignorName, Assignor>> = { uniform: assignUniform, range: assignRange }
 
-/** The assignor that most members ask for; in a tie the broker's default, else the first. @param wishes null = the default. */
+/** The most requested assignor; in a tie the broker's default, else the first. @param wishes null = the default. */
 export function mostAskedFor(wishes: Iterable<string | null>, byDefault: AssignorName): AssignorName {
   const votes: Record<AssignorName, number> = { uniform: 0, range: 0 }
   for (const wish of wishes) {
