@@ -1,4 +1,4 @@
-/** How evenly the cluster is loaded, what balancing it would do, and who decides on that. Any broker answers. */
+/** Describes the cluster's balance, plans rebalancing, and starts or pauses it. Any broker serves these requests. */
 import { setImmediate } from 'node:timers/promises'
 import { type BalanceSurvey, surveyOf } from '../cluster/balance/balance-survey.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -12,22 +12,22 @@ import type { RequestContext } from './request-context.ts'
 export type { BalanceStep } from '../controller/balance/balance-types.ts'
 
 /**
- * - `idle`: nothing is moved by itself until a broker joins or leaves, or somebody asks for it.
- * - `balancing`: partitions are moved, a few at a time.
- * - `waiting`: the same, once nothing is in the way any more.
- * - `paused`: until it is resumed.
+ * - `idle`: nothing moves until a broker joins or leaves, or an operator starts a round.
+ * - `balancing`: partitions are being moved, a few at a time.
+ * - `waiting`: balancing will continue once the obstacle is gone.
+ * - `paused`: nothing moves until balancing is resumed.
  */
 export type BalanceState = 'idle' | 'balancing' | 'waiting' | 'paused'
 
 export interface BalanceDescription {
   readonly state: BalanceState
-  /** What is in the way, for people; null for nothing. */
+  /** A human-readable reason why balancing is blocked; null if it is not. */
   readonly obstacle: string | null
-  /** Once the moves under way are done. */
+  /** The state after the moves in progress have completed. */
   readonly brokers: readonly BrokerBalance[]
-  /** Partitions that are being moved, by hand or not. */
+  /** Partitions that are being moved, manually or automatically. */
   readonly movingCount: number
-  /** Null unless it was asked for. */
+  /** Null unless it was requested. */
   readonly plan: BalancePlan | null
 }
 
@@ -39,16 +39,16 @@ export interface BrokerBalance extends BrokerLoad {
 }
 
 export interface BalancePlan {
-  /** The first {@link PLANNED_STEPS_MAX}, in their order. */
+  /** The first {@link PLANNED_STEPS_MAX} steps, in order. */
   readonly steps: readonly BalanceStep[]
   readonly stepCount: number
-  /** To be copied from broker to broker. */
+  /** Bytes to copy between brokers. */
   readonly bytes: number
 }
 
-/** Steps that a plan shows; the others are counted. */
+/** Maximum steps listed in a plan; the rest are only counted. */
 export const PLANNED_STEPS_MAX = 1000
-/** Steps that are planned before other requests are served. */
+/** Steps to plan before yielding to other requests. */
 const SLICE = 50
 
 export interface BalanceApiOptions {
@@ -65,7 +65,7 @@ export class BalanceApi {
     this.#options = options
   }
 
-  /** @param withPlan also what would be moved if a round began now, whether or not balancing is paused. */
+  /** @param withPlan whether to include the moves that a round would make now, even if balancing is paused. */
   async describe(context: RequestContext, withPlan: boolean): Promise<BalanceDescription> {
     const { access, image, cluster } = this.#options
     access.assertOnCluster(context, 'describe')
@@ -85,13 +85,16 @@ export class BalanceApi {
     }
   }
 
-  /** Begins a round. Errors: INVALID_REQUEST while balancing is paused, or below the feature level that knows it. */
+  /** Starts a round. Errors: INVALID_REQUEST while balancing is paused, or below the required feature level. */
   async start(context: RequestContext): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter')
     await this.#options.controller().requestBalancing()
   }
 
-  /** Moves that are under way end anyway. Errors: INVALID_REQUEST below the feature level that knows it. */
+  /**
+   * Pauses or resumes balancing. Moves in progress still complete. Errors: INVALID_REQUEST below the required feature
+   * level.
+   */
   async pause(context: RequestContext, paused: boolean): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter')
     await this.#options.controller().pauseBalancing(paused)

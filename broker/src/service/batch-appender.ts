@@ -1,8 +1,8 @@
 /**
- * Appends the batches of one stream or connection, and holds their bytes against its budget until their outcome.
+ * Appends the batches of one stream or connection, and charges their bytes to its budget until each append completes.
  *
- * Invariant: the outcomes of a partition come in the order in which the partition gave them, also when an error is delayed
- * until a leader is elected: clients rely on that.
+ * Invariant: a partition's results are reported in the order in which the partition produced them, even if an error is
+ * delayed until a leader is elected. Clients rely on this order.
  */
 
 import { StratalogError } from '@stratalog/proto'
@@ -25,7 +25,7 @@ export type { Acks, Durability, ProduceOptions, ProduceOutcome, ProduceSuccess }
 export interface NamedPartition {
   readonly topic: string
   readonly partition: number
-  /** 16 bytes that the topic's id must equal, or none. */
+  /** The expected topic id (16 bytes), or empty. */
   readonly topicId: Uint8Array
 }
 
@@ -37,19 +37,19 @@ export interface BatchAppenderOptions {
   readonly errorDelay: Pick<LeaderErrorDelay, 'report'>
   readonly quotas: Pick<Quotas, 'written'>
   readonly clock: Pick<Clock, 'schedule' | 'nowMs' | 'aheadMs'>
-  /** Counts refused batches by the code of their error. */
+  /** Counts rejected batches by error code. */
   readonly refusals: Map<string, number>
   readonly produceTimeoutDefaultMs: number
   readonly produceTimeoutMaxMs: number
 }
 
-/** Errors of a partition that are delayed, and the outcomes that must wait for them. */
+/** A partition's delayed errors, and the results that are queued behind them. */
 interface DelayedErrors {
   count: number
   readonly later: (() => void)[]
 }
 
-/** Charged for a batch in addition to its bytes: the objects that wait with it. */
+/** Charged per batch in addition to its bytes, for the objects that track it. */
 const BATCH_OVERHEAD_BYTES = 256
 
 export class BatchAppender {
@@ -72,22 +72,22 @@ export class BatchAppender {
     return this.#context.connection.produceBudget.isOver
   }
 
-  /** Calls `listener` once, when half of the budget is free. Only while it is over. */
+  /** Calls `listener` once, when half of the budget is free. Only valid while over budget. */
   whenUnderBudget(listener: () => void): void {
     this.#context.connection.produceBudget.whenHalf(listener)
   }
 
-  /** For how long the client should send nothing more because of its quota, as of the last batch; ms. */
+  /** The time in ms for which the client should stop sending because of its quota, as of the last batch. */
   get throttleMs(): number {
     return this.#throttleMs
   }
 
-  /** Calls `listener` when that time is over. */
+  /** Calls `listener` when the throttle time has elapsed. */
   afterThrottle(listener: () => void): void {
     this.#options.clock.schedule(this.#throttleMs, listener)
   }
 
-  /** How long a batch may take for a client that asks for `timeoutMs`; 0 = the default. */
+  /** The effective timeout of a batch for a requested `timeoutMs`; 0 = the default. */
   timeoutMs(timeoutMs: number): number {
     return timeoutOf(timeoutMs, this.#options)
   }
@@ -98,9 +98,10 @@ export class BatchAppender {
   }
 
   /**
-   * Appends one whole record batch, whose bytes pass to the partition.
+   * Appends one record batch. The partition takes ownership of its bytes.
    *
-   * @param done called exactly once, at once or later; an error names the leader's address if another broker leads.
+   * @param done called exactly once, synchronously or later. If another broker is the leader, the error includes its
+   * address.
    */
   append(
     target: NamedPartition,
@@ -173,7 +174,7 @@ export class BatchAppender {
   }
 }
 
-/** @param timeoutMs as the client asks for it; 0 = the default. */
+/** @param timeoutMs the timeout that the client requested; 0 = the default. */
 export function timeoutOf(
   timeoutMs: number,
   {

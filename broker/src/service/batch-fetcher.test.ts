@@ -144,7 +144,7 @@ test('when the time is over, it gets what there is', async () => {
   assert.deepEqual(bytesOf(await fetch({ maxWaitMs: 0 }, [1])), [0])
 })
 
-test('errors are told at once, those that come while it waits, too', async () => {
+test('errors are returned immediately, including those that occur during the wait', async () => {
   const partitions = [new MemoryRecords(), new MemoryRecords()]
   const { fetch } = fetcherOf(...partitions)
   const codes = async (answer: Promise<BatchAnswer>) =>
@@ -158,7 +158,7 @@ test('errors are told at once, those that come while it waits, too', async () =>
   assert.deepEqual(await waiting, [null, 'NOT_LEADER_OR_FOLLOWER'])
 })
 
-test('whoever waits is answered when the broker stops, or the client is gone', async () => {
+test('a waiting fetch completes when the broker stops or the client disconnects', async () => {
   const first = fetcherOf(new MemoryRecords())
   const stopped = first.fetch({})
   await settled()

@@ -1,14 +1,14 @@
 /**
- * Answers clients that ask for whole batches of several partitions at once, and wait until there are enough.
+ * Serves long-polling fetches of whole batches from several partitions.
  *
  * ```
- *  read, in the order of the request ── enough, an error, or time is over ──> answer
- *        ^                        └── too little ── a partition advances ──┐
- *        └─────────────────────────────────────────────────────────────────┘  what was read stays, and more is added
+ *  read, in request order ── enough bytes, an error, or timeout ──> response
+ *        ^                └── too few bytes ── a partition advances ──┐
+ *        └────────────────────────────────────────────────────────────┘  earlier reads are kept, and more is added
  * ```
- * What comes from files is read into pooled buffers, which stay in use until the answer was sent; batches that are in memory
- * are passed on. Nothing is copied. Each read is charged to the fetch memory first: a request that is refused responds with what it has, or
- * waits its turn if that is nothing.
+ * File data is read into pooled buffers, which stay in use until the response is sent. Batches that are in memory are
+ * passed on without copying. Each read is first charged to the fetch memory. If that is exhausted, the request responds
+ * with the data that it has, or waits for memory if it has none.
  */
 import type { StratalogError } from '@stratalog/proto'
 import { BufferPool } from '../runtime/buffer-pool.ts'
@@ -24,22 +24,22 @@ import type { RequestContext } from './request-context.ts'
 
 export interface BatchRequest {
   readonly queries: readonly BatchQuery[]
-  /** 0 = answer at once. */
+  /** 0 = respond immediately. */
   readonly maxWaitMs: number
-  /** The answer waits for as much. */
+  /** The response waits until this many bytes are available. */
   readonly minBytes: number
   /** Exceeded only by a larger first batch. */
   readonly maxBytes: number
-  /** The client says that it is a broker which replicates the partitions. */
+  /** Whether the client claims to be a replicating broker. */
   readonly isFollower?: boolean | undefined
-  /** Of the client; default: none. */
+  /** The client's rack; default: none. */
   readonly rack?: string | undefined
   readonly idle?: IdlePartitions | undefined
 }
 
 /** Partitions of a fetch session that had nothing new when the request arrived. They are read only if they change while it waits. */
 export interface IdlePartitions {
-  /** Those that have changed since the last call. */
+  /** Returns the partitions that have changed since the last call. */
   readonly takeDue: () => readonly BatchQuery[]
   /** @returns a function that removes the listener. */
   readonly onDue: (listener: () => void) => () => void
@@ -48,19 +48,19 @@ export interface IdlePartitions {
 export interface BatchAnswer {
   /** In the order of the queries, followed by the idle partitions that were taken. */
   readonly partitions: readonly PartitionBatches[]
-  /** To be called once, when nobody reads the chunks any more. */
+  /** Must be called once, when the chunks are no longer in use. */
   readonly release: () => void
 }
 
 export interface BatchFetcherOptions {
   readonly find: (query: NamedPartition, client: RackClient) => FetchablePartition | StratalogError
-  /** The error for the client. */
+  /** Converts an error to the form that the client receives. */
   readonly errorOf: (error: unknown) => StratalogError
   readonly throttle: Pick<ReplayThrottle, 'liveBegan' | 'liveEnded'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'schedule'>
 }
 
-/** Of one answer, whatever the client allows. */
+/** Maximum response size, regardless of the client's limit. */
 const ANSWER_BYTES_MAX = 56 * 1024 * 1024
 /** A request that asks for an immediate response still waits this long for memory, so that its client does not spin. */
 export const MEMORY_WAIT_MS_MIN = 100
@@ -76,7 +76,10 @@ export class BatchFetcher {
     this.#pool = new BufferPool(options)
   }
 
-  /** Errors are those of single partitions. @param interruption ends the wait. */
+  /**
+   * Errors are reported per partition.
+   * @param interruption ends the wait.
+   */
   async fetch(
     { connection, signal }: RequestContext,
     request: BatchRequest,
@@ -134,13 +137,16 @@ export class BatchFetcher {
     }
   }
 
-  /** To be called when the broker stops: answers all with what there is. */
+  /** Must be called when the broker stops. Completes all waiting fetches with the data that they have. */
   endWaits(): void {
     this.#isEnding = true
     for (const wait of this.#waits) wait.stop()
   }
 
-  /** Reads each partition that has more, once, as far as the bytes reach. @returns what was read, and whether memory ran out. */
+  /**
+   * Reads each partition that has more data once, up to the byte limit.
+   * @returns the amount read, and whether memory ran out.
+   */
   async #readAll(
     reads: readonly PartitionFetch[],
     bytesMax: number,
@@ -154,7 +160,7 @@ export class BatchFetcher {
     for (let place = 0; bytes < bytesMax; ) {
       const group: PartitionFetch[] = []
       const left = bytesMax - bytes
-      // Those that are read at once fit in, whatever each of them brings.
+      // Read concurrently only as many partitions as are sure to fit within the limit.
       for (let wanted = 0; place < reads.length; place++) {
         const read = reads[place]!
         if (!read.hasMore) continue
@@ -184,7 +190,7 @@ export class BatchFetcher {
   }
 }
 
-/** The time that a client gives its request. */
+/** The wait of one request, bounded by the client's maximum wait time. */
 class Wait {
   readonly #stops: Array<() => void>
   #wake: (() => void) | null = null
@@ -229,7 +235,7 @@ class Wait {
   }
 
   /**
-   * Resolves when a partition has had news since the last call, or the time is over.
+   * Resolves when a partition has changed since the last call, or the wait times out.
    * @param memory if given, also resolves when another reader starts to wait for it.
    */
   async forNews(memory: FetchMemory | null): Promise<void> {
@@ -255,7 +261,7 @@ class Wait {
     this.#expire()
   }
 
-  /** Frees timer and listeners. */
+  /** Releases the timer and the listeners. */
   end(): void {
     this.#cancelTimer()
     for (const stop of this.#stops) stop()

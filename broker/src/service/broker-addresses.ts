@@ -1,9 +1,9 @@
-/** Where clients reach the brokers of the cluster. */
+/** Resolves the broker addresses that are advertised to clients. */
 import type { PartitionLeader } from '../cluster/cluster-types.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { RequestContext } from './request-context.ts'
 
-/** Where a broker is reached. */
+/** A broker's advertised address. */
 export interface BrokerEndpoint {
   readonly brokerId: number
   readonly host: string
@@ -12,7 +12,7 @@ export interface BrokerEndpoint {
   readonly rack: string
 }
 
-/** Who leads a partition, and where this client reaches that broker. */
+/** A partition's leader, and its address for this client. */
 export interface LeaderEndpoint {
   /** -1 when no leader is known. */
   readonly leaderId: number
@@ -21,8 +21,9 @@ export interface LeaderEndpoint {
 }
 
 /**
- * The addresses of all brokers at the listener by which the client came: this one's as the client reached it, unless one is
- * advertised. A broker that has no such listener, or has not been up since this one started, is named as it registered.
+ * Resolves broker addresses for the listener that the client connected to. This broker's own address is the one that
+ * the client used, unless an advertised address is configured. A broker that lacks that listener, or has not been up
+ * since this one started, gets its registered address.
  */
 export class BrokerAddresses {
   readonly #brokerId: number

@@ -1,8 +1,8 @@
 /**
- * Groups as clients of Kafka's protocol use them, on the broker that coordinates the group. Another broker throws NOT_COORDINATOR, and
- * the client looks for the coordinator again.
+ * The group API for Kafka clients, served by the group's coordinator. Any other broker throws NOT_COORDINATOR, and the
+ * client then finds the coordinator again.
  *
- * The groups and their offsets are the same as in `GroupApi`: what one client has committed, every other finds.
+ * Groups and offsets are shared with `GroupApi`, so offsets that one kind of client commits are visible to all others.
  */
 import { randomUUID } from 'node:crypto'
 import { StratalogError } from '@stratalog/proto'
@@ -56,7 +56,7 @@ export interface CoordinatedGroup extends Pick<GroupDescription, 'groupId' | 'st
 }
 
 export interface CoordinatedMember extends Omit<MemberDescription, 'assigned' | 'target' | 'revoking'> {
-  /** What it may be reading. */
+  /** The partitions that the member may currently be reading. */
   readonly assigned: readonly TopicPartitions[]
   readonly target: readonly TopicPartitions[]
 }
@@ -70,7 +70,7 @@ export interface ClassicGroupApiOptions {
   readonly rights: GroupRights
 }
 
-/** Of the client id in a member's id, which is for people. */
+/** Maximum length of the client id within a member id, where it is only informational. */
 const NAME_CHARS_MAX = 200
 
 export class ClassicGroupApi {
@@ -103,7 +103,7 @@ export class ClassicGroupApi {
     await this.#options.coordinator.run(groupId, (shard, nowMs) => shard.classic.heartbeat(groupId, identity, nowMs))
   }
 
-  /** @returns for each member why it cannot leave, or null. */
+  /** @returns an error or null for each member. */
   async leave(
     context: RequestContext,
     groupId: string,
@@ -115,10 +115,11 @@ export class ClassicGroupApi {
   }
 
   /**
-   * Sets offsets, forward or back. One result for each, in their order.
+   * Commits offsets, which may move forward or back. Returns one result per offset, in order.
    *
-   * @param identity null from outside the group.
-   * @param join has the group join the transaction with which they are committed, and returns its name; null = they are committed now.
+   * @param identity null for a commit from outside the group.
+   * @param join adds the group to the transaction that commits the offsets, and returns the transaction's id; null =
+   * commit immediately.
    */
   async commitOffsets(
     context: RequestContext,
@@ -145,8 +146,8 @@ export class ClassicGroupApi {
   }
 
   /**
-   * An offset behind the last record, which only control batches separate from the end, is answered as that end: so the client's lag
-   * is 0.
+   * Returns committed offsets. An offset that only control batches separate from the end is reported as the end offset,
+   * so that the client computes a lag of 0.
    *
    * @param partitions null = all that the group has committed.
    * @param isStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
@@ -188,13 +189,16 @@ export class ClassicGroupApi {
     return rights.visible(context, coordinator.list())
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, also when it is not of this kind; those of the coordinator. */
+  /** Errors: GROUP_ID_NOT_FOUND, also if it is not a classic group; those of the coordinator. */
   async describe(context: RequestContext, groupId: string): Promise<ClassicDescription> {
     this.#options.rights.assert(context, 'describe', groupId)
     return await this.#options.coordinator.read(groupId, (shard) => shard.classic.describe(groupId))
   }
 
-  /** A group whose partitions the coordinator assigns. Errors: GROUP_ID_NOT_FOUND, also when it is of the other kind, or of none. */
+  /**
+   * Describes a group with server-side assignment. Errors: GROUP_ID_NOT_FOUND, also if it is a classic group or has no
+   * protocol.
+   */
   async describeCoordinated(context: RequestContext, groupId: string): Promise<CoordinatedGroup> {
     const { coordinator, rights } = this.#options
     rights.assert(context, 'describe', groupId)

@@ -1,4 +1,4 @@
-/** What clients may ask of this broker, whichever protocol they speak: the services, and what they share. */
+/** Assembles the protocol-independent client services of a broker and their shared components. */
 import { type InvariantError, isStratalogError, StratalogError, VERSION } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
@@ -81,9 +81,9 @@ export interface ClientSettings {
   /** Whether clients that name their rack may read from followers. */
   readonly selectsReplicas: boolean
   readonly fetchSessionLimits: SessionLimits
-  /** Batches of all connections that are received and not yet answered. */
+  /** Limits the received but unacknowledged batches of all connections. */
   readonly produceBudget: ByteBudget
-  /** Data of all connections that is read and not yet taken by the network. */
+  /** Limits the data of all connections that has been read but not yet sent. */
   readonly fetchMemory: FetchMemory
   readonly produceTimeoutDefaultMs: number
   readonly produceTimeoutMaxMs: number
@@ -92,17 +92,17 @@ export interface ClientSettings {
   /** The limit while the broker has other work; 0 = none. */
   readonly replayBesideLiveBytesPerSecond: Live<number>
   readonly defaultPartitionCount: Live<number>
-  /** 0 = by the number of brokers. */
+  /** 0 = derived from the number of brokers. */
   readonly defaultReplicationFactor: Live<number>
-  /** Topic configuration that the broker's settings replace. */
+  /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
-  /** Whether topics are created when a client that wishes so first asks for them. */
+  /** Whether topics are auto-created on first use by clients that request it. */
   readonly createsTopics: Live<boolean>
   /** Whether the delivery of a job is saved before its worker receives it. */
   readonly savesDeliveries: boolean
   readonly login: LoginRules
   readonly rights: RightsSettings
-  /** All of them, as clients are shown them. */
+  /** All broker settings, as they are described to clients. */
   readonly brokerSettings: Live<readonly DescribedSetting[]>
 }
 
@@ -110,7 +110,7 @@ export interface ClientServicesOptions {
   readonly brokerId: number
   readonly settings: ClientSettings
   readonly image: () => MetadataImage
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly registry: ReplicaRegistry
   readonly cluster: ClusterView
@@ -119,31 +119,31 @@ export interface ClientServicesOptions {
   readonly transactions: TransactionCoordinator
   /** Replicas that may have open transactions. */
   readonly withTransactions: Set<Partition>
-  /** Of clients, without internal topics. */
+  /** Client traffic, excluding internal topics. */
   readonly traffic: BrokerTraffic
-  /** Of the topic with the groups. */
+  /** The partition count of the offsets topic. */
   readonly offsetsPartitionCount: number
   readonly requests: PeerRequests
-  /** Null where the broker has none. */
+  /** Null if the broker has no data directory. */
   readonly dataDirectory: string | null
   readonly clock: Clock
-  /** In use for TLS. */
+  /** The TLS certificates in use. */
   readonly certificates?: () => readonly CertificateExpiry[]
   /** The certificate that this broker presents to its peers; null without TLS between brokers. */
   readonly peerCertificate?: () => CertificateIdentity | null
-  /** Grows whenever the broker has written something. */
+  /** A counter that increases with every write. */
   readonly writeCount: () => number
   readonly onInvariantBroken: (error: InvariantError) => void
   readonly logger: EventLog
 }
 
 export class ClientServices {
-  /** Who calls. */
+  /** Authentication. */
   readonly login: LoginApi
   readonly consoleSessions: ConsoleSessions
-  /** What clients may do. */
+  /** Authorization. */
   readonly access: AccessControl
-  /** How much. */
+  /** Rate limits. */
   readonly quotas: Quotas
   readonly errors: LeaderErrors
   readonly produce: ProduceApi
@@ -174,7 +174,7 @@ export class ClientServices {
   readonly topicList: TopicList
   readonly topicSettings: TopicSettings
   readonly partitionList: PartitionList
-  /** What is written, read and stored now. */
+  /** Current throughput and storage. */
   readonly statistics: Statistics
   readonly history: HistoryServices
   readonly #deadLetterAccess: DeadLetterAccess
@@ -319,14 +319,14 @@ export class ClientServices {
     })
   }
 
-  /** To be called when the partitions are open: from now on requests that other brokers forward are answered. */
+  /** Starts serving requests that other brokers forward. Must be called once the partitions are open. */
   begin(): void {
     this.#hasStarted = true
     this.history.begin()
     this.#internalTopics.begin()
   }
 
-  /** Sends the delayed errors at once. */
+  /** Sends all delayed errors immediately. */
   close(): void {
     this.#errorDelay.close()
     this.login.close()

@@ -1,4 +1,4 @@
-/** Brokers and partitions as operators see and change them. Any broker answers for the whole cluster. */
+/** The admin API for brokers and partitions. Any broker serves requests for the whole cluster. */
 import { StratalogError } from '@stratalog/proto'
 import { withCorruption } from '../cluster/broker-report.ts'
 import type {
@@ -36,17 +36,17 @@ export interface ClusterDescription {
   readonly foundingId: string
   /** -1 when no controller is known. */
   readonly controllerId: number
-  /** The broker that answers, and what it runs. */
+  /** The responding broker and its version. */
   readonly brokerId: number
   readonly version: string
   readonly brokers: readonly BrokerDescription[]
-  /** One for each cause, the most urgent first. */
+  /** One problem per cause, most urgent first. */
   readonly causes: readonly Problem[]
-  /** A sentence for each problem, of at most 100 partitions. */
+  /** A sentence for each problem, covering at most 100 partitions. */
   readonly problems: string[]
-  /** Partitions with problems that have no sentence above. */
+  /** The number of partitions with problems that `problems` omits. */
   readonly untoldProblemCount: number
-  /** What should be known and is no problem, each a sentence. */
+  /** Informational notices, one sentence each. */
   readonly notices: string[]
   readonly metadataOffset: number
   readonly partitions: PartitionCounts
@@ -58,19 +58,19 @@ export interface PartitionCounts {
   readonly leaderless: number
   readonly underReplicated: number
   readonly moving: number
-  /** Those that no longer have a majority if one more broker fails, the one that most depend on. */
+  /** Partitions that would lose their majority if one more broker failed, for the worst-case broker. */
   readonly fragile: number
 }
 
 export interface BrokerDescription extends BrokerStatus {
   readonly endpoint: BrokerEndpoint | null
-  /** ms since 1970; null while it can be reached, and when nobody knows. */
+  /** ms since 1970; null if the broker is reachable or the time is unknown. */
   readonly unreachableSinceMs: number | null
-  /** Replicas that the metadata place on it. */
+  /** Replicas that the metadata assigns to the broker. */
   readonly assignedCount: number
 }
 
-/** What is known of brokers that do not answer. */
+/** The known facts about unreachable brokers. */
 interface AbsenceFacts {
   readonly lostAtMs: ReadonlyMap<number, number>
   readonly assignedCounts: ReadonlyMap<number, number>
@@ -83,7 +83,7 @@ export interface PartitionDetails extends PartitionStatus {
 export interface PartitionsFilter {
   /** Names; empty = all topics. */
   readonly topics: readonly string[]
-  /** Whether "all" includes the system's own topics. */
+  /** Whether "all" includes internal topics. */
   readonly includeInternal: boolean
   readonly onlyProblems: boolean
 }
@@ -94,23 +94,23 @@ export interface PartitionName {
 }
 
 export interface MovePartition extends PartitionName {
-  /** Brokers that shall hold the partition, the preferred leader first. */
+  /** The target replicas, preferred leader first. */
   readonly replicas: number[]
   readonly validateOnly: boolean
-  /** Refuses a move that would add copies, or take some away. */
+  /** Rejects a move that would change the replication factor. */
   readonly keepsReplicaCount?: boolean
 }
 
 export interface PlacedReplicas {
   readonly replicas: number[]
-  /** Empty when no move is under way. */
+  /** Empty if no move is in progress. */
   readonly targetReplicas: number[]
 }
 
 export interface DeleteRecords extends PartitionName {
-  /** First offset that stays; -1 = the visible end. */
+  /** The first offset to keep; -1 = the visible end. */
   readonly beforeOffset: number
-  /** 16 bytes that the topic's id must equal, or none. */
+  /** The expected topic id (16 bytes), or empty. */
   readonly topicId: Uint8Array
   readonly validateOnly: boolean
 }
@@ -126,10 +126,10 @@ export interface DrainBroker {
 
 export interface DecommissionBroker {
   readonly brokerId: number
-  /** Keeps the broker after all. */
+  /** Cancels the decommissioning. */
   readonly cancel: boolean
   readonly validateOnly: boolean
-  /** Given by clients that may ask again; empty = none. */
+  /** An idempotency key from clients that may retry; empty = none. */
   readonly commandId: string
 }
 
@@ -137,7 +137,7 @@ export interface ClusterApiOptions {
   readonly access: AccessControl
   readonly brokerId: number
   readonly version: string
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly cluster: ClusterView
   readonly lookup: TopicLookup
@@ -152,7 +152,7 @@ const PARTITION_SENTENCES_MAX = 100
 export class ClusterApi {
   readonly #options: ClusterApiOptions
   readonly #health: ClusterHealth
-  /** For those who want to know when to ask again. */
+  /** Notifies watchers when they should query again. */
   readonly changes: ChangeWatch
 
   constructor(options: ClusterApiOptions) {
@@ -174,7 +174,9 @@ export class ClusterApi {
     })
   }
 
-  /** Without the right to describe the cluster: where its brokers are, but neither their problems, processes nor disks. */
+  /**
+   * A caller without Describe on the cluster gets the broker addresses, but no problems, process details or disk usage.
+   */
   async describe(context: RequestContext): Promise<ClusterDescription> {
     const { brokerId, version, controller, cluster, access } = this.#options
     const isOpen = access.allows(context, 'describe', 'cluster', CLUSTER)
@@ -202,7 +204,7 @@ export class ClusterApi {
     }
   }
 
-  /** One for each cause, for whoever watches the cluster and not for a caller. */
+  /** Returns one problem per cause. For internal monitoring, so no caller is authorized. */
   async problems(): Promise<readonly Problem[]> {
     const { cluster } = this.#options
     const [brokers, partitions] = await Promise.all([
@@ -241,7 +243,7 @@ export class ClusterApi {
     const { topic, partition, replicas, validateOnly, keepsReplicaCount = false } = request
     const present = await lookup.partition(topic, partition)
     if (keepsReplicaCount && replicas.length !== present.replicas.length) {
-      const text = `${topic}-${partition} has ${present.replicas.length} replicas, and is to have ${replicas.length}`
+      const text = `${topic}-${partition} has ${present.replicas.length} replicas, but the move specifies ${replicas.length}`
       throw new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic, partition })
     }
     await this.#changeAs(context, () => controller().movePartition(topic, partition, replicas, validateOnly))
@@ -281,7 +283,7 @@ export class ClusterApi {
     if (isInternalTopic(topic)) throw internalTopic(topic)
     const { topicId } = await this.#options.lookup.partition(topic, partition)
     if (expectedId.length > 0 && Buffer.from(expectedId).toString('hex') !== topicId) {
-      throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${topic} has another id by now`, { topic, partition })
+      throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${topic} now has a different id`, { topic, partition })
     }
     return await this.#options.cluster.deleteRecords({
       topicId,
@@ -309,14 +311,14 @@ export class ClusterApi {
     return await this.#describeBroker(context, brokerId)
   }
 
-  /** @param featureLevel 0 = the highest that every broker knows. */
+  /** @param featureLevel 0 = the highest that every broker supports. */
   async upgrade(context: RequestContext, featureLevel: number, validateOnly: boolean): Promise<FeatureLevelChange> {
     const { controller, access } = this.#options
     access.assertOnCluster(context, 'alter')
     return await this.#changeAs(context, () => controller().upgradeCluster(featureLevel, validateOnly))
   }
 
-  /** So that the list of changes names the caller. */
+  /** Runs a change so that the change history attributes it to the caller. */
   #changeAs<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
     return this.#options.controller().changeAs(userOf(context), change)
   }
@@ -349,12 +351,12 @@ export class ClusterApi {
 }
 
 const HIDDEN_PROBLEMS: Pick<ClusterDescription, 'problems' | 'untoldProblemCount' | 'notices'> = {
-  problems: ['whether there are problems is shown to users with the right to describe the cluster'],
+  problems: ['problems are shown only to users with the Describe permission on the cluster'],
   untoldProblemCount: 0,
   notices: [],
 }
 
-/** A broker's state stays, as clients need it. */
+/** Removes the details but keeps the broker's state, which clients need. */
 function withoutParticulars({ report, ...status }: BrokerStatus): BrokerStatus {
   const hidden: Partial<BrokerReport> = {
     ...{ pid: 0, startedAtMs: 0, logBytes: 0, problems: [] },
@@ -382,7 +384,7 @@ function countPartitions(partitions: readonly PartitionStatus[]): PartitionCount
   }
 }
 
-/** What brokers have to say, each thing once, with those that say it. */
+/** The brokers' notices, deduplicated, each with the brokers that report it. */
 function noticesOf(brokers: readonly BrokerStatus[]): string[] {
   const byText = new Map<string, number[]>()
   for (const { brokerId, report } of brokers) {
@@ -421,5 +423,5 @@ const PROBLEM_TEXTS: Readonly<Record<PartitionProblemKind, string>> = {
   leaderless: 'has no leader',
   'under-replicated': 'is under-replicated',
   damaged: 'has a damaged replica',
-  'disk-full': 'takes no records, as the disk is full',
+  'disk-full': 'rejects writes because the disk is full',
 }

@@ -1,4 +1,4 @@
-/** Settings of topics and brokers, as clients see and change them. */
+/** Describes and alters the settings of topics, groups and brokers. */
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { fixedSetting, withKafkaNames } from '../config/broker-settings.ts'
@@ -40,9 +40,9 @@ export interface ConfigApiOptions {
   readonly addresses: Pick<BrokerAddresses, 'endpoint'>
   readonly topics: TopicApi
   readonly lookup: TopicLookup
-  /** Of this broker. */
+  /** This broker's settings. */
   readonly brokerSettings: Live<readonly DescribedSetting[]>
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => Pick<ControllerClient, 'changeBrokerSettings'>
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
   readonly groupSettings: Pick<GroupSettings, 'of' | 'overrides' | 'describe' | 'change' | 'list'>
@@ -55,7 +55,7 @@ export class ConfigApi {
   constructor(options: ConfigApiOptions) {
     this.#options = options
     options.requests.serve(BROKER_SETTINGS, async () => {
-      // Whoever has just changed them through another broker sees the change.
+      // Catch up, so that a client sees a change that it has just made through another broker.
       await options.lookup.catchUp()
       return this.#ownSettings()
     })
@@ -74,7 +74,7 @@ export class ConfigApi {
     return this.#describe(configs, partitions[0]!.replicas.length)
   }
 
-  /** Those of a topic that was described, which may not exist yet; null for a caller without the right to describe them. */
+  /** The settings of a described topic, which may not exist yet; null if the caller lacks DescribeConfigs. */
   settingsOf(
     context: RequestContext,
     { name, configs, replicationFactor }: TopicDescription,
@@ -83,7 +83,7 @@ export class ConfigApi {
     return this.#describe(new Map(Object.entries(configs)), replicationFactor)
   }
 
-  /** As Kafka's admin tools expect them. Errors: as {@link ownBrokerSettings}. */
+  /** Broker settings in the form that Kafka's admin tools expect. Errors: as for {@link ownBrokerSettings}. */
   async brokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
     const settings = await this.#brokerSettings(context, brokerId)
     if (brokerId === null) return withKafkaNames(settings)
@@ -111,8 +111,9 @@ export class ConfigApi {
   }
 
   /**
-   * By name, without Kafka's names. Errors: BROKER_ID_NOT_REGISTERED; BROKER_NOT_AVAILABLE for one that is not up.
-   * @param brokerId null = what was set for all brokers.
+   * Broker settings sorted by name, without the Kafka aliases. Errors: BROKER_ID_NOT_REGISTERED; BROKER_NOT_AVAILABLE
+   * if the broker is down.
+   * @param brokerId null = the cluster-wide overrides.
    */
   async ownBrokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
     return (await this.#brokerSettings(context, brokerId)).filter(({ name }) => !isKafkaSettingName(name))
@@ -121,7 +122,7 @@ export class ConfigApi {
   #ownSettings(): readonly DescribedSetting[] {
     const { brokerSettings, topics } = this.#options
     const name = 'default.replication.factor'
-    const text = 'Copies of each partition of a topic whose creator names no number.'
+    const text = 'Replication factor of topics that are created without one.'
     const copies = String(topics.defaultReplicationFactor())
     const others = current(brokerSettings).filter((setting) => setting.name !== name)
     const factor = { ...fixedSetting(name, copies, 'default', 'int', text), isReadOnly: false }
@@ -156,7 +157,7 @@ export class ConfigApi {
     await groupSettings.change(groupId, changes, validateOnly)
   }
 
-  /** Sets these values, and returns all others to their defaults. Errors: as of {@link changeGroup}. */
+  /** Sets these values and resets all others to their defaults. Errors: as for {@link changeGroup}. */
   async replaceOfGroup(
     context: RequestContext,
     groupId: string,
@@ -171,9 +172,9 @@ export class ConfigApi {
   }
 
   /**
-   * Changes settings of brokers while they run, all or none. Errors: CLUSTER_AUTHORIZATION_FAILED, BROKER_ID_NOT_REGISTERED;
-   * INVALID_CONFIG, also for a setting that brokers read only when they start; INVALID_REQUEST below the feature level;
-   * those of {@link RevocationGuard.check}.
+   * Atomically changes dynamic broker settings. Errors: CLUSTER_AUTHORIZATION_FAILED, BROKER_ID_NOT_REGISTERED;
+   * INVALID_CONFIG, also for a setting that requires a restart; INVALID_REQUEST below the feature level; those of
+   * {@link RevocationGuard.check}.
    * @param brokerId null = all brokers.
    */
   async changeBroker(
@@ -188,7 +189,10 @@ export class ConfigApi {
     await this.#options.controller().changeBrokerSettings(brokerId ?? 'all', change, validateOnly)
   }
 
-  /** The same by single operations, as Kafka's clients send them. As in Kafka, an invalid name or value is INVALID_REQUEST. */
+  /**
+   * As {@link changeBroker}, with the incremental operations that Kafka clients send. As in Kafka, an invalid name or
+   * value is INVALID_REQUEST.
+   */
   async changeBrokerByOperations(
     context: RequestContext,
     brokerId: number | null,
@@ -216,7 +220,10 @@ export class ConfigApi {
     }
   }
 
-  /** Sets these values, and returns all others to what the brokers were started with. Revocations stay unless they are named. */
+  /**
+   * Sets these values and resets all others to the brokers' startup values. Certificate revocations are kept unless
+   * they are specified.
+   */
   async replaceOfBroker(
     context: RequestContext,
     brokerId: number | null,
@@ -232,13 +239,13 @@ export class ConfigApi {
     ]
     const others = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
     const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
-    // A client that sends back what it has read names some settings twice; Kafka's name counts.
+    // A client that sends back what it has read specifies some settings twice; the Kafka name wins.
     const aliased = new Set(values.filter(({ key }) => isKafkaSettingName(key)).map(({ key }) => ownSettingName(key)))
     const distinct = values.filter(({ key }) => isKafkaSettingName(key) || !aliased.has(key))
     await this.changeBrokerByOperations(context, brokerId, [...distinct, ...changes], validateOnly)
   }
 
-  /** Groups for which something was set. Errors: CLUSTER_AUTHORIZATION_FAILED; see {@link GroupSettings.list}. */
+  /** Lists the groups that have overrides. Errors: CLUSTER_AUTHORIZATION_FAILED; see {@link GroupSettings.list}. */
   async groupsWithSettings(context: RequestContext): Promise<readonly string[]> {
     this.#options.access.assertOnCluster(context, 'describe-configs')
     return await this.#options.groupSettings.list()
@@ -264,12 +271,12 @@ export class ConfigApi {
       throw new StratalogError('INVALID_REQUEST', 'the topic name is empty; defaults are settings of brokers')
     const present = new Map((await this.#topicSettings(name)).map((setting) => [setting.name, setting]))
     const { set, unset: given } = settingsChange(changes, (key) => present.get(key))
-    // Programs that copy settings from another cluster unset what this one may not have.
+    // Tools that copy settings from another cluster may unset settings that do not exist here.
     const unset = given.filter((key) => present.has(key))
     await this.#options.topics.alterConfig(context, { name, set, unset, validateOnly, commandId: '' })
   }
 
-  /** Sets these values and returns all others to their defaults. Errors: as of {@link change}. */
+  /** Sets these values and resets all others to their defaults. Errors: as for {@link change}. */
   async replace(
     context: RequestContext,
     name: string,
@@ -312,7 +319,7 @@ function settingsChange(
   return { set: Object.fromEntries(set), unset: [...values.keys()].filter((key) => values.get(key) === null) }
 }
 
-/** The value without what was set for this broker alone. */
+/** The value that would apply without this broker's own override. */
 function inheritedValue({ origins }: DescribedSetting): string | null {
   return origins.find(({ source }) => source !== 'dynamic-broker')?.value ?? null
 }
@@ -321,7 +328,7 @@ function newValue({ key, operation, value }: ConfigChange, present: PresentValue
   if (value === null) throw missingValue(key)
   if (operation === 'set' || present === undefined) return value
   if (present.type !== 'list') {
-    const text = `${key} is no list: nothing can be added to it or taken from it`
+    const text = `${key} is not a list, so values cannot be appended or subtracted`
     throw new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
   }
   const items = parseList(present.value ?? '')
@@ -332,7 +339,7 @@ function newValue({ key, operation, value }: ConfigChange, present: PresentValue
 }
 
 function missingValue(key: string): StratalogError {
-  return invalid(key, `${key} has no value; to return to the default it must be deleted`)
+  return invalid(key, `${key} has no value; to restore the default, delete the setting`)
 }
 
 function invalid(key: string, message: string): StratalogError {

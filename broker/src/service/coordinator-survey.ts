@@ -1,9 +1,10 @@
 /**
- * Collects something about all groups from their coordinators.
+ * Collects data about all groups from their coordinators.
  *
- * Invariant: each partition of the offsets topic is either covered by exactly one response or named by an error. The leader table alone does
- * not ensure that, because a broker that has just lost a partition, or is still loading it, responds without its groups. A response covers
- * the partitions that its broker coordinated in the same term before and after it.
+ * Invariant: each partition of the offsets topic is either covered by exactly one response or named by an error. The
+ * leader table alone does not ensure that, because a broker that has just lost a partition, or is still loading it,
+ * responds without its groups. A response covers the partitions that its broker coordinated in the same term before and
+ * after it.
  */
 import * as v from '@badrap/valita'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -24,7 +25,7 @@ export type Term = readonly [partition: number, epoch: number]
 export interface CoordinatorSurveyOptions {
   /** The presumed coordinator of each partition of the offsets topic; null where there is none. */
   readonly leaders: () => readonly (number | null)[]
-  /** Of this broker. */
+  /** This broker's coordinator terms. */
   readonly terms: () => readonly Term[]
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
   readonly clock: Pick<Clock, 'schedule'>
@@ -33,7 +34,7 @@ export interface CoordinatorSurveyOptions {
 export interface Survey<Group> {
   /** By group id. */
   readonly groups: readonly Group[]
-  /** Why groups may be missing. */
+  /** Errors that may have left groups out. */
   readonly errors: readonly StratalogError[]
   /** The broker whose response covers the group, which need not exist; null if none does. */
   coordinatorOf(groupId: string): number | null
@@ -101,7 +102,7 @@ export class CoordinatorSurvey {
       }
     } catch (cause) {
       if (!isStratalogError(cause)) throw cause
-      const text = `broker ${brokerId} does not say which groups it coordinates: ${cause.message}`
+      const text = `broker ${brokerId} did not report which groups it coordinates: ${cause.message}`
       return { brokerId, terms: [], groups: [], error: new StratalogError('COORDINATOR_NOT_AVAILABLE', text) }
     }
   }

@@ -1,4 +1,4 @@
-/** What clients may read: partitions as streams of batches, offsets, splits, and plain records. */
+/** The client read API: batch streams, offset queries, splits and decoded records. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Partition } from '../partition/partition.ts'
 import type { EpochEnd } from '../partition/record-path.ts'
@@ -81,7 +81,7 @@ export interface FetchApiOptions
   readonly replayBytesPerSecond: Live<number>
   /** The limit while the broker has other work; 0 = none. */
   readonly replayBesideLiveBytesPerSecond: Live<number>
-  /** Grows whenever the broker has written something. */
+  /** A counter that increases with every write. */
   readonly writeCount: () => number
 }
 
@@ -94,7 +94,7 @@ export class FetchApi {
   readonly #batches: BatchFetcher
   readonly #selector: ReplicaSelector
   readonly #queries: RecordQueries
-  /** Stands in for a connection when the broker reads for itself. */
+  /** A placeholder connection for the broker's internal reads. */
   readonly #own: Reader['connection']
 
   constructor(options: FetchApiOptions) {
@@ -108,7 +108,7 @@ export class FetchApi {
       rate: new TokenBucket(clock, options.replayBytesPerSecond),
       rateBesideLive: new TokenBucket(clock, options.replayBesideLiveBytesPerSecond),
       writeCount,
-      // Nobody may wait for longer because the system time was set back.
+      // Use monotonic time, so that setting the system clock back does not extend waits.
       clock: { nowMs: () => clock.monotonicMs(), schedule: (delayMs, task) => clock.schedule(delayMs, task) },
     })
     const errorOf = (error: unknown): StratalogError => errors.of(nameError(error))
@@ -131,7 +131,7 @@ export class FetchApi {
     return this.#options.fetchMemory
   }
 
-  /** Reads a partition from a position on, or says why that cannot be; see {@link reportError}. */
+  /** Opens a reader at a position, or returns an error to pass to {@link reportError}. */
   open(context: RequestContext, start: FetchPosition): PartitionReader | StratalogError {
     const { topicId, endOffset } = start
     if (topicId.length !== 0 && topicId.length !== 16) {
@@ -154,12 +154,15 @@ export class FetchApi {
     return reader.startFault() ?? reader
   }
 
-  /** Calls `done` with a reader's error as the client gets it, with the leader's address, now or after a short delay. */
+  /**
+   * Calls `done` with a reader's error in its client form, including the leader's address, immediately or after a short
+   * delay.
+   */
   reportError(error: unknown, done: ErrorCallback): void {
     this.#options.errorDelay.report(this.#options.nameError(error), done)
   }
 
-  /** Errors of the whole call: INVALID_REQUEST. */
+  /** Request-level errors: INVALID_REQUEST. */
   listOffsets(context: RequestContext, queries: readonly OffsetQuery[]): Promise<readonly OffsetAnswer[]> {
     return this.#rightsTo('describe', context).answerAllowed(
       queries,
@@ -168,7 +171,7 @@ export class FetchApi {
     )
   }
 
-  /** For readers, who get what it leads to. Errors of the whole call: INVALID_REQUEST. */
+  /** Plans splits. Requires Read, like the fetches that follow. Request-level errors: INVALID_REQUEST. */
   planSplits(context: RequestContext, queries: readonly SplitQuery[]): Promise<readonly SplitAnswer[]> {
     return this.#rightsTo('read', context).answerAllowed(
       queries,
@@ -201,7 +204,9 @@ export class FetchApi {
     )
   }
 
-  /** One answer for each query, as soon as there are records. Errors of the whole call: INVALID_REQUEST, OVERLOADED. */
+  /**
+   * Returns one result per query, as soon as records are available. Request-level errors: INVALID_REQUEST, OVERLOADED.
+   */
   async fetchRecords(context: RequestContext, request: RecordRequest): Promise<readonly PartitionRecords[]> {
     const { quotas } = this.#options
     checkRecordRequest(request)
@@ -223,7 +228,10 @@ export class FetchApi {
     return answers
   }
 
-  /** For the broker itself. Errors: as {@link fetchRecords}, but none of rights and quotas. @param signal releases the memory of the answer. */
+  /**
+   * An internal read. Errors: as for {@link fetchRecords}, except for authorization and quotas.
+   * @param signal releases the memory of the response.
+   */
   fetchOwn(request: RecordRequest, signal: AbortSignal): Promise<readonly PartitionRecords[]> {
     return this.#records.fetch({ connection: this.#own, signal }, request)
   }
@@ -259,7 +267,7 @@ export class FetchApi {
     return facts
   }
 
-  /** Records from now on. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
+  /** Follows new records. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
   async follow(context: RequestContext, topic: string, filter: string): Promise<LiveRecords> {
     this.#options.access.assert(context, 'read', 'topic', topic)
     const live = new LiveRecords(context, topic, filter, this.#liveOptions())
@@ -267,7 +275,7 @@ export class FetchApi {
     return live
   }
 
-  /** All records from a position on. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordTail}. */
+  /** Streams all records from a position. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordTail}. */
   async tail(context: RequestContext, request: TailRequest): Promise<RecordTail> {
     this.#options.access.assert(context, 'read', 'topic', request.topic)
     const tail = new RecordTail(context, request, this.#liveOptions())
@@ -275,15 +283,17 @@ export class FetchApi {
     return tail
   }
 
-  /** How many records each part of a topic's time has. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.activity}. */
+  /**
+   * A histogram of a topic's records over time. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.activity}.
+   */
   async activity(context: RequestContext, topic: string, partCount: number): Promise<PartialActivity> {
     this.#options.access.assert(context, 'describe', 'topic', topic)
     return await this.#queries.activity(topic, partCount)
   }
 
   /**
-   * Whole batches of several partitions in one answer, see {@link BatchFetcher}. A client that is over its quota gets none, and is told
-   * to wait.
+   * Fetches whole batches of several partitions in one response; see {@link BatchFetcher}. A client that is over its
+   * quota receives no batches and a throttle time.
    */
   async fetchBatches(context: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
     const { read } = this.#options.quotas
@@ -304,13 +314,17 @@ export class FetchApi {
     return await this.#fetchAllowed(context, { ...request, maxBytes: 0, maxWaitMs: 0 })
   }
 
-  /** Calls `listener` when a read of the partition may have another result, unless it is not here. @returns a function that stops it. */
+  /**
+   * Calls `listener` when a read of the partition may have a different result. Does nothing if the partition is not on
+   * this broker.
+   * @returns a function that stops watching.
+   */
   watch({ topic, partition, topicId }: NamedPartition, listener: () => void): () => void {
     const found = this.#options.registry.get(topic, partition, topicId)
     return isStratalogError(found) ? () => undefined : found.onAdvance(listener)
   }
 
-  /** The partitions that the client may read. */
+  /** Fetches the partitions that the client may read. */
   async #fetchAllowed(context: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
     const { queries } = request
     if (request.isFollower === true && this.#options.access.isEnforced) {
@@ -345,7 +359,7 @@ export class FetchApi {
     return await internalTopics.present(context, [...queries, ...woken], all)
   }
 
-  /** To be called when the broker stops: answers requests that wait for records with what there is. */
+  /** Must be called when the broker stops. Completes waiting requests with the available records. */
   endWaits(): void {
     this.#records.endWaits()
     this.#batches.endWaits()
@@ -420,6 +434,6 @@ function recording(idle: IdlePartitions, taken: BatchQuery[]): IdlePartitions {
 }
 
 function noFollower({ topic }: BatchQuery): StratalogError {
-  const text = 'nobody may fetch as a follower: brokers replicate by a protocol of their own'
+  const text = 'fetching as a follower is not allowed: brokers replicate over their own protocol'
   return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text, { topic })
 }

@@ -1,8 +1,9 @@
 /**
- * Consumer groups: who coordinates one, its members' heartbeats and offsets, and what operators ask.
+ * The consumer group API: coordinator lookup, heartbeats, offsets and admin requests.
  *
- * What concerns one group is answered by its coordinator. Another broker throws NOT_COORDINATOR with the coordinator's address.
- * Names of topics that are unknown here wait for the metadata first: such a topic may have been created through another broker.
+ * Requests for a single group are served by its coordinator. Any other broker throws NOT_COORDINATOR with the
+ * coordinator's address. A request that names an unknown topic first waits for the metadata, because the topic may have
+ * been created through another broker.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../cluster/broker-context.ts'
@@ -46,27 +47,27 @@ import { StableOffsets } from './stable-offsets.ts'
 export type { OffsetResult, TopicPartitions } from './group-topics.ts'
 export type { NamedOffset } from './offset-commits.ts'
 
-/** As groups.proto has it. */
+/** See groups.proto. */
 export interface GroupHeartbeat
   extends Pick<
     HeartbeatRequest,
     'groupId' | 'memberId' | 'memberEpoch' | 'instanceId' | 'subscription' | 'changes' | 'isKafka'
   > {
-  /** Null = as before. */
+  /** Null = unchanged. */
   readonly owned: NamedAssignment | null
   readonly stalls: ReadonlyArray<Omit<Stall, 'topicId'> & Pick<TopicName, 'topicId'>>
-  /** How long the answer may wait for a change, ms; 0 = not at all. */
+  /** Maximum time in ms that the response may wait for a change; 0 = no wait. */
   readonly maxWaitMs: number
 }
 
 export interface GroupHeartbeatResult extends Pick<HeartbeatResponse, 'memberEpoch' | 'heartbeatIntervalMs'> {
-  /** Null = as before. */
+  /** Null = unchanged. */
   readonly assignment: NamedAssignment | null
 }
 
 export interface CoordinatorLocation {
   readonly coordinator: LeaderEndpoint
-  /** Of the offsets topic. */
+  /** A partition of the offsets topic. */
   readonly partition: number
 }
 
@@ -82,13 +83,13 @@ export interface PartitionReaders {
   readonly problems: readonly StratalogError[]
 }
 
-/** Coordinators that are asked for the offsets of one group each. */
+/** Maximum concurrent requests to coordinators, each for the offsets of one group. */
 const ASKED_AT_ONCE = 8
 
 export class GroupApi {
-  /** For clients that ask any broker. */
+  /** Group changes for clients that may contact any broker. */
   readonly changes: GroupChanges
-  /** For clients that speak Kafka's protocol. */
+  /** The group API for Kafka clients. */
   readonly classic: ClassicGroupApi
   readonly locator: GroupLocator
   readonly positions: LogPositions
@@ -113,7 +114,7 @@ export class GroupApi {
     this.classic = new ClassicGroupApi({ coordinator, positions, rights: this.#rights })
   }
 
-  /** Creates the offsets topic when it is needed first. Errors: COORDINATOR_NOT_AVAILABLE. */
+  /** Creates the offsets topic on first use. Errors: COORDINATOR_NOT_AVAILABLE. */
   async findCoordinator(context: RequestContext, groupId: string): Promise<CoordinatorLocation> {
     refuse(checkOptionalGroupId(groupId))
     this.#rights.assert(context, 'describe', groupId)
@@ -155,7 +156,7 @@ export class GroupApi {
     }
   }
 
-  /** One result for each offset, in their order. */
+  /** Returns one result per offset, in order. */
   async commitOffsets(context: RequestContext, commit: GroupCommit): Promise<readonly OffsetResult[]> {
     const [results] = await this.commitGroups(context, [commit])
     if (results instanceof StratalogError) throw results
@@ -163,8 +164,8 @@ export class GroupApi {
   }
 
   /**
-   * Commits offsets of several groups, as {@link commitOffsets} does those of one.
-   * @returns for each group what `commitOffsets` would return or throw, in their order, when all are committed or refused.
+   * As {@link commitOffsets}, for several groups.
+   * @returns the result or error of each group, in order, once all are committed or rejected.
    */
   async commitGroups(
     context: RequestContext,
@@ -218,7 +219,7 @@ export class GroupApi {
     isKafka = false,
   ): Promise<readonly OffsetResult[]> {
     if (partitions.length === 0 && !isKafka) {
-      const text = 'no partitions are named whose offsets are to be deleted'
+      const text = 'no partitions are specified for the offset deletion'
       throw invalidField('partitions', text)
     }
     refuse(checkGroupId(groupId))
@@ -240,7 +241,7 @@ export class GroupApi {
     if (to.kind === 'group') this.#rights.assert(context, 'describe', to.groupId)
     const { allowed, refused } = await this.#rights.divide(context, 'read', partitions)
     const refusals = refusedOffsets(refused).map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))
-    // No partitions at all stand for those with an offset.
+    // An empty list would mean all partitions with a committed offset.
     if (allowed.length === 0 && partitions.length > 0) return refusals
     const readRefusal = (topicId: string): StratalogError | null => this.#rights.readRefusal(context, topicId)
     const reset = this.#resets.reset({ ...request, partitions: allowed }, readRefusal)
@@ -263,22 +264,22 @@ export class GroupApi {
     return { groups: this.#rights.visible(context, wanted), errors }
   }
 
-  /** How often partitions of groups were assigned anew here, since the start. */
+  /** The number of rebalances on this broker since it started. */
   get rebalanceCount(): number {
     return this.#options.coordinator.rebalanceCount
   }
 
-  /** The groups that this broker coordinates, for whoever watches the broker itself. */
+  /** The progress of the groups that this broker coordinates, for internal monitoring. */
   get progress(): GroupProgressReader {
     return this.locator.progress
   }
 
-  /** All groups with their lag, as far as the broker itself may know it; some seconds old. */
+  /** All groups with their lag, for internal use. May be a few seconds old. */
   allProgress(): Promise<GroupProgressList> {
     return this.locator.listProgress()
   }
 
-  /** All groups with their lag in the topics that the caller may see; some seconds old. */
+  /** All groups with their lag in the topics that the caller may see. May be a few seconds old. */
   async listProgress(context: RequestContext): Promise<GroupProgressList> {
     const { groups, errors } = await this.locator.listProgress()
     const { access } = this.#options
@@ -287,7 +288,10 @@ export class GroupApi {
     return { groups: access.isEnforced ? visible.map((each) => visiblePart(each, isVisible)) : visible, errors }
   }
 
-  /** Where the groups that the caller may see stand in a partition, and why some may be missing. */
+  /**
+   * The committed offsets in a partition of the groups that the caller may see, with errors for groups that may be
+   * missing.
+   */
   async readersOf(context: RequestContext, topic: string, partition: number): Promise<PartitionReaders> {
     const { groups, errors } = await this.listProgress(context)
     const readers: PartitionReaders['readers'][number][] = []
@@ -306,7 +310,10 @@ export class GroupApi {
     return { readers: readers.sort((a, b) => (a.groupId < b.groupId ? -1 : 1)), problems }
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE; GROUP_AUTHORIZATION_FAILED, and as of {@link GroupRights.assertVisible}. */
+  /**
+   * Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED; those of {@link
+   * GroupRights.assertVisible}.
+   */
   async describe(context: RequestContext, groupId: string): Promise<GroupDetails> {
     refuse(checkOptionalGroupId(groupId))
     this.#rights.assert(context, 'describe', groupId)
@@ -316,13 +323,18 @@ export class GroupApi {
     return Object.assign(details, place && { coordinator: this.#options.addresses.leader(context, place) })
   }
 
-  /** The broker is about to stop: heartbeats that wait for a change get SHUTTING_DOWN, and offsets are answered. */
+  /**
+   * Called before the broker stops. Waiting heartbeats fail with SHUTTING_DOWN, and waiting offset requests complete.
+   */
   endWaits(): void {
     this.#stable.endWaits()
     this.#options.coordinator.endParking()
   }
 
-  /** A pattern may match topics that the member may not describe: it is not told of them, and nobody reads them in its place. */
+  /**
+   * Hides topics that match the member's pattern but that it may not describe. They are not reassigned, so they stay
+   * unread.
+   */
   #visible(context: RequestContext, { partitions }: NamedAssignment): NamedAssignment {
     return { partitions: partitions.filter((topic) => this.#rights.isVisible(context, topic)) }
   }
@@ -359,7 +371,9 @@ export class GroupApi {
       }
       const { host = null, port = null } = this.#options.addresses.leader(context, place).endpoint ?? {}
       const who =
-        leaderId === null ? 'nobody does at the moment' : `broker ${leaderId} does, since leader epoch ${leaderEpoch}`
+        leaderId === null
+          ? 'it currently has no coordinator'
+          : `broker ${leaderId} does, since leader epoch ${leaderEpoch}`
       throw new StratalogError('NOT_COORDINATOR', `this broker does not coordinate group ${groupId}: ${who}`, {
         cause: error,
         leader: { leaderId, leaderEpoch, host, port },
@@ -369,7 +383,7 @@ export class GroupApi {
   }
 }
 
-/** Members know the ids from their assignment. Topics and partitions that no longer exist do no harm. */
+/** Members know the ids from their assignment. Topics and partitions that no longer exist are harmless. */
 function ownedPartitions({ topicId, partitions }: TopicPartitions): readonly [string, readonly number[]] {
   if (topicId.length === 16) return [hexOf(topicId), partitions]
   const text = `topic_id of an owned topic has ${topicId.length} bytes; it must have 16`

@@ -1,4 +1,4 @@
-/** Asks a group's coordinator to change the group. Release 0.1.0 does not know this request. */
+/** The peer request that changes a group on its coordinator. Release 0.1.0 does not support it. */
 import * as v from '@badrap/valita'
 import { ERRORS } from '@stratalog/proto'
 import { list } from '../metadata/metadata-codec.ts'
@@ -21,7 +21,7 @@ export interface GroupChangeResult {
   readonly partition: number
   readonly fromOffset: number
   readonly toOffset: number
-  /** Why the partition keeps its offset. */
+  /** The error that left the partition's offset unchanged. */
   readonly error: { readonly code: string; readonly text: string } | null
 }
 

@@ -1,6 +1,6 @@
 /**
- * Changes of groups for clients that ask any broker, such as browsers: the broker that is asked checks the caller's rights and names
- * each partition, and the group's coordinator makes the change.
+ * Changes groups for clients that may contact any broker, such as browsers. The receiving broker authorizes the caller
+ * and resolves the partitions, and the group's coordinator applies the change.
  */
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { assignmentOf } from '../coordinator/consumer-groups/assignment.ts'
@@ -38,7 +38,7 @@ export interface OffsetChange {
   /** Null = none. */
   readonly fromOffset: number | null
   readonly toOffset: number | null
-  /** Why the partition keeps its offset. */
+  /** The error that left the partition's offset unchanged. */
   readonly error: StratalogError | null
 }
 
@@ -147,13 +147,13 @@ export class GroupChanges {
       return await requests.ask(coordinatorId, CHANGE_GROUP, change)
     } catch (error) {
       if (!isUnknownRequest(error, CHANGE_GROUP)) throw error
-      const text = `broker ${coordinatorId}, which coordinates group ${change.groupId}, runs an older release that other brokers cannot ask for changes`
-      const hint = 'Use the command `stratalog group` until that broker is upgraded.'
+      const text = `broker ${coordinatorId}, which coordinates group ${change.groupId}, runs an older release that does not accept forwarded changes`
+      const hint = 'Use `stratalog group` until that broker is upgraded.'
       throw new StratalogError('COORDINATOR_NOT_AVAILABLE', text, { cause: error, hint })
     }
   }
 
-  /** As the coordinator. */
+  /** Applies a change on the coordinator. */
   async #make(change: GroupChange): Promise<readonly GroupChangeResult[]> {
     const { coordinator, resets } = this.#options
     const { kind, groupId, to, dryRun } = change
@@ -166,7 +166,7 @@ export class GroupChanges {
       const deleted = await coordinator.run(groupId, (shard, nowMs) => shard.offsets.delete(groupId, partitions, nowMs))
       return deleted.map(({ topicId, partition, error }) => resultOf(topicId, partition, -1, -1, error))
     }
-    if (to === null) throw new StratalogError('INVALID_REQUEST', 'it is not said where the offsets are to be set')
+    if (to === null) throw new StratalogError('INVALID_REQUEST', 'no target is specified for the offset reset')
     const partitions = change.partitions.map(([topicId, list]) => {
       return { topic: '', topicId: Buffer.from(topicId, 'hex'), partitions: [...list] }
     })

@@ -1,6 +1,6 @@
 /**
- * Describes a group on the broker that coordinates it: members, owners, committed offsets, lag, and why the group does not move.
- * Lag is asked of the partitions' leaders, so it is known without any member.
+ * Describes a group on its coordinator: members, partition owners, committed offsets, lag, and reasons for a lack of
+ * progress. Lag is computed from the partition leaders' end offsets, so it is available even without members.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { LogPosition, LogPositions } from '../cluster/log-positions.ts'
@@ -22,18 +22,18 @@ import { type NamedAssignment, namedAssignment, type TopicName } from './group-t
 export interface GroupList {
   /** By group id. */
   readonly groups: ReadonlyArray<GroupSummary & { readonly coordinatorId: number }>
-  /** Why groups may be missing: one for each coordinator that did not answer. */
+  /** One error per coordinator that did not respond; its groups are missing. */
   readonly errors: readonly StratalogError[]
 }
 
 export interface GroupDetails extends Omit<GroupDescription, 'members' | 'offsets'> {
   readonly coordinator?: LeaderEndpoint
   readonly members: GroupMember[]
-  /** Connected workers of a group that works on queues, which has no members. */
+  /** The connected workers of a queue group, which has no members. */
   readonly workerCount: number
-  /** Those with an owner or a committed offset, by topic name, then partition. */
+  /** Partitions with an owner or a committed offset, sorted by topic name, then partition. */
   readonly partitions: GroupPartition[]
-  /** Sentences: why the group or a partition of it does not move. */
+  /** Sentences that explain why the group or one of its partitions makes no progress. */
   readonly reasons: string[]
 }
 
@@ -48,7 +48,7 @@ export interface GroupMember
 /** A partition of a group. Numbers are -1 when they are unknown. */
 export interface GroupPartition extends TopicName {
   readonly partition: number
-  /** Empty = nobody. */
+  /** Empty = unassigned. */
   readonly ownerMemberId: string
   readonly committedOffset: number
   readonly leaderEpoch: number
@@ -64,7 +64,7 @@ export interface GroupPartition extends TopicName {
 interface OwnedPartition {
   readonly topicId: string
   readonly partition: number
-  /** Member id; empty = nobody. */
+  /** Member id; empty = unassigned. */
   readonly owner: string
   readonly committed: CommittedOffset | null
 }
@@ -126,8 +126,8 @@ function partitionsOf({ members, offsets }: GroupDescription, nameOf: (topicId: 
 }
 
 /**
- * A member that has read everything may commit an offset behind the visible end: only control batches, which no reader sees, lie in
- * between. Its end is where the member is.
+ * A member that has read everything may commit an offset below the visible end, if only control batches lie in between.
+ * In that case the member's offset is reported as the end.
  */
 function withReadEnd(position: LogPosition | null, committed: CommittedOffset | null): LogPosition | null {
   if (position === null || committed === null) return position
@@ -177,7 +177,7 @@ function partitionDetails(
   }
 }
 
-/** Counts only records that can still be read, not those that retention or delete-records took. */
+/** Counts only readable records, not those removed by retention or DeleteRecords. */
 function lagOf(
   committed: CommittedOffset | null,
   position: LogPosition | null,

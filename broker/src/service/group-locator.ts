@@ -1,6 +1,6 @@
 /**
- * Finds the coordinator of a group, lists the groups of the whole cluster and describes them, on any broker. Other coordinators
- * are asked and have 3 s to answer.
+ * Finds group coordinators, and lists and describes the groups of the whole cluster from any broker. Requests to other
+ * coordinators time out after 3 s.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../cluster/broker-context.ts'
@@ -24,18 +24,18 @@ import { type QueueGroups, queueGroupDetails, queueGroupProgress, queueGroupSumm
 type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'requests'>
 
 export interface GroupLocatorOptions {
-  /** Known once the broker has its replica of the metadata log. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly cluster: PartitionLeaders
   readonly coordinator: GroupCoordinator
   readonly positions: LogPositions
-  /** Known once the queue services exist. */
+  /** Available once the queue services exist. */
   readonly queueGroups: () => QueueGroups
-  /** Partitions of the offsets topic, when it is created. */
+  /** The partition count with which the offsets topic is created. */
   readonly partitionCount: number
 }
 
-/** The partition of the offsets topic that a group is kept in; its leader is the group's coordinator. */
+/** The partition of the offsets topic that stores a group. Its leader is the group's coordinator. */
 export interface CoordinatorPlace extends PartitionLeader {
   readonly partition: number
 }
@@ -43,21 +43,21 @@ export interface CoordinatorPlace extends PartitionLeader {
 export interface GroupProgressList {
   /** By group id. */
   readonly groups: readonly GroupProgress[]
-  /** Why groups may be missing. */
+  /** Errors that may have left groups out. */
   readonly errors: readonly StratalogError[]
 }
 
-/** How long the first answer waits for the leaders of the offsets topic that was just created. */
+/** Maximum time that the first request waits for the leaders of a new offsets topic. */
 const LEADERS_TIMEOUT_MS = 5000
 
 export class GroupLocator {
   readonly #context: Context
   readonly #options: GroupLocatorOptions
-  /** Of the groups that this broker coordinates. */
+  /** The progress of the groups that this broker coordinates. */
   readonly progress: GroupProgressReader
   readonly survey: CoordinatorSurvey
   #creating: Promise<TopicImage> | null = null
-  /** One round of questions to the coordinators for all who ask meanwhile. */
+  /** The query of all coordinators that is in flight, shared by concurrent callers. */
   #allProgress: Promise<GroupProgressList> | null = null
 
   constructor(context: Context, options: GroupLocatorOptions) {
@@ -115,7 +115,7 @@ export class GroupLocator {
     return { groups, errors: errors.length > 0 ? errors : [...loading.values()].flat() }
   }
 
-  /** The lag of all groups, as old as the answers of {@link GroupProgressReader.own}. */
+  /** The lag of all groups, as fresh as the results of {@link GroupProgressReader.own}. */
   listProgress(): Promise<GroupProgressList> {
     if (this.#allProgress !== null) return this.#allProgress
     const answer: Promise<GroupProgressList> = this.survey
@@ -127,13 +127,13 @@ export class GroupLocator {
     return answer
   }
 
-  /** A group was changed through this broker: lists that are asked for from now on show it. */
+  /** Invalidates the cached progress after a group was changed through this broker. */
   forgetProgress(): void {
     this.#allProgress = null
     this.progress.forget()
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE; those of the coordinator, and of asking it. */
+  /** Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE; those of the coordinator and of the connection to it. */
   describe(groupId: string): Promise<GroupDetails> {
     return this.#atCoordinator(groupId, DESCRIBE_GROUP)
   }
@@ -161,7 +161,7 @@ export class GroupLocator {
       return await this.#context.requests.ask(brokerId, GROUP_PROGRESS, null)
     } catch (error) {
       if (!isUnknownRequest(error, GROUP_PROGRESS)) throw error
-      // It runs release 0.1.0, which tells nothing but names and members.
+      // The broker runs release 0.1.0, which reports only names and members.
       const { groups } = await this.#context.requests.ask(brokerId, LIST_GROUPS, null)
       return groups.map((group) => ({ ...UNKNOWN_PROGRESS, ...summaryOf(group) }))
     }
@@ -229,6 +229,6 @@ function summaryOf({
 
 function notAvailable(partition: number | null): StratalogError {
   if (partition === null) return new StratalogError('COORDINATOR_NOT_AVAILABLE')
-  const text = `${OFFSETS_TOPIC}-${partition}, which the group is kept in, has no leader at the moment`
+  const text = `${OFFSETS_TOPIC}-${partition}, which stores the group, has no leader at the moment`
   return new StratalogError('COORDINATOR_NOT_AVAILABLE', text, { topic: OFFSETS_TOPIC, partition })
 }

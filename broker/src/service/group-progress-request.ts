@@ -1,4 +1,4 @@
-/** Asks a broker for the progress of the groups that it coordinates. Release 0.1.0 does not know this request. */
+/** The peer request for the progress of the groups that a broker coordinates. Release 0.1.0 does not support it. */
 import * as v from '@badrap/valita'
 import { list } from '../metadata/metadata-codec.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'

@@ -1,8 +1,9 @@
 /**
- * The lag of every group that this broker coordinates, in one go: each partition's leader is asked once for the ends of its logs, and
- * for the times of the records that lagging groups read next. An offset that has not moved keeps the time of its record.
+ * Computes the lag of all groups that this broker coordinates in one pass. Each partition leader is queried once for
+ * its end offsets, and for the timestamps of the next records of lagging groups. A timestamp is cached until the offset
+ * moves.
  *
- * Owner: GroupLocator, and whoever exports metrics.
+ * Owner: GroupLocator. The metrics exporter also uses it.
  */
 import type { LogPosition, LogPositions, PositionQuery } from '../cluster/log-positions.ts'
 import type { GroupOffset, GroupPosition } from '../coordinator/consumer-groups/group-progress.ts'
@@ -12,9 +13,9 @@ import type { Clock } from '../runtime/clock.ts'
 
 export interface TopicLag {
   readonly topic: string
-  /** Null when unknown: no leader answers, or nothing is committed. */
+  /** Null if unknown: no leader responds, or nothing is committed. */
   readonly lagRecords: number | null
-  /** Age of the oldest record that waits; 0 when none does. */
+  /** Age of the oldest unread record; 0 if there is none. */
   readonly lagMs: number | null
 }
 
@@ -32,23 +33,23 @@ export interface GroupStall extends RecordPlace {
 
 export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
   readonly groupId: string
-  /** Whether it works on queues: its members are workers, and its lag is the number of unfinished jobs. */
+  /** Whether it is a queue group, whose members are workers and whose lag is the number of unfinished jobs. */
   readonly isForQueues?: boolean | undefined
   readonly state: GroupStateName
   readonly memberCount: number
   /** By name. */
   readonly topics: readonly TopicLag[]
-  /** Records that members have been processing for more than some seconds, the longest first. */
+  /** Records that members have been processing for more than a few seconds, longest first. */
   readonly stalls: readonly GroupStall[]
-  /** The partition where a record has waited for the longest while the committed offset stayed; null when nothing waits. */
+  /** The partition with lag whose committed offset has not moved for the longest time; null if there is no lag. */
   readonly stop: RecordPlace | null
-  /** Since when it has had no members; null while it has some, or never had any. */
+  /** The time since which the group has been empty; null if it has members or never had any. */
   readonly emptySinceMs: number | null
 }
 
 export interface GroupProgressOptions {
   readonly coordinator: Pick<GroupCoordinator, 'positions' | 'topics' | 'actives'>
-  /** The groups that work on queues. */
+  /** Returns the progress of the queue groups. */
   readonly queueProgress: () => Promise<readonly GroupProgress[]>
   readonly positions: Pick<LogPositions, 'ask'>
   readonly clock: Clock
@@ -59,16 +60,16 @@ interface Waiting extends GroupOffset {
   readonly lagRecords: number
 }
 
-/** Answers are valid for so long. */
+/** Cache lifetime of the result. */
 const VALID_MS = 3000
-/** Stalls of a group that are told. */
+/** Maximum stalls reported per group. */
 const STALLS_MAX = 10
-/** Records whose times are read in one go: each may cost a read from disk. The others follow the next time. */
+/** Maximum record timestamps read per pass, because each may need a disk read. The rest follow in the next pass. */
 const TIMES_MAX = 5000
 
 export class GroupProgressReader {
   readonly #options: GroupProgressOptions
-  /** Of records that groups read next, by {@link recordKey}. */
+  /** Timestamps of the records that groups read next, by {@link recordKey}. */
   #recordTimes = new Map<string, number | null>()
   #answer: Promise<readonly GroupProgress[]> | null = null
   #askedAtMs = 0
@@ -94,7 +95,7 @@ export class GroupProgressReader {
     return this.#answer
   }
 
-  /** A group was changed by hand: the next answer shows it. */
+  /** Invalidates the cached result after an operator has changed a group. */
   forget(): void {
     this.#answer = null
   }
@@ -210,12 +211,12 @@ function recordKey(offset: GroupOffset): string {
   return `${partitionKey(offset)}-${offset.offset}`
 }
 
-/** `Math.min` takes no more than some ten thousand arguments. */
+/** Avoids spreading into `Math.min`, whose argument count is limited. */
 function least(values: readonly number[]): number {
   return values.reduce((a, b) => Math.min(a, b))
 }
 
-/** Without topics that the caller may not see. */
+/** Removes the topics that the caller may not see. */
 export function visiblePart(progress: GroupProgress, isVisible: (topic: string) => boolean): GroupProgress {
   const topics = progress.topics.filter(({ topic }) => isVisible(topic))
   if (topics.length === progress.topics.length) return progress

@@ -1,7 +1,7 @@
 /**
- * What callers may do with groups, and with the topics that requests about groups name, by their names or by their ids.
+ * Authorizes group requests, including the topics that they refer to by name or by id.
  *
- * Topics that the caller has no right to are refused before anybody looks whether they exist.
+ * Unauthorized topics are rejected before their existence is checked.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../coordinator/group-coordinator.ts'
@@ -42,7 +42,7 @@ export class GroupRights {
     this.#options.access.assert(context, operation, 'group', groupId)
   }
 
-  /** For lists: who may describe the cluster sees all groups. */
+  /** Filters a list of groups. A caller with Describe on the cluster sees all of them. */
   visible<Group extends { readonly groupId: string }>(
     context: RequestContext,
     groups: readonly Group[],
@@ -52,7 +52,10 @@ export class GroupRights {
     return groups.filter(({ groupId }) => access.allows(context, 'describe', 'group', groupId))
   }
 
-  /** Waits for the metadata where an allowed topic is unknown here: another broker may have created it a moment ago. */
+  /**
+   * Separates allowed from denied topics. Waits for the metadata if an allowed topic is unknown, because another broker
+   * may have just created it.
+   */
   async divide<Named extends TopicName>(
     context: RequestContext,
     operation: 'read' | 'describe',
@@ -74,7 +77,7 @@ export class GroupRights {
     return { allowed: named.filter((each) => !refused.has(each)), refused }
   }
 
-  /** Why the caller may not read a topic that a group has offsets of, or null. */
+  /** Returns an error if the caller may not read a topic for which a group has offsets; otherwise null. */
   readRefusal(context: RequestContext, topicId: string): StratalogError | null {
     const { access, coordinator } = this.#options
     const name = coordinator.topics.byId.get(topicId)?.name
@@ -92,7 +95,7 @@ export class GroupRights {
   /** A group is described with all of its topics, or not at all. Errors: TOPIC_AUTHORIZATION_FAILED. */
   assertVisible(context: RequestContext, groupId: string, topics: readonly Pick<TopicName, 'topicId'>[]): void {
     if (topics.every((topic) => this.isVisible(context, topic))) return
-    const text = `group ${groupId} reads topics that the user has no right to describe`
+    const text = `group ${groupId} reads topics that the user is not authorized to describe`
     throw new StratalogError('TOPIC_AUTHORIZATION_FAILED', text)
   }
 

@@ -1,4 +1,7 @@
-/** Partitions as clients name them (by topic name, or by the 16 bytes of its id), and as the group coordinator does (by topic id). */
+/**
+ * Converts between the clients' partition references (topic name or 16-byte topic id) and the group coordinator's
+ * (topic id).
+ */
 import { StratalogError } from '@stratalog/proto'
 import { type Assignment, assignmentOf } from '../coordinator/consumer-groups/assignment.ts'
 import type { CommittedOffset } from '../coordinator/consumer-groups/group-types.ts'
@@ -6,9 +9,9 @@ import { checkPartition, type TopicCatalog, type TopicSummary } from '../coordin
 import { invalidField } from './invalid-field.ts'
 
 export interface TopicName {
-  /** In answers empty for a topic that was deleted. */
+  /** Empty in a response if the topic was deleted. */
   readonly topic: string
-  /** 16 bytes; in requests also none, which means the topic of that name. */
+  /** 16 bytes. May be empty in a request, to look up the topic by name. */
   readonly topicId: Uint8Array
 }
 
@@ -16,12 +19,12 @@ export interface TopicPartitions extends TopicName {
   readonly partitions: number[]
 }
 
-/** Partitions as a message of their own, which can be unset. */
+/** Wraps the partitions in a message, so that the field can be unset. */
 export interface NamedAssignment {
   readonly partitions: TopicPartitions[]
 }
 
-/** A committed offset, or why there is none. Numbers are -1 when they are unknown. */
+/** A committed offset or an error. Unknown numbers are -1. */
 export interface OffsetResult extends TopicName, Omit<CommittedOffset, 'topicId'> {}
 
 const TOPIC_ID_BYTES = 16
@@ -40,7 +43,7 @@ export function findTopic(topics: TopicCatalog, { topic, topicId }: TopicName): 
   return topics.byId.get(id) ?? new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with the id ${id}`)
 }
 
-/** The partitions that exist, and an answer for each that does not. */
+/** Returns the partitions that exist, and an error result for each that does not. */
 export function findPartitions(
   topics: TopicCatalog,
   named: readonly TopicPartitions[],
@@ -83,7 +86,7 @@ export function topicName(topicId: string, topics: TopicCatalog): TopicName {
   return { topic: topics.byId.get(topicId)?.name ?? '', topicId: Buffer.from(topicId, 'hex') }
 }
 
-/** The bytes of an id as the coordinator has them: 32 hexadecimal digits. */
+/** Converts a topic id to the coordinator's form: 32 hexadecimal digits. */
 export function hexOf(topicId: Uint8Array): string {
   return Buffer.from(topicId.buffer, topicId.byteOffset, topicId.byteLength).toString('hex')
 }

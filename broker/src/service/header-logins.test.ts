@@ -50,7 +50,7 @@ test('a wrong header fails, whatever else the connection has', async () => {
     [basic('nobody', 'a:b')]: /Invalid username or password/,
     [basic('', '')]: /give a user name and a password/,
     'Basic !': /give a user name and a password/,
-    'Bearer a.b.c': /tokens are not taken here/,
+    'Bearer a.b.c': /tokens are not accepted here/,
     'Digest abc': /must be "Basic/,
     '': /must be "Basic/,
   }
@@ -68,7 +68,7 @@ test('without a header: refused where a login is required, ANONYMOUS where it is
   assert.equal((await (await start({ auth: 'off' })).sessionOf('nonsense')).principal.name, 'ANONYMOUS')
 })
 
-test('passwords are taken over TLS, or from the same host', async () => {
+test('passwords are accepted over TLS, or from the same host', async () => {
   const header = basic('alice', 'a:b')
   const distant = { clientAddress: '10.0.0.1:5000' }
   const open = await start({}, distant)

@@ -1,8 +1,9 @@
 /**
- * Logins by the header `authorization` of gRPC and HTTP: `Basic` with user and password, `Bearer` with a token.
+ * Authenticates gRPC and HTTP calls by their `authorization` header: `Basic` with user and password, or `Bearer` with a
+ * token.
  *
- * Each call brings its header, and checking a password takes milliseconds. So a connection remembers whom its headers stand for, by a
- * digest that is of no use elsewhere.
+ * Every call carries the header, and verifying a password takes milliseconds. So each connection caches its sessions,
+ * keyed by a digest of the header that is useless elsewhere.
  */
 import { createHmac, randomBytes } from 'node:crypto'
 import { StratalogError } from '@stratalog/proto'
@@ -12,11 +13,11 @@ import type { ClientConnection } from './request-context.ts'
 import type { Session } from './session.ts'
 
 const REMEMBERED_MS = 5 * 60_000
-/** Headers of one connection; more of them at a time are refused. */
+/** Maximum cached headers per connection. More concurrent verifications than this are rejected. */
 const HEADERS_MAX = 16
 
 interface Remembered {
-  /** A promise while it is being checked. */
+  /** A promise while verification is in progress. */
   session: Session | Promise<Session>
   untilMs: number
   /** A token is verified again after the keys have changed: its key may have been withdrawn. */
@@ -35,9 +36,11 @@ export class HeaderLogins {
   }
 
   /**
-   * Whom a call acts for. A header must be right: nobody falls back to a certificate, or to ANONYMOUS, after a wrong one.
+   * Returns the session of a call. An invalid header always fails: there is no fallback to the client certificate or to
+   * ANONYMOUS.
    *
-   * @param header null for none. Errors: SASL_AUTHENTICATION_FAILED, after the delay of a failed login.
+   * Errors: SASL_AUTHENTICATION_FAILED, after the delay for a failed authentication.
+   * @param header null for none.
    */
   sessionOf(caller: LoginCaller, header: string | null): Session | Promise<Session> {
     if (header === null || this.#logins.isOff) {
@@ -46,7 +49,7 @@ export class HeaderLogins {
         caller.connection.hasNoLogin = session.mechanism === null
         return session
       }
-      return this.#fail(caller, 'none', new LoginError('this call needs a login'))
+      return this.#fail(caller, 'none', new LoginError('this call requires authentication'))
     }
     const headers = this.#headersOf(caller.connection)
     const key = createHmac('sha256', this.#secret).update(header).digest('base64')
@@ -54,7 +57,7 @@ export class HeaderLogins {
     if (known !== undefined && (known.session instanceof Promise || this.#isValid(known))) return known.session
     headers.delete(key)
     if (headers.size >= HEADERS_MAX && !this.#forgetOne(headers)) {
-      return this.#fail(caller, 'none', new LoginError('too many logins at a time over one connection'))
+      return this.#fail(caller, 'none', new LoginError('too many concurrent authentications on one connection'))
     }
     const session = this.#logIn(caller, header)
     const { tokenKeysVersion } = this.#logins
@@ -83,7 +86,10 @@ export class HeaderLogins {
     return !(session instanceof Promise) && !session.isOver && this.#clock.monotonicMs() < untilMs
   }
 
-  /** @returns false if all are being checked. */
+  /**
+   * Evicts one cached header.
+   * @returns false if all are still being verified.
+   */
   #forgetOne(headers: Map<string, Remembered>): boolean {
     for (const [key, { session }] of headers) if (!(session instanceof Promise)) return headers.delete(key)
     return false
@@ -93,7 +99,7 @@ export class HeaderLogins {
     const [, scheme = '', value = ''] = /^(basic|bearer) +(\S+)$/i.exec(header) ?? []
     const mechanism: Mechanism = scheme.toLowerCase() === 'bearer' ? 'OAUTHBEARER' : 'PLAIN'
     try {
-      if (scheme === '') throw new LoginError('the header authorization must be "Basic ..." or "Bearer ..."')
+      if (scheme === '') throw new LoginError('the authorization header must be "Basic ..." or "Bearer ..."')
       if (!this.#logins.mechanismsFor(caller.connection).includes(mechanism)) {
         throw new LoginError(refusalOf(mechanism, caller.connection))
       }
@@ -118,6 +124,6 @@ export class HeaderLogins {
 }
 
 function refusalOf(mechanism: Mechanism, connection: ClientConnection): string {
-  if (mechanism !== 'PLAIN') return 'tokens are not taken here'
-  return isPrivate(connection) ? 'passwords are not taken here' : 'passwords are taken over TLS only'
+  if (mechanism !== 'PLAIN') return 'tokens are not accepted here'
+  return isPrivate(connection) ? 'passwords are not accepted here' : 'passwords are accepted over TLS only'
 }

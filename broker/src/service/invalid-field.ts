@@ -1,7 +1,10 @@
-/** The error for a field of a request that makes no sense. */
+/** The error for an invalid request field. */
 import { StratalogError } from '@stratalog/proto'
 
-/** INVALID_REQUEST. @param field as the schema names it. */
+/**
+ * Creates an INVALID_REQUEST error.
+ * @param field the field's name in the schema.
+ */
 export function invalidField(field: string, message: string): StratalogError {
   return new StratalogError('INVALID_REQUEST', message, { metadata: { field } })
 }

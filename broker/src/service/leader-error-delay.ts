@@ -1,15 +1,16 @@
 /**
- * Delays the error LEADER_NOT_AVAILABLE by up to 200 ms. If a leader is elected in that time, the client gets its address instead
- * and need not poll: a planned transfer takes a few milliseconds, and clients wait for longer than that before they ask again.
+ * Delays LEADER_NOT_AVAILABLE errors by up to 200 ms. If a leader is elected in that time, the client receives its
+ * address instead and need not poll. A planned leadership transfer takes a few milliseconds, which is less than a
+ * client's retry backoff.
  *
- * Bound: what is delayed still counts against the limits of its stream.
+ * Bound: delayed requests still count against the limits of their stream.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { LeaderErrors } from './leader-errors.ts'
 
-/** Takes the error as the client is to see it, now or in a moment. Called once. */
+/** Receives the error in its client form, immediately or after the delay. Called once. */
 export type ErrorCallback = (error: StratalogError) => void
 
 /** Whether this broker leads a partition and serves it. */
@@ -24,7 +25,10 @@ interface DelayedError {
   readonly partition: number
   readonly done: ErrorCallback
   readonly sinceMs: number
-  /** This broker served the partition when it refused: it is transferring its leadership. */
+  /**
+   * Whether this broker was serving the partition when it rejected the request, which means that it is transferring
+   * leadership.
+   */
   readonly wasServing: boolean
 }
 
@@ -49,7 +53,7 @@ export class LeaderErrorDelay {
     this.#stopListening = cluster.onChange(() => this.#onChange())
   }
 
-  /** Calls `done` with the error for the client, at once unless that is LEADER_NOT_AVAILABLE. */
+  /** Calls `done` with the error for the client, immediately unless it is LEADER_NOT_AVAILABLE. */
   report(error: StratalogError, done: ErrorCallback): void {
     const shown = this.#errors.of(error)
     const { topic, partition } = error
@@ -62,7 +66,7 @@ export class LeaderErrorDelay {
     this.#cancelTimer ??= this.#clock.schedule(DELAY_MS, () => this.#onTimer())
   }
 
-  /** Reports all delayed errors at once. */
+  /** Reports all delayed errors immediately. */
   close(): void {
     this.#stopListening()
     this.#settle(() => true)
@@ -72,7 +76,9 @@ export class LeaderErrorDelay {
     this.#nextCheck = null
   }
 
-  /** Once for all changes of a turn: when a broker is gone there may be thousands, and as many delayed errors. */
+  /**
+   * Coalesces the changes of one event loop turn: a broker failure may cause thousands, with as many delayed errors.
+   */
   #onChange(): void {
     if (this.#delayed.length === 0) return
     this.#nextCheck ??= setImmediate(() => {
@@ -90,7 +96,7 @@ export class LeaderErrorDelay {
     this.#cancelTimer = this.#clock.schedule(Math.max(1, oldest.sinceMs + DELAY_MS - nowMs), () => this.#onTimer())
   }
 
-  /** Reports the errors whose partition has a leader by now, here or elsewhere, and those whose time is over. */
+  /** Reports the errors whose partition now has a leader, and those whose delay has elapsed. */
   #settle(isOver: (delayed: DelayedError) => boolean): void {
     const all = this.#delayed
     this.#delayed = []

@@ -14,13 +14,13 @@ export interface LeaderErrorsOptions {
   readonly cluster: Pick<ClusterView, 'leaderOf'>
 }
 
-/** Another broker should be asked, or this one again. */
+/** Errors after which the client should retry, on another broker or this one. */
 export const LEADERSHIP: ReadonlySet<ErrorName> = new Set([
   'LEADER_NOT_AVAILABLE',
   'NOT_LEADER_OR_FOLLOWER',
   'REPLICA_NOT_AVAILABLE',
 ] as const)
-/** The partition has no leader for a moment, or its leader cannot be reached: a read is worth another try. */
+/** Errors of a partition whose leader is temporarily missing or unreachable. A read may be retried. */
 export const LEADERLESS: ReadonlySet<ErrorName> = new Set([...LEADERSHIP, 'BROKER_NOT_AVAILABLE'])
 /** This broker's replica has failed. */
 const REPLICA_FAILURES: ReadonlySet<ErrorName> = new Set(['PARTITION_DAMAGED', 'STORAGE_ERROR'] as const)
@@ -32,7 +32,7 @@ export class LeaderErrors {
     this.#options = options
   }
 
-  /** The error for the client: the same if it names no partition, or has nothing to do with leadership. */
+  /** Returns the error for the client. It is unchanged if it names no partition or is unrelated to leadership. */
   of(error: StratalogError): StratalogError {
     const { topic, partition } = error
     if (topic === null || partition === null) return error
@@ -55,7 +55,10 @@ export class LeaderErrors {
     return renamed('LEADER_NOT_AVAILABLE', `${name} has no leader at the moment${reason}`, error, nobody)
   }
 
-  /** Where a client that may have been redirected here continues: the leader, else any other replica. Null on a broker without a rack. */
+  /**
+   * The broker on which a redirected client should continue: the leader, else any other replica. Null on a broker
+   * without a rack.
+   */
   fallbackReplicaOf(topic: string, partition: number): number | null {
     const { image, brokerId } = this.#options
     if (!image().brokers.get(brokerId)?.rack) return null

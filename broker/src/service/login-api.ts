@@ -1,7 +1,8 @@
 /**
- * Who calls: every protocol asks here whom a connection or a call acts for.
+ * Authenticates connections and calls for all protocols.
  *
- * A caller is known by its login, else by the certificate of its connection, else it is ANONYMOUS, where nobody has to log in.
+ * A caller is identified by its credentials, else by its client certificate. Without either it is ANONYMOUS, unless
+ * authentication is required.
  */
 import { hostOf } from '../config/host-port.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
@@ -35,11 +36,11 @@ export interface LoginRules {
   /** 0 = no limit. */
   readonly sessionMsMax: number
   readonly failureDelayMs: number
-  /** Null: none are taken. */
+  /** Null = tokens are not accepted. */
   readonly tokens: Omit<AccessTokensOptions, 'clock' | 'logger'> | null
 }
 
-/** Who tries to log in. */
+/** A client that is attempting to authenticate. */
 export interface LoginCaller {
   readonly connection: ClientConnection
   readonly clientId: string
@@ -55,11 +56,11 @@ export interface LoginApiOptions {
   readonly logger: Pick<EventLog, 'warn'>
 }
 
-/** The strongest first, as clients are told them. */
+/** Strongest first, the order in which they are advertised to clients. */
 const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'OAUTHBEARER', 'PLAIN']
 
 export class LoginApi {
-  /** Watches what stays open after it was authenticated. */
+  /** Re-checks authenticated calls and connections while they stay open. */
   readonly reauthorizer: Reauthorizer
   readonly staleGate: StaleMetadataGate
   readonly #options: LoginApiOptions
@@ -79,7 +80,7 @@ export class LoginApi {
     this.#anonymous = this.#newSession({ principal: ANONYMOUS, mechanism: null, endsAtMs: null, credential: null })
   }
 
-  /** Whether nobody logs in. */
+  /** Whether authentication is disabled. */
   get isOff(): boolean {
     return this.#options.rules.auth === 'off'
   }
@@ -89,12 +90,12 @@ export class LoginApi {
     return this.#tokens?.version ?? null
   }
 
-  /** Whether everybody must log in, or have a certificate. */
+  /** Whether every client must present credentials or a certificate. */
   get isRequired(): boolean {
     return this.#options.rules.auth === 'required'
   }
 
-  /** The strongest first. Passwords travel only where nobody can overhear them. */
+  /** The available mechanisms, strongest first. Plaintext passwords are allowed only on private connections. */
   mechanismsFor(connection: ClientConnection): readonly Mechanism[] {
     const { auth, mechanisms } = this.#options.rules
     if (auth === 'off') return []
@@ -104,7 +105,7 @@ export class LoginApi {
     })
   }
 
-  /** Whom a connection acts for before a login; null where it has to log in. */
+  /** The session of a connection that has sent no credentials; null if it must authenticate. */
   withoutLogin({ certificatePrincipal, certificateExpiresAtMs }: ClientConnection): Session | null {
     if (certificatePrincipal === null) return this.#options.rules.auth === 'required' ? null : this.#anonymous
     return this.#newSession({
@@ -132,7 +133,7 @@ export class LoginApi {
 
   /** Errors: LoginError. */
   async byToken(token: string): Promise<Login> {
-    if (this.#tokens === null) throw new LoginError('tokens are not taken here')
+    if (this.#tokens === null) throw new LoginError('tokens are not accepted here')
     return await tokenLogin(this.#tokens, token)
   }
 
@@ -153,7 +154,10 @@ export class LoginApi {
     return this.#newSession({ principal, mechanism, endsAtMs: expiresAtMs, credential, isLoggedOut })
   }
 
-  /** Writes down that somebody was not let in. @param details for the broker's log; the client is not told them. */
+  /**
+   * Records a rejected client.
+   * @param details written to the broker's log, and not sent to the client.
+   */
   refused(caller: LoginCaller, details: Readonly<Record<string, string>>): void {
     this.#options.audit.write({
       event: 'refused',
@@ -163,7 +167,10 @@ export class LoginApi {
     })
   }
 
-  /** Counts a failed login. Resolves when the client may be told; until then nothing more is read from it. */
+  /**
+   * Counts a failed authentication. Resolves when the error may be sent; until then nothing more is read from the
+   * client.
+   */
   failed(caller: LoginCaller, mechanism: string, { message: reason, user }: LoginError): Promise<void> {
     const { clock } = this.#options
     this.refused(caller, { mechanism, reason, ...(user === '' ? {} : { user }) })
@@ -183,7 +190,10 @@ export class LoginApi {
   }
 }
 
-/** Whether nobody can overhear the connection: it is encrypted, up to a trusted proxy at least, or does not leave the host. */
+/**
+ * Whether the connection is safe from eavesdropping: it is encrypted, at least up to a trusted proxy, or does not leave
+ * the host.
+ */
 export function isPrivate(connection: ClientConnection): boolean {
   if (connection.isEncrypted || connection.isTlsProxied === true) return true
   return /^(::1|(::ffff:)?127\.[\d.]+)$/.test(hostOf(connection.clientAddress))

@@ -1,4 +1,4 @@
-/** Offsets to commit, as clients name their topics, and as the coordinator takes them. */
+/** Converts offset commits from the clients' form, with topic names, to the coordinator's. */
 import { StratalogError } from '@stratalog/proto'
 import type { Interruption } from '../coordinator/consumer-groups/group-records.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit } from '../coordinator/consumer-groups/group-types.ts'
@@ -15,23 +15,27 @@ export interface NamedOffset extends Omit<OffsetResult, 'committedAtMs' | 'inter
 /** Offsets of one group. */
 export interface GroupCommit {
   readonly groupId: string
-  /** Null from outside, while the group has no members. */
+  /** Null for a commit from outside the group, which must have no members. */
   readonly member: MemberIdentity | null
   readonly offsets: readonly NamedOffset[]
-  /** With which they are committed; null = now. */
+  /** The transaction that commits the offsets; null = commit immediately. */
   readonly transaction: TransactionId | null
 }
 
 interface PlannedCommits {
-  /** Those of topics and partitions that exist. */
+  /** The commits for topics and partitions that exist. */
   readonly commits: readonly OffsetCommit[]
-  /** One result for each offset, in their order. @param committed the answers to `commits`. */
+  /**
+   * Returns one result per offset, in order.
+   * @param committed the results of `commits`.
+   */
   resultsOf(committed: readonly CommittedOffset[]): OffsetResult[]
 }
 
 /**
- * Commits what the caller has the right to.
- * @param divided the offsets, by the rights of the caller. @returns one result for each offset, in their order.
+ * Commits the offsets that the caller is authorized for.
+ * @param divided the offsets, separated into allowed and denied.
+ * @returns one result per offset, in order.
  */
 export async function commitAllowed(
   topics: TopicCatalog,

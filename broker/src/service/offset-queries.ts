@@ -1,4 +1,4 @@
-/** Looks up offsets by position or time, and where a range can be cut for parallel readers. Each query fails alone. */
+/** Looks up offsets by position or time, and splits ranges for parallel readers. Each query fails independently. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { LogSplit } from '../log/split-points.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -24,7 +24,7 @@ export interface OffsetAnswer extends Partial<PartitionBounds> {
   readonly partition: number
   /** -1 when there is none. */
   readonly offset: number
-  /** Of the record that was found; -1 when there is none, and for `earliest` and `latest`. */
+  /** The timestamp of the record found; -1 if there is none, and for `earliest` and `latest`. */
   readonly timestampMs: number
   readonly error?: StratalogError
 }
@@ -49,9 +49,9 @@ export interface SplitAnswer extends Partial<PartitionBounds> {
 /** More would block the event loop and need too much memory. */
 const OFFSET_QUERIES_MAX = 100_000
 const SPLIT_QUERIES_MAX = 10_000
-/** In one answer; each takes 40 bytes. */
+/** Maximum splits per response; each takes 40 bytes. */
 const SPLITS_MAX = 100_000
-/** Queries of one request that run at once: each may read from disk. */
+/** Maximum concurrent queries per request, because each may read from disk. */
 const OFFSETS_AT_ONCE = 8
 const SPLITS_AT_ONCE = 4
 
@@ -59,7 +59,7 @@ export class OffsetQueries {
   readonly #find: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError
   readonly #errorOf: (error: unknown) => StratalogError
 
-  /** @param errorOf the error for the client; logs what has no name. */
+  /** @param errorOf converts an error for the client, and logs unexpected ones. */
   constructor(
     find: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError,
     errorOf: (error: unknown) => StratalogError,
@@ -68,7 +68,7 @@ export class OffsetQueries {
     this.#errorOf = errorOf
   }
 
-  /** Answers in the order of the queries. Errors of the whole call: INVALID_REQUEST. */
+  /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
   async listOffsets(queries: readonly OffsetQuery[]): Promise<readonly OffsetAnswer[]> {
     const answers: OffsetAnswer[] = []
     for await (const group of inGroups(queries, OFFSET_QUERIES_MAX, OFFSETS_AT_ONCE, (query) => this.#offset(query))) {
@@ -77,7 +77,7 @@ export class OffsetQueries {
     return answers
   }
 
-  /** Answers in the order of the queries. Errors of the whole call: INVALID_REQUEST. */
+  /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
   async planSplits(queries: readonly SplitQuery[]): Promise<readonly SplitAnswer[]> {
     const answers: SplitAnswer[] = []
     let splitCount = 0
@@ -131,7 +131,7 @@ export class OffsetQueries {
   }
 }
 
-/** Answers the queries a few at a time. */
+/** Runs the queries a few at a time. */
 async function* inGroups<Query, Answer>(
   queries: readonly Query[],
   countMax: number,

@@ -1,6 +1,6 @@
 /**
- * Sets the committed offsets of a group without members, on the broker that coordinates it. A partition that cannot be set keeps
- * its offset and has the reason in its result; the others are set.
+ * Resets the committed offsets of an empty group, on its coordinator. A partition that cannot be reset keeps its offset
+ * and gets an error in its result; the others are still reset.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { LogPosition, LogPositions } from '../cluster/log-positions.ts'
@@ -15,7 +15,7 @@ export interface ResetOffsets {
   /** Empty = every partition with a committed offset, also of the group that is named in `to`. */
   readonly partitions: readonly TopicPartitions[]
   readonly to: ResetTarget
-  /** Only says what would be done. */
+  /** Reports the result without applying it. */
   readonly dryRun: boolean
 }
 
@@ -27,7 +27,7 @@ export type ResetTarget =
   | { readonly kind: 'timestamp'; readonly timestampMs: number }
   /** The offsets of another group. */
   | { readonly kind: 'group'; readonly groupId: string }
-  /** So many records forward, or back when negative, within the log. */
+  /** Moves by this many records, backward if negative, within the bounds of the log. */
   | { readonly kind: 'shift'; readonly by: number }
 
 export interface OffsetResetResult extends TopicName {
@@ -35,7 +35,7 @@ export interface OffsetResetResult extends TopicName {
   /** -1 = none was committed. */
   readonly fromOffset: number
   readonly toOffset: number
-  /** Why the partition keeps its offset. */
+  /** The error that left the partition's offset unchanged. */
   readonly error: StratalogError | null
 }
 
@@ -66,8 +66,9 @@ export class OffsetResets {
   }
 
   /**
-   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND of the other group; those of the coordinator.
-   * @param refusalOf why the caller may not commit offsets of a topic, or null.
+   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND for the other group; those of the
+   * coordinator.
+   * @param refusalOf returns an error if the caller may not commit offsets for a topic; otherwise null.
    */
   async reset(
     { groupId, partitions: named, to, dryRun }: ResetOffsets,
@@ -132,7 +133,10 @@ function partitionsOf(partitions: readonly PartitionId[]): Assignment {
   return assignmentOf(partitions.map(({ topicId, partition }) => [topicId, [partition]]))
 }
 
-/** @param from what the group has committed, @param other what the other group has; -1 = nothing. */
+/**
+ * @param from the group's committed offset; -1 = none.
+ * @param other the other group's committed offset; -1 = none.
+ */
 function targetOffset(
   target: ResetTarget,
   where: { readonly topic: string; readonly partition: number },

@@ -1,4 +1,4 @@
-/** One partition of a request for batches while that is being answered: what was read so far, and whether there is more. */
+/** The state of one partition in an in-flight batch fetch: the data read so far, and whether more is available. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { AbortedTransaction } from '@stratalog/proto/records'
 import type { FetchedRecords } from '../partition/follower-path.ts'
@@ -11,11 +11,11 @@ import type { NamedPartition } from './batch-appender.ts'
 
 export interface BatchQuery extends NamedPartition {
   readonly offset: number
-  /** The leader epoch in which the client believes the partition to be; -1 = it does not know. */
+  /** The client's current leader epoch; -1 = unknown. */
   readonly leaderEpoch: number
-  /** Leader epoch of what the client read last; -1 = it does not ask whether that still holds. */
+  /** The leader epoch of the client's last fetched record; -1 = no divergence check. */
   readonly lastEpoch: number
-  /** Exceeded only if the first batch of the whole answer is larger. */
+  /** Exceeded only if the first batch of the whole response is larger. */
   readonly maxBytes: number
   readonly isolation: Isolation
 }
@@ -26,9 +26,9 @@ export interface PartitionBatches {
   readonly range: RecordRange | null
   /** Whole batches. */
   readonly chunks: readonly Buffer[]
-  /** What a reader of committed records must leave out of them, by first offset; empty for others. */
+  /** The aborted transactions that a read-committed client must skip, by first offset; empty for other clients. */
   readonly aborted: readonly AbortedTransaction[]
-  /** Where the log parts from what the client has read, if it does. */
+  /** The point at which the log diverges from what the client has read, if any. */
   readonly divergence: EpochEnd | null
   /** The broker from which the client should read instead; then there are no chunks. */
   readonly readReplica: number | null
@@ -46,14 +46,14 @@ export interface FetchablePartition extends Pick<Partition, 'onAdvance' | 'traff
   readonly selectReplica?: (offset: number) => number | null
 }
 
-/** In one answer, unless a batch is larger. */
+/** Maximum bytes per partition in a response, unless a single batch is larger. */
 const PARTITION_BYTES_MAX = 8 * 1024 * 1024
 
 export class PartitionFetch {
   readonly #query: BatchQuery
   readonly #pool: BufferPool
   readonly #errorOf: (error: unknown) => StratalogError
-  /** Null if it is not here. */
+  /** Null if the partition is not on this broker. */
   readonly #partition: FetchablePartition | null
   readonly #maxBytes: number
   #error: StratalogError | null
@@ -63,7 +63,7 @@ export class PartitionFetch {
   #chunks: readonly Buffer[] = []
   #bytes = 0
   #allowedBytes = 0
-  /** Nothing is added any more. */
+  /** Whether the partition's part of the response is full. */
   #isFull = false
   /** The last read found nothing, and nothing has changed since. */
   #isCaughtUp = false
@@ -71,10 +71,10 @@ export class PartitionFetch {
   #found: RecordRead | null = null
   #memory: PooledMemory | null = null
   #charge: ReadCharge | null = null
-  /** Of the chunks. */
+  /** The pooled memory that backs the chunks. */
   readonly #memories: PooledMemory[] = []
 
-  /** @param errorOf the error for the client. */
+  /** @param errorOf converts an error for the client. */
   constructor(
     query: BatchQuery,
     found: FetchablePartition | StratalogError,
@@ -92,19 +92,19 @@ export class PartitionFetch {
     this.#readReplica = this.#error === null ? (this.#partition!.selectReplica?.(query.offset) ?? null) : null
   }
 
-  /** Whether it takes more than a look to tell that the client may read from its offset on. */
+  /** Whether validating the client's offset needs an asynchronous check. */
   get needsCheck(): boolean {
     if (this.#partition === null || this.isOver) return false
     const { start, end } = this.#partition.records.range()
     return this.#position < start || this.#position > end || this.#query.lastEpoch >= 0
   }
 
-  /** The client must hear about it at once. */
+  /** Whether the response must be sent immediately. */
   get isOver(): boolean {
     return this.#error !== null || this.#divergence !== null || this.#readReplica !== null
   }
 
-  /** Whether a read may bring something. */
+  /** Whether a read may return data. */
   get hasMore(): boolean {
     const mayRead = !this.isOver && !this.#isFull && !this.#isCaughtUp
     return mayRead && this.#partition!.records.isBehind(this.#position, this.#query.isolation)
@@ -118,7 +118,7 @@ export class PartitionFetch {
       if (fault !== null) throw fault
       if (lastEpoch < 0) return
       const end = await records.endOfEpoch(lastEpoch)
-      // What the client read in an epoch from the future lies beyond this log, unless another broker leads by now.
+      // Data from a future epoch lies beyond this log, unless another broker has become the leader.
       if (end === null) throw await records.positionFault(Number.MAX_SAFE_INTEGER)
       if (end.epoch < lastEpoch || end.endOffset < offset) this.#divergence = end
     } catch (error) {
@@ -126,12 +126,12 @@ export class PartitionFetch {
     }
   }
 
-  /** The most that the next read may bring, as long as no batch is larger. */
+  /** The maximum size of the next read, unless a single batch is larger. */
   get wantedBytes(): number {
     return Math.max(0, this.#maxBytes - this.#bytes)
   }
 
-  /** Reads from the position on; {@link accept} must follow. */
+  /** Reads from the current position. {@link accept} must follow. */
   async read(bytesMax: number, charge: ReadCharge): Promise<void> {
     this.#allowedBytes = Math.min(this.wantedBytes, bytesMax)
     this.#memory = new PooledMemory(this.#pool)
@@ -147,8 +147,9 @@ export class PartitionFetch {
   }
 
   /**
-   * Adds what was found to the answer.
-   * @param isFirst nothing else is in the answer: a batch may have any size. @returns its bytes; null if it does not fit or its memory was refused.
+   * Adds the data that was read to the response.
+   * @param isFirst whether the response is still empty, in which case a batch may have any size.
+   * @returns the bytes added; null if the data does not fit or its memory was refused.
    */
   accept(isFirst: boolean): number | null {
     const found = this.#found
@@ -179,7 +180,10 @@ export class PartitionFetch {
     return found.sizeBytes
   }
 
-  /** Calls `listener` when there may be more to read, or an error. @returns how to end that. */
+  /**
+   * Calls `listener` when there may be more to read, or an error.
+   * @returns a function that removes the listener.
+   */
   onNews(listener: () => void): () => void {
     if (this.#partition === null) return () => {}
     return this.#partition.onAdvance(() => {
@@ -203,12 +207,12 @@ export class PartitionFetch {
     }
   }
 
-  /** Nobody reads the chunks any more. */
+  /** Releases the chunks' memory once they are no longer in use. */
   release(): void {
     for (const memory of this.#memories) memory.release()
   }
 
-  /** One that was found by an earlier read of the same answer may have more records here. */
+  /** A transaction that an earlier read for this response found may have more records in this one. */
   #addAborted(found: readonly AbortedTransaction[]): void {
     const known = new Set(this.#aborted.map(({ lastOffset }) => lastOffset))
     const added = found.filter(({ lastOffset }) => !known.has(lastOffset))

@@ -1,4 +1,7 @@
-/** The partitions of a topic as operators see them: replicas, rates, and of a single one its leaders so far and its segments. */
+/**
+ * Describes a topic's partitions for operators: replicas and rates, and for a single partition its leader history and
+ * segments.
+ */
 import type { PartitionLeader, ReplicaStatus } from '../cluster/cluster-types.ts'
 import type { Leadership, SegmentDetails } from '../partition/log-details.ts'
 import type { ClusterApi, PartitionDetails } from './cluster-api.ts'
@@ -9,17 +12,17 @@ import type { Rates } from './statistics/traffic-rates.ts'
 import type { TopicLookup } from './topic-lookup.ts'
 
 export interface ListedPartition extends PartitionDetails {
-  /** Null while its leader does not answer. */
+  /** Null if the leader does not respond. */
   readonly rates: Rates | null
 }
 
 export interface InspectedPartition extends ListedPartition {
-  /** By broker, up to where its replica has the log on disk. */
+  /** By broker: the offset up to which its replica is flushed to disk. */
   readonly flushedEndOffsets: Readonly<Record<string, number>>
   /** The oldest first. */
   readonly leaders: ReadonlyArray<Leadership & { readonly sinceAtMs: number | null }>
   readonly segments: readonly SegmentDetails[]
-  /** Null while the leader does not answer. */
+  /** Null if the leader does not respond. */
   readonly segmentCount: number | null
 }
 
@@ -45,7 +48,7 @@ export class PartitionList {
     return partitions.map((status) => ({ ...status, rates: rates[status.partition] ?? null }))
   }
 
-  /** Errors: as of {@link list}. */
+  /** Errors: as for {@link list}. */
   async one(context: RequestContext, topic: string, partition: number): Promise<InspectedPartition> {
     const { lookup, statistics } = this.#options
     const partitions = await this.list(context, topic)
@@ -62,7 +65,10 @@ export class PartitionList {
   }
 }
 
-/** The present leader may have written nothing yet. @param end of the log. */
+/**
+ * The leader history. The current leader may have written nothing yet.
+ * @param end the log end offset.
+ */
 function leadersOf(log: LeaderLog & PartitionLeader, end: number): InspectedPartition['leaders'] {
   const { leaderId, leaderEpoch, leaderSinceMs, leaders } = log
   const former = leaders.filter((each) => each.leaderEpoch < leaderEpoch)
@@ -73,7 +79,7 @@ function leadersOf(log: LeaderLog & PartitionLeader, end: number): InspectedPart
   ]
 }
 
-/** The leader knows of the others what they have on disk. */
+/** The leader tracks the flushed offsets of its followers. */
 function flushedEnds(replicas: readonly ReplicaStatus[], ofLeader: number | null): Record<string, number> {
   const ends: Record<string, number> = {}
   for (const { brokerId, role, logEndOffset } of replicas) {

@@ -1,4 +1,4 @@
-/** Reads one partition for a client: where it stands, what there is to read, and why it cannot go on. */
+/** Reads one partition for a client. Tracks its position, whether data is available, and errors that stop the read. */
 import { StratalogError } from '@stratalog/proto'
 import type { ReadOptions } from '../log/segment-read.ts'
 import type { FollowerPath } from '../partition/follower-path.ts'
@@ -10,7 +10,7 @@ import type { NamedPartition } from './batch-appender.ts'
 import type { ReadLimit } from './read-limit.ts'
 import type { ReplayThrottle } from './replay-throttle.ts'
 
-/** What a reader needs of a partition. */
+/** The part of a partition that a reader needs. */
 export type ReadablePartition = Pick<
   Partition,
   | 'bounds'
@@ -31,22 +31,22 @@ type ReadBatches = (
   options: PartitionReadOptions,
 ) => Promise<Pick<PartitionRead, 'bytes' | 'nextOffset'>>
 
-/** Where to read a partition from, and how. */
+/** The start position and options of a read. */
 export interface FetchPosition extends NamedPartition {
   readonly offset: number
   /** Exclusive; 0 = none. */
   readonly endOffset: number
-  /** Leader epoch of what the client read last; 0 = not known. */
+  /** The leader epoch of the client's last fetched record; 0 = unknown. */
   readonly lastEpoch: number
   /** Whether any replica may serve the read, with what it has committed and on disk; else only the leader does. */
   readonly anyReplica: boolean
-  /** History that is read in bulk. */
+  /** Whether this is a bulk read of historical data. */
   readonly isReplay: boolean
   /** Default `committed`. */
   readonly isolation?: Isolation
   /** Whether the client compares the CRC of each batch. Default: no. */
   readonly checksCrc?: boolean
-  /** Of the client, if the leader may redirect it to a follower there. */
+  /** The client's rack, if the leader may redirect it to a follower there. */
   readonly rack?: string
   /** Set if a leader has redirected the client to this broker: that leader's epoch. */
   readonly redirectEpoch?: number | undefined
@@ -54,12 +54,12 @@ export interface FetchPosition extends NamedPartition {
 
 /** The client's permission to read the topic. */
 export interface ReadPermission {
-  /** Why the client may not read it, or no longer; null while it may. */
+  /** Returns an error if the client is not, or no longer, authorized; otherwise null. */
   readonly refusal: () => StratalogError | null
   readonly onLost: Interruption
 }
 
-/** For readers of clients; the broker's own need none of these. */
+/** Options for client readers. The broker's internal readers need none of them. */
 export interface ReaderOptions {
   readonly permission?: ReadPermission
   /** The client's quota. */
@@ -110,7 +110,7 @@ export class PartitionReader {
     return endOffset > 0 && this.position >= endOffset
   }
 
-  /** Whether a read now may bring something. */
+  /** Whether a read may return data now. */
   get hasMore(): boolean {
     return !this.#isReading && !this.#isCaughtUp && this.position < this.bounds().readableEnd
   }
@@ -131,7 +131,10 @@ export class PartitionReader {
     return this.#isReading ? null : (this.#selectReplica?.(this.position) ?? null)
   }
 
-  /** Calls `listener` whenever there may be more to read, or a reason to stop. @returns how to end that. */
+  /**
+   * Calls `listener` whenever there may be more to read, or a reason to stop.
+   * @returns a function that removes the listener.
+   */
   onAdvance(listener: () => void): () => void {
     const stopAdvances = this.#partition.onAdvance(() => {
       this.#isCaughtUp = false
@@ -145,8 +148,8 @@ export class PartitionReader {
   }
 
   /**
-   * Whether it may read now: it waits for the client's quota, and a replay for live reads and for its rate. If not, `wake` is called once
-   * when it is worth another try; if so, {@link read} must follow.
+   * Whether a read is allowed now by the client's quota and, for a replay, by the replay throttle. If so, {@link read}
+   * must follow. If not, `wake` is called once when it is time to retry.
    */
   mayRead(wake: () => void): boolean {
     if (this.#limit !== null && !this.#limit.mayRead(wake)) return false
@@ -176,8 +179,8 @@ export class PartitionReader {
   }
 
   /**
-   * Whole committed batches from the position on, which moves past them; null when there are none: then it may have moved
-   * over control batches, or `admission` has refused. Errors: those of the partition.
+   * Reads whole committed batches and advances the position. Returns null if there are none or `admission` refuses; the
+   * position may still have advanced over control batches. Errors: those of the partition.
    */
   async read(
     bytesMax: number,
@@ -208,8 +211,8 @@ export class PartitionReader {
   }
 
   /**
-   * Why it cannot go on, or null: the client may no longer read it, the partition is not served any more, or the log begins above the
-   * position by now.
+   * The error that stops the read, or null: the client has lost its permission, the partition is no longer served, or
+   * the log start has passed the position.
    */
   fault(): StratalogError | null {
     const unavailable = this.#permission.refusal() ?? this.#unavailable()
@@ -225,7 +228,7 @@ export class PartitionReader {
     )
   }
 
-  /** Why it cannot start where it was asked to, or null. */
+  /** The error that prevents reading from the requested start position, or null. */
   startFault(): StratalogError | null {
     const unavailable = this.#unavailable()
     if (unavailable !== null) return unavailable
@@ -240,9 +243,9 @@ export class PartitionReader {
     if (this.position < bounds.logStartOffset) {
       return this.#outOfRange(bounds, 'below-log-start', 'the log begins later: older records were deleted')
     }
-    // A reader that has moved over a control batch stands beyond the visible end, up to the high watermark.
+    // A reader that has skipped a control batch is beyond the visible end, but at most at the high watermark.
     if (this.position <= Math.max(bounds.visibleEnd, bounds.highWatermark)) return null
-    // What a replica lacks may exist elsewhere, so nothing is beyond its end.
+    // A replica may be behind the leader, so an offset beyond its end is not out of range.
     if (anyReplica || this.position <= bounds.logEndOffset) return this.#notCommittedYet(bounds)
     return this.#outOfRange(bounds, 'beyond-end', 'the log ends before it')
   }

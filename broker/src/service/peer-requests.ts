@@ -1,8 +1,8 @@
 /**
- * Requests between brokers that carry protobuf messages, the same that clients use: plain records, forwarded to a partition's
- * leader, and what other brokers know of the groups that they coordinate.
+ * Peer requests that reuse the client protocol's protobuf messages: plain records that are forwarded to a partition
+ * leader, and queries about the groups that another broker coordinates.
  *
- * The broker that a client has asked checks the client's rights, so that these requests name no user: brokers trust each other.
+ * The broker that receives a client request authorizes it. Brokers trust each other, so these requests carry no user.
  *
  * A decoded message has its default values on its prototype, so it is changed in place and never spread.
  */
@@ -30,7 +30,7 @@ const v1 = stratalog.v1
 const { DescribeGroupResponse, FetchOffsetsResponse, GroupState, ListGroupsResponse, OffsetAnchor, ReadClass } = v1
 const { Isolation: Isolations } = v1
 type CommittedOffset = stratalog.v1.CommittedOffset
-/** Most bytes of records in an answer, unless the client says otherwise. */
+/** The default limit on record bytes in a response. */
 const BYTES_DEFAULT = 1024 * 1024
 
 interface MessageType<Message, Properties> {
@@ -38,7 +38,7 @@ interface MessageType<Message, Properties> {
   decode(bytes: Uint8Array): Message
 }
 
-/** @param read throws a StratalogError for fields that make no sense. */
+/** @param read throws a StratalogError for invalid fields. */
 function messageBody<Body, Message, Properties>(
   type: MessageType<Message, Properties>,
   write: (body: Body) => Properties,
@@ -91,7 +91,7 @@ export const PEER_CERTIFICATE: PeerRequestType<null, { readonly certificate: Cer
   ),
 }
 
-/** A broker's own settings, which it alone knows. Release 0.1.0 does not answer. */
+/** A broker's own settings, which only it knows. Release 0.1.0 does not support this request. */
 export const BROKER_SETTINGS: PeerRequestType<null, readonly DescribedSetting[]> = {
   kind: 'broker-settings',
   timeoutMs: 5000,
@@ -99,7 +99,7 @@ export const BROKER_SETTINGS: PeerRequestType<null, readonly DescribedSetting[]>
   answer: jsonBody<readonly DescribedSetting[]>(settings),
 }
 
-/** The timeout comes on top of the client's own. */
+/** The timeout is added to the client's own. */
 export const PRODUCE_RECORDS: PeerRequestType<PlainRecords, readonly RecordResult[]> = {
   kind: 'produce-records',
   timeoutMs: 2000,
@@ -107,13 +107,13 @@ export const PRODUCE_RECORDS: PeerRequestType<PlainRecords, readonly RecordResul
   answer: messageBody(v1.ProduceRecordsResponse, resultsMessage, ({ acks }) => acks.map(resultOf)),
 }
 
-/** A request that waits for records; its id, unique at the broker that asks, ends it early. */
+/** A forwarded long poll. Its id, unique on the sending broker, allows cancelling it. */
 export interface ForwardedFetch {
   readonly request: RecordRequest
   readonly waitId: number
 }
 
-/** The timeout comes on top of the wait for records. */
+/** The timeout is added to the wait for records. */
 export const FETCH_RECORDS: PeerRequestType<ForwardedFetch, readonly PartitionRecords[]> = {
   kind: 'fetch-records',
   timeoutMs: 5000,
@@ -131,7 +131,7 @@ export const FETCH_RECORDS: PeerRequestType<ForwardedFetch, readonly PartitionRe
   ),
 }
 
-/** Ends the request with this id: nobody waits for its answer any more. */
+/** Cancels the forwarded fetch with this id. */
 export const END_FETCH_RECORDS: PeerRequestType<number, null> = {
   kind: 'end-fetch-records',
   timeoutMs: 5000,
@@ -258,7 +258,7 @@ function queryMessage(query: RecordQuery): stratalog.v1.RecordQuery.$Properties 
   return { ...name, anchor: isEarliest ? OffsetAnchor.OFFSET_ANCHOR_EARLIEST : OffsetAnchor.OFFSET_ANCHOR_LATEST }
 }
 
-/** All fields of a partition's answer but its records, which are encoded already. */
+/** All fields of a partition's result except its records, which are already encoded. */
 export function headMessage(answer: PartitionRecords): stratalog.v1.PartitionRecords.$Properties {
   const { error, records: _, ...head } = answer
   return error === null ? head : { ...head, error: toErrorDetail(error) }
@@ -281,12 +281,12 @@ function partitionRecordsOf({ head, records }: stratalog.v1.PeerPartitionRecords
 /** A record for programs without a client library. */
 export type PlainRecord = stratalog.v1.FetchedRecord.$Properties
 
-/** Plain records as answers carry them: pieces may be joined. */
+/** Encodes plain records for a response. The encoded pieces may be concatenated. */
 export function encodeRecords(records: PlainRecord[]): Uint8Array {
   return v1.PartitionRecords.encode({ records }).finish()
 }
 
-/** What {@link encodeRecords} has encoded. */
+/** The inverse of {@link encodeRecords}. */
 export function decodeRecords(pieces: readonly Uint8Array[]): LogRecord[] {
   return pieces.flatMap((piece) => v1.PartitionRecords.decode(piece).records.map(logRecord))
 }
@@ -305,7 +305,7 @@ function bufferOf(bytes: Uint8Array | null | undefined): Buffer | null {
   return bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) : null
 }
 
-/** Of requests about groups. */
+/** The timeout of group requests. */
 const GROUP_TIMEOUT_MS = 3000
 const GROUP_ID: BodyCodec<string> = { encode: (groupId) => Buffer.from(groupId), decode: (bytes) => bytes.toString() }
 
@@ -382,7 +382,7 @@ function withStateName<Message extends { state?: stratalog.v1.GroupState | null 
   return Object.assign(message, { state: groupStateName(message.state ?? 0) ?? 'reconciling' })
 }
 
-/** Release 0.1.0 has groups of one kind, and does not say so. */
+/** Release 0.1.0 has only one kind of group, and omits the field. */
 function withKind(group: stratalog.v1.GroupListing): object {
   const { protocolType, classicState } = group
   return Object.assign(group, { protocolType: protocolType || 'consumer', classicState: classicState || null })

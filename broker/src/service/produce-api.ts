@@ -1,4 +1,4 @@
-/** What clients may write: whole record batches, or plain records that become batches here. */
+/** The client write API: whole record batches, or plain records that the broker batches. */
 import { StratalogError } from '@stratalog/proto'
 import type { ControllerClient, ProducerIdentity } from '../controller/controller-client.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -29,7 +29,7 @@ export const PRODUCER_RIGHTS: readonly Right[] = [
 ]
 
 export class ProduceApi {
-  /** Batches that were refused since the start, by the code of the error. */
+  /** Batches rejected since startup, by error code. */
   readonly refusals: Map<string, number> = new Map()
   readonly #options: ProduceApiOptions & BatchAppenderOptions
   readonly #records: PlainAppender
@@ -45,7 +45,7 @@ export class ProduceApi {
   }
 
   /**
-   * Results in the order of the records. Errors of the whole call: TOPIC_AUTHORIZATION_FAILED, INVALID_TIMESTAMP,
+   * Returns results in record order. Request-level errors: TOPIC_AUTHORIZATION_FAILED, INVALID_TIMESTAMP,
    * UNKNOWN_TOPIC_OR_PARTITION, OVERLOADED, THROTTLING_QUOTA_EXCEEDED.
    */
   async appendRecords(context: RequestContext, request: PlainRecords): Promise<readonly RecordResult[]> {

@@ -57,7 +57,7 @@ export interface QueueApiOptions extends TakeSender {
 /** By name: partitions of queues that have them. */
 export { PRIORITIES } from '../coordinator/queues/priorities.ts'
 
-/** What a worker says when it begins; null and 0 are for defaults. */
+/** A worker's start options. Null and 0 select the defaults. */
 export interface WorkStart {
   readonly queue: string
   readonly group: string
@@ -67,9 +67,9 @@ export interface WorkStart {
 }
 
 export interface QueueDescription extends QueueState {
-  /** Jobs that are to be put later. */
+  /** The number of delayed jobs. */
   readonly scheduled: number
-  /** With the dead letters; null for a queue that has none. */
+  /** The number of dead letters; null for a queue that has no dead-letter topic. */
   readonly dead: number | null
 }
 
@@ -79,7 +79,7 @@ export interface TakenJobs {
   readonly warnings: string[]
 }
 
-/** A worker at work. */
+/** A connected worker's session. */
 export interface WorkSession {
   readonly queue: Queue
   readonly worker: Worker
@@ -92,7 +92,7 @@ const WAIT_MS_MAX = 300_000
 
 export class QueueApi {
   readonly #options: QueueApiOptions
-  /** Of jobs whose callers wait. */
+  /** Request-reply for jobs whose callers wait for a response. */
   readonly answers: JobAnswers
   readonly topics: QueueTopics
 
@@ -187,7 +187,8 @@ export class QueueApi {
   async describe(context: RequestContext, queue: string, group: string): Promise<QueueDescription> {
     const name = authorizeQueue(this.#options.access, context, { queue, group }, 'describe')
     await this.#options.lookup.topic(queue)
-    // In the order in which jobs move on: one that does so meanwhile counts twice, and never not at all.
+    // Count in the order in which jobs move, so that a job that moves meanwhile may be counted twice but is never
+    // missed.
     const scheduled = await this.#ask(COUNT_DELAYED_JOBS, { queue, groupId: queue })
     const stats = await this.#ask(DESCRIBE_QUEUE, name)
     return { ...stats, scheduled, dead: await this.#deadCount(context, queue) }
@@ -216,7 +217,7 @@ export class QueueApi {
     await this.#ask(PURGE_QUEUE, authorizeQueue(this.#options.access, context, { queue, group }))
   }
 
-  /** The broker stops: workers get SHUTTING_DOWN, and go to the next coordinator. */
+  /** Called when the broker stops. Workers receive SHUTTING_DOWN and reconnect to the next coordinator. */
   endWork(): void {
     this.#options.host.close()
   }

@@ -1,7 +1,8 @@
 /**
- * How much clients may write, read and change, as the cluster's quotas say: the services ask here.
+ * Enforces the cluster's quotas on client writes, reads and partition changes.
  *
- * Each broker counts for itself. What a client has sent is always taken, and then it has to wait: how it is made to is up to its protocol.
+ * Each broker meters independently. Data that a client has already sent is always accepted, and the client is throttled
+ * afterwards in a protocol-specific way.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
@@ -15,9 +16,9 @@ export interface QuotasOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
 }
 
-/** Calls that wait are held in memory. */
+/** Bounded because throttled calls are held in memory. */
 const CALL_WAIT_MS_MAX = 30_000
-/** How long a new connection may wait to be served: clients give up after ten seconds. */
+/** Maximum delay for a new connection. Clients time out after 10 s. */
 const CONNECTION_WAIT_MS_MAX = 5_000
 
 export class Quotas {
@@ -43,8 +44,8 @@ export class Quotas {
   }
 
   /**
-   * For calls with one answer: resolves when the client is within its quota. Errors: THROTTLING_QUOTA_EXCEEDED when that would take longer
-   * than the client waits.
+   * For unary calls: resolves when the client is within its quota. Errors: THROTTLING_QUOTA_EXCEEDED if that would take
+   * longer than the client waits.
    */
   async whenWithin(meters: QuotaMeters, context: RequestContext): Promise<void> {
     const { deadlineMs, signal } = context
@@ -100,8 +101,8 @@ export class Quotas {
   }
 
   /**
-   * Makes a change that creates or deletes partitions. Whoever is over the quota waits, before or after it, or is refused, as the protocol
-   * has it. Errors: THROTTLING_QUOTA_EXCEEDED; those of the change.
+   * Runs a change that creates or deletes partitions. Depending on its protocol, a client that is over its quota is
+   * delayed before or after the change, or rejected. Errors: THROTTLING_QUOTA_EXCEEDED; those of the change.
    */
   async change<Result>(
     context: RequestContext,
@@ -127,7 +128,10 @@ export class Quotas {
     }
   }
 
-  /** How long a new connection must wait to be served, ms; null: it is one too many. @param address without a port. */
+  /**
+   * The delay in ms before a new connection is served; null if it must be refused.
+   * @param address without a port.
+   */
   connectionWaitMs(address: string): number | null {
     const meters = this.#connected
     if (!meters.isUsed) return 0

@@ -1,10 +1,10 @@
-/** Holds back the batches of a partition that is read as a stream while its client is over its quota. */
+/** Throttles a streaming partition read while its client is over its quota. */
 import type { Clock } from '../runtime/clock.ts'
 import type { QuotaMeters, QuotaUser } from '../security/quota-meters.ts'
 
-/** A higher quota is heeded after so long. */
+/** Maximum wait, so that a raised quota takes effect within this time. */
 const WAIT_MS_MAX = 1_000
-/** Of what the client may have at once, in one read: it gets a little at a time, not much after a long silence. */
+/** The fraction of the client's burst allowance per read, so that data arrives steadily instead of in bursts. */
 const READ_SHARE = 0.1
 
 export class ReadLimit {
@@ -26,7 +26,7 @@ export class ReadLimit {
       : Number.POSITIVE_INFINITY
   }
 
-  /** Whether it may read now; if not, `wake` is called when it is worth another try. */
+  /** Whether a read is allowed now. If not, `wake` is called when it is time to retry. */
   mayRead(wake: () => void): boolean {
     const waitMs = this.#meters.isUsed ? this.#meters.waitMs(this.#client) : 0
     if (waitMs === 0) return true

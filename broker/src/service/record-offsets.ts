@@ -1,4 +1,4 @@
-/** Looks up offsets for clients of the Kafka protocol: by position, by time, and by leader epoch. Each query fails alone. */
+/** Looks up offsets for Kafka clients by position, time or leader epoch. Each query fails independently. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { Partition } from '../partition/partition.ts'
 import type { Isolation } from '../partition/partition-types.ts'
@@ -11,21 +11,24 @@ export interface DatedPartition extends Pick<Partition, 'awaitAcknowledged' | 'o
 }
 
 interface EpochAwareQuery extends NamedPartition {
-  /** The leader epoch in which the client believes the partition to be; -1 = it does not know. */
+  /** The client's current leader epoch; -1 = unknown. */
   readonly leaderEpoch: number
 }
 
 export interface RecordOffsetQuery extends EpochAwareQuery {
-  /** A number is a time in ms since 1970: the first record of then or later. `tiered` is any position in tiered storage, which has none. */
+  /**
+   * A number is a time in ms since 1970, and selects the first record at or after it. `tiered` is any position in
+   * tiered storage, which is always empty.
+   */
   readonly position: 'earliest' | 'latest' | 'max-timestamp' | 'tiered' | number
   /** Readers of committed records find nothing at or after the first undecided transaction. */
   readonly isolation: Isolation
 }
 
-/** -1 for what there is not. */
+/** Missing values are -1. */
 export interface RecordOffset {
   readonly offset: number
-  /** Of the record, if it was searched by time. */
+  /** The record's timestamp, for a search by time. */
   readonly timestampMs: number
   readonly leaderEpoch: number
 }
@@ -34,7 +37,7 @@ export interface EpochEndQuery extends EpochAwareQuery {
   readonly epoch: number
 }
 
-/** Queries that run at once: each may read from disk. */
+/** Maximum concurrent queries, because each may read from disk. */
 const AT_ONCE = 8
 const NOT_FOUND: RecordOffset = { offset: -1, timestampMs: -1, leaderEpoch: -1 }
 
@@ -51,12 +54,12 @@ export class RecordOffsets {
     this.#errorOf = errorOf
   }
 
-  /** Answers in the order of the queries. */
+  /** Returns results in query order. */
   offsets(queries: readonly RecordOffsetQuery[]): Promise<(RecordOffset | StratalogError)[]> {
     return this.#all(queries, offsetAt)
   }
 
-  /** Where leader epochs end, see RecordPath.endOfEpoch; null for those from the future. Answers in the order of the queries. */
+  /** Returns the end offsets of leader epochs in query order (see RecordPath.endOfEpoch); null for future epochs. */
   epochEnds(queries: readonly EpochEndQuery[]): Promise<(EpochEnd | null | StratalogError)[]> {
     return this.#all(queries, ({ records }, { epoch }) => records.endOfEpoch(epoch))
   }

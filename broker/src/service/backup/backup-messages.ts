@@ -12,7 +12,7 @@ import { bufferOf, bytesOf } from '../queues/queue-messages.ts'
 const v1 = stratalog.v1
 
 export interface GroupCursor {
-  /** Of the offsets topic. */
+  /** A partition of the offsets topic. */
   readonly partition: number
   /** See GroupBackup.export. */
   readonly after: string

@@ -19,7 +19,7 @@ class World {
     hasError: false,
     listeners: new Listeners(),
   }))
-  /** What a client without a session would request. */
+  /** The offsets that a client without a session would request. */
   readonly offsets = new Map<number, number>()
   /** The client's view, from all responses so far. */
   readonly known = new Map<number, SessionRange | null>()

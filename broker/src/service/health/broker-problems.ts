@@ -1,4 +1,7 @@
-/** Problems of brokers and of their partitions: lost brokers, damaged replicas, and what brokers say themselves. */
+/**
+ * Finds problems with brokers and their partitions: unreachable brokers, failed replicas, and problems that brokers
+ * report themselves.
+ */
 import { isCorrupt } from '../../cluster/broker-report.ts'
 import type { BrokerStatus, DamagedReplica } from '../../cluster/cluster-types.ts'
 import { brokersNamed, capitalised, counted, joined } from '../wording.ts'
@@ -7,7 +10,7 @@ import type { Problem } from './problem.ts'
 
 const PARTITION_PROBLEMS = 'stratalog partition list --problems'
 const BROKER_LIST = 'stratalog broker list'
-const NO_CONTROLLER = 'topics, settings and the members of the cluster cannot be changed'
+const NO_CONTROLLER = 'topics, settings and cluster membership cannot be changed'
 
 export function brokerProblems(brokers: readonly BrokerStatus[], causes: PartitionCauses): Problem[] {
   const up = brokers.filter((broker) => !isDown(broker))
@@ -19,7 +22,7 @@ export function brokerProblems(brokers: readonly BrokerStatus[], causes: Partiti
   ]
 }
 
-/** When each lost broker was lost, by the first that noticed. */
+/** The time at which each unreachable broker was lost, according to the first broker that noticed. */
 export function lossTimes(brokers: readonly BrokerStatus[]): ReadonlyMap<number, number> {
   const times = new Map<number, number>()
   for (const { report } of brokers) {
@@ -39,19 +42,19 @@ function ofOutage(outage: Outage, times: ReadonlyMap<number, number>): Problem {
   const back = isOne ? 'it is back' : 'enough of them are back'
   const further = `${leaderless > 0 ? 'A further ' : ''}${counted(lacking, 'partition')}`
   const common = {
-    // It began with the last of them.
+    // The problem started when the last of these brokers was lost.
     sinceAtMs: known.length === brokerIds.length ? Math.max(...known) : null,
     place: isOne ? { brokerId: brokerIds[0]! } : {},
     command: BROKER_LIST,
   }
   const sentences = [
-    ...(leaderless > 0 ? [`These partitions take no records and serve none until ${back}.`] : []),
+    ...(leaderless > 0 ? [`These partitions are unavailable for reads and writes until ${back}.`] : []),
     ...(stopsController ? [`Without an active controller ${NO_CONTROLLER}.`] : []),
     ...(lacking > 0
       ? [`${further} ${lacking === 1 ? 'has' : 'have'} fewer replicas, and can be written and read.`]
       : []),
   ]
-  if (sentences.length === 0) sentences.push('All partitions have the replicas that they should have.')
+  if (sentences.length === 0) sentences.push('All partitions are fully replicated.')
   const text = sentences.join(' ')
   if (leaderless > 0) {
     const title = `${counted(leaderless, 'partition')} ${leaderless === 1 ? 'has' : 'have'} no leader, as ${cause}`
@@ -77,7 +80,7 @@ function ofBroker({ brokerId, report }: BrokerStatus, damage: Damage | undefined
         ? `The replica of ${first.topic}-${first.partition} on broker ${brokerId} is not served${corruptionText(damaged, 1)}`
         : `${counted(damagedCount, 'replica')} on broker ${brokerId} are not served${corruptionText(damaged, damagedCount)}`
     const meaning = isLost
-      ? `${counted(leaderless, 'partition')} can be neither written nor read because of it.`
+      ? `${counted(leaderless, 'partition')} can be neither written nor read as a result.`
       : 'Other brokers serve these partitions.'
     problems.push({
       kind: 'damaged-replicas',
@@ -90,7 +93,7 @@ function ofBroker({ brokerId, report }: BrokerStatus, damage: Damage | undefined
     })
   }
   if (rebuild !== null) {
-    const title = `Broker ${brokerId} rebuilds its replicas`
+    const title = `Broker ${brokerId} is rebuilding its replicas`
     const meaning = `Until it is done, ${counted(lacking, 'partition')} ${lacking === 1 ? 'has' : 'have'} fewer replicas.`
     const text = `${sentenceOf(rebuild)} ${meaning}`
     problems.push({ kind: 'broker', severity: 'warning', title, text, sinceAtMs: null, place, command: BROKER_LIST })
@@ -98,7 +101,10 @@ function ofBroker({ brokerId, report }: BrokerStatus, damage: Damage | undefined
   return problems
 }
 
-/** The end of a title, as several views show nothing else. @param count of all failed replicas; `listed` may be the first of them. */
+/**
+ * A suffix for the title, because several views show only the title.
+ * @param count the number of failed replicas; `listed` may contain only the first ones.
+ */
 function corruptionText(listed: readonly DamagedReplica[], count: number): string {
   const corrupt = listed.filter(isCorrupt)
   if (corrupt.length === 0) return ''
@@ -107,12 +113,12 @@ function corruptionText(listed: readonly DamagedReplica[], count: number): strin
   return `, ${joined(names, 3)} because of corruption or data loss`
 }
 
-/** What brokers say about anything else, each thing once, with those that say it. */
+/** Other problems that brokers report, deduplicated, each with the brokers that report it. */
 function ofRemarks(brokers: readonly BrokerStatus[]): Problem[] {
   const byText = new Map<string, number[]>()
   for (const { brokerId, report } of brokers) {
     const { health, problems = [] } = report ?? {}
-    // Release 0.1.0 has only sentences, one for each partition among them.
+    // Release 0.1.0 reports only plain sentences, including one for each affected partition.
     const remarks = health?.others ?? (problems.length === 0 ? [] : [joined(problems, 3)])
     for (const text of remarks) byText.set(text, [...(byText.get(text) ?? []), brokerId])
   }
@@ -122,7 +128,7 @@ function ofRemarks(brokers: readonly BrokerStatus[]): Problem[] {
       kind: 'broker',
       severity: 'warning',
       title: `${capitalised(brokersNamed(ids))}: ${head}`,
-      text: rest.length === 0 ? 'Its log says more.' : sentenceOf(rest.join(': ')),
+      text: rest.length === 0 ? 'See the broker log for details.' : sentenceOf(rest.join(': ')),
       sinceAtMs: null,
       place: ids.length === 1 ? { brokerId: ids[0]! } : {},
       command: BROKER_LIST,
@@ -140,13 +146,13 @@ function ofUnexplained({ leaderlessElse, behindElse, hasControllerElse }: Partit
     const title = isOne
       ? `Partition ${topic}-${partition} has no leader`
       : `${counted(leaderlessElse.length, 'partition')} have no leader`
-    const text = `${isOne ? 'It takes' : 'They take'} no records and ${isOne ? 'serves' : 'serve'} none. The brokers are up, so an election is under way: if it lasts, their logs say why.`
+    const text = `${isOne ? 'It is' : 'They are'} unavailable for reads and writes. The brokers are up, so an election is in progress. If this persists, check the broker logs.`
     const place = isOne ? { topic, partition } : {}
     problems.push({ kind: 'leaderless-partitions', severity: 'urgent', title, text, place, ...common })
   }
   if (!hasControllerElse) {
     const title = 'The cluster has no active controller'
-    const text = `Until one is elected, ${NO_CONTROLLER}. Records are written and read.`
+    const text = `Until one is elected, ${NO_CONTROLLER}. Records can still be written and read.`
     const command = 'stratalog cluster quorum'
     problems.push({ kind: 'no-controller', severity: 'urgent', title, text, place: {}, ...common, command })
   }

@@ -1,9 +1,9 @@
 /**
- * Tells who watches the cluster which part of it has changed, so that it can be asked for again. Each part is named at most once a
- * second.
+ * Notifies watchers which part of the cluster state has changed, so that they can fetch it again. Each part is reported
+ * at most once per second.
  *
- * Connections, leaders and metadata announce their changes. Groups and problems do not: while somebody watches, they are looked at
- * every five seconds, once for all watchers.
+ * Connections, leaders and metadata emit change events. Groups and problems do not: while there are watchers, they are
+ * polled every five seconds, once for all watchers.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { BrokerLiveness } from '../../cluster/cluster-types.ts'
@@ -33,7 +33,7 @@ const LOOK_EVERY_TICKS = 5
 export class ChangeWatch {
   readonly #options: ChangeWatchOptions
   readonly #listeners = new Set<Listener>()
-  /** What each part was the last time. */
+  /** The last observed state of each part. */
   readonly #seen = new Map<ChangedPart, unknown>()
   #stop: (() => void) | null = null
   #hasChanged = false
@@ -44,7 +44,7 @@ export class ChangeWatch {
     this.#options = options
   }
 
-  /** @returns how to end it. */
+  /** @returns a function that stops watching. */
   watch(listener: Listener): () => void {
     this.#listeners.add(listener)
     if (this.#stop === null) this.#start()
@@ -79,14 +79,14 @@ export class ChangeWatch {
     if (this.#hasChanged) {
       this.#hasChanged = false
       this.#tell(this.#compare())
-      // A lost broker is worth a look at once.
+      // Check for problems immediately when a broker is lost.
       void this.#look()
     } else if (this.#ticks % LOOK_EVERY_TICKS === 0) {
       void this.#look()
     }
   }
 
-  /** What is known here without asking anybody. */
+  /** Finds the changes that can be detected locally, without peer requests. */
   #compare(): ChangedPart[] {
     const { image, liveness, controllerId } = this.#options
     const { topicsByName } = image()
@@ -104,7 +104,7 @@ export class ChangeWatch {
       const members = allGroups.map(({ groupId, state, memberCount, stalls }) => {
         return [groupId, state, memberCount, stalls.map(({ offset }) => offset)]
       })
-      // Texts have counts and times that change all the while.
+      // Ignore the texts, whose counts and times change constantly.
       const causes = allProblems.map(({ kind, severity, place }) => [kind, severity, place])
       const isChanged = [
         ...this.#differs('groups', JSON.stringify(members)),
@@ -112,7 +112,7 @@ export class ChangeWatch {
       ]
       this.#tell(isChanged)
     } catch (error) {
-      // Nobody answers at the moment; the next look may know more.
+      // The brokers are not responding; the next poll retries.
       if (!isStratalogError(error)) throw error
     } finally {
       this.#isLooking = false

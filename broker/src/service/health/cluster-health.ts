@@ -1,4 +1,4 @@
-/** The problems of the cluster, found anew whenever somebody asks. */
+/** Computes the cluster's problems on each request. */
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { GroupProgress } from '../group-progress.ts'
@@ -10,12 +10,15 @@ import { ProblemTimes } from './problem-times.ts'
 export interface ClusterHealthOptions {
   readonly controllers: () => Controllers
   readonly hostOf: (brokerId: number) => string | null
-  /** Of the whole cluster; may take long. */
+  /** Returns all groups of the cluster; may be slow. */
   readonly groups: () => Promise<readonly GroupProgress[]>
   readonly clock: Clock
 }
 
-/** Groups that are not known by then are told as they were the last time: nobody waits for them to learn that a broker is down. */
+/**
+ * After this timeout the previous group results are used, so that slow coordinators do not delay the report that a
+ * broker is down.
+ */
 const GROUPS_TIMEOUT_MS = 1000
 
 export class ClusterHealth {
@@ -27,7 +30,7 @@ export class ClusterHealth {
     this.#options = options
   }
 
-  /** To be called before {@link find}, beside other questions. Never rejects. */
+  /** Must be called before {@link find}, concurrently with the other queries. Never rejects. */
   async askGroups(): Promise<void> {
     const { clock, groups } = this.#options
     await new Promise<void>((resolve) => {

@@ -1,16 +1,19 @@
-/** Problems of disks that are full or fill up. Brokers on one host that share a disk have one problem. */
+/** Finds disks that are full or filling up. Brokers that share a disk on one host are reported as one problem. */
 import type { BrokerStatus, DiskOutlook } from '../../cluster/cluster-types.ts'
 import { brokersNamed, counted, roughly, sizeText } from '../wording.ts'
 import { type Damage, hasFullDisk } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
-/** A disk that will be full within this time is worth a warning. */
+/** A disk that will be full within this time causes a warning. */
 const FILLING_MS = 24 * 3_600_000
-/** Brokers measure at different moments: of the disk's size. */
+/** Tolerance as a fraction of the disk size, because brokers measure free space at different moments. */
 const FREE_TOLERANCE = 0.01
 const TOPIC_LIST = 'stratalog topic list'
 
-/** @param brokers that answer. @param hostOf where clients reach a broker; null when unknown. */
+/**
+ * @param brokers the brokers that responded.
+ * @param hostOf returns a broker's advertised host; null if unknown.
+ */
 export function diskProblems(
   brokers: readonly BrokerStatus[],
   damages: ReadonlyMap<number, Damage>,
@@ -20,7 +23,7 @@ export function diskProblems(
   return disksOf(brokers, hostOf).flatMap((sharers) => ofDisk(sharers, damages, nowMs))
 }
 
-/** Brokers by their disk. */
+/** Groups brokers by disk. */
 function disksOf(brokers: readonly BrokerStatus[], hostOf: (brokerId: number) => string | null): BrokerStatus[][] {
   const disks: BrokerStatus[][] = []
   for (const broker of brokers) {
@@ -53,14 +56,14 @@ function ofDisk(sharers: readonly BrokerStatus[], damages: ReadonlyMap<number, D
     command: TOPIC_LIST,
     sinceAtMs: least(rooms, ({ sinceMs }) => sinceMs),
   }
-  // A broker of release 0.1.0 only shows it by its partitions.
+  // A broker of release 0.1.0 reports a full disk only through its partitions.
   if (sharers.some(hasFullDisk) || blocked > 0) {
     const waiting =
       blocked === 0
-        ? 'Records are still taken: brokers with room lead all partitions.'
-        : `${counted(blocked, 'partition')} ${blocked === 1 ? 'takes' : 'take'} no records, and can be read.`
+        ? 'Writes still succeed because all partitions are led by brokers with free disk space.'
+        : `${counted(blocked, 'partition')} ${blocked === 1 ? 'rejects' : 'reject'} writes but can still be read.`
     const behind = lacking > 0 ? ` ${counted(lacking, 'replica')} there ${lacking === 1 ? 'is' : 'are'} behind.` : ''
-    const text = `${free}${waiting}${behind} Delete records or topics, lower their retention, or add room.`
+    const text = `${free}${waiting}${behind} Delete records or topics, lower their retention, or add disk space.`
     return [{ kind: 'disk-full', severity: 'urgent', title: `${disk} is full`, text, ...common }]
   }
   const fullAtMs = least(rooms, (room) => room.fullAtMs)
@@ -68,11 +71,11 @@ function ofDisk(sharers: readonly BrokerStatus[], damages: ReadonlyMap<number, D
   const isFilling = leftMs < FILLING_MS
   if (!isFilling && rooms.every(({ level }) => level !== 'low')) return []
   const title = isFilling ? `${disk} will be full in about ${roughly(leftMs)}` : `${disk} is nearly full`
-  const text = `${free}When it is full, no more records are taken there. Lower the retention of large topics, or add room.`
+  const text = `${free}A full disk rejects writes. Lower the retention of large topics, or add disk space.`
   return [{ kind: 'disk-filling', severity: 'warning', title, text, ...common }]
 }
 
-/** Null when no room has the time. */
+/** The smallest time among the outlooks; null if none has one. */
 function least(rooms: readonly DiskOutlook[], timeOf: (room: DiskOutlook) => number | null): number | null {
   const times = rooms.flatMap((room) => timeOf(room) ?? [])
   return times.length === 0 ? null : Math.min(...times)

@@ -1,4 +1,4 @@
-/** One cause, one problem: what operators are told when brokers, disks, replicas and consumers fail. */
+/** Tests that each cause is reported as one problem when brokers, disks, replicas and consumers fail. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { BrokerHealth, BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
@@ -80,7 +80,7 @@ test('a lost broker is one problem, whatever lacks a replica because of it', () 
   assert.equal(countFragile(partitions), 642, 'with two of three replicas')
 })
 
-test('partitions without a leader are told with the brokers that they need', () => {
+test('leaderless partitions are reported with the brokers that they need', () => {
   const lost = [
     { brokerId: 2, sinceMs: 5000 },
     { brokerId: 3, sinceMs: 9000 },
@@ -118,7 +118,7 @@ test('a full disk is one problem, with the partitions that take no records', () 
   const [problem, ...others] = problemsOf({ brokers, partitions: full })
   assert.deepEqual(others, [])
   assert.deepEqual([problem!.kind, problem!.severity, problem!.sinceAtMs], ['disk-full', 'urgent', 7000])
-  assert.match(problem!.text, /^It has 5 GiB of 100 GiB free\. 3 partitions take no records, and can be read\./)
+  assert.match(problem!.text, /^It has 5 GiB of 100 GiB free\. 3 partitions reject writes but can still be read\./)
   const old = problemsOf({ brokers: [brokerOf(2, null)], partitions: [partitionOf(0, [2], [2], ['disk-full'])] })
   assert.deepEqual(
     old.map(({ title }) => title),
@@ -180,7 +180,7 @@ test('corruption is named in the title, and is urgent although a lost broker exp
   assert.match(corruption!.text, /^1 partition can be neither written nor read/)
 })
 
-test('what several brokers say is told once, and what nothing explains is told as it is', () => {
+test('a problem from several brokers is reported once, and an unexplained one is reported as is', () => {
   const others = ['its certificate expires in 12 days: replace the file']
   const [remark] = problemsOf({ brokers: [brokerOf(1, { others }), brokerOf(2, { others })] })
   assert.deepEqual(
@@ -196,7 +196,7 @@ test('what several brokers say is told once, and what nothing explains is told a
   assert.deepEqual(kindsOf({ brokers, partitions: [partitionOf(0, [1, 2, 3], [])] }), ['leaderless-partitions'])
 })
 
-test('a stuck group is told with the record, one without progress with its partition', () => {
+test('a stuck group is reported with its record, and a stalled group with its partition', () => {
   const place = { topic: 'invoices', partition: 7, offset: 481 }
   const since = (minutes: number) => ({ ...place, sinceAtMs: NOW_MS - minutes * MINUTE_MS })
   const stalls = [{ memberId: 'writer-3', ...since(11) }]
@@ -206,7 +206,7 @@ test('a stuck group is told with the record, one without progress with its parti
   assert.deepEqual(others, [])
   assert.deepEqual([stuck!.kind, stuck!.severity], ['stuck-group', 'urgent'])
   assert.deepEqual(stuck!.place, { group: 'writer', ...place, memberId: 'writer-3' })
-  assert.match(stuck!.text, /offset 481 for 11 min\. 26,409 records/)
+  assert.match(stuck!.text, /offset 481 for 11 min\. The group's lag is 26,409 records/)
   assert.deepEqual(kindsOf({ groups: [groupOf('g', { stalls: [{ memberId: 'm', ...since(0.5) }] })] }), [])
   assert.deepEqual(kindsOf({ groups: [groupOf('g', { stop: since(11), lagRecords: 5 })] }), ['lagging-group'])
   assert.deepEqual(kindsOf({ groups: [groupOf('g', { stop: since(9), lagRecords: 5 })] }), [])
@@ -220,7 +220,7 @@ test('a group without members is a warning while records wait, and many of them 
   const many = Array.from({ length: 300 }, (_, i) => groupOf(`g${i}`, { ...empty, lagRecords: 3 }))
   const [sum, ...others] = problemsOf({ groups: many })
   assert.deepEqual(others, [])
-  assert.equal(sum!.title, '300 consumer groups have no members, and records wait for them')
+  assert.equal(sum!.title, '300 consumer groups have no members but have unread records')
   assert.equal(sum!.text, 'g0, g1, g2, g3, g4 and 295 more.')
 })
 

@@ -1,8 +1,8 @@
 /**
- * Turns what is known of brokers, partitions and groups into problems: one for each cause, the most urgent first.
+ * Derives problems from the status of brokers, partitions and groups: one per cause, most urgent first.
  *
- * Invariant: a partition that is not as it should be is counted in some problem, and no problem is about it alone if its broker
- * explains it.
+ * Invariant: every unhealthy partition is counted in some problem, and it has no problem of its own if its broker's
+ * problem explains it.
  */
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { GroupProgress } from '../group-progress.ts'
@@ -17,7 +17,7 @@ export interface ClusterFacts {
   readonly partitions: readonly PartitionStatus[]
   readonly groups: readonly GroupProgress[]
   readonly controllers: Controllers
-  /** Where clients reach a broker; null when unknown. */
+  /** Returns a broker's advertised host; null if unknown. */
   readonly hostOf: (brokerId: number) => string | null
   /** ms since 1970. */
   readonly nowMs: number
@@ -41,7 +41,7 @@ export function findProblems(facts: ClusterFacts): Problem[] {
   )
 }
 
-/** Partitions that no longer have a majority if one more broker fails: of the broker where that would be most. */
+/** Counts the partitions that would lose their majority if one more broker failed, for the worst-case broker. */
 export function countFragile(partitions: readonly PartitionStatus[]): number {
   const byBroker = new Map<number, number>()
   for (const { replicas, problems } of partitions) {

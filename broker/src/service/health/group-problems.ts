@@ -1,16 +1,19 @@
-/** Problems of consumer groups: a record that is never done, partitions that nobody reads on, groups without members. */
+/** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
 import { shellWord } from '@stratalog/proto/terminal-text'
 import type { GroupProgress } from '../group-progress.ts'
 import { counted, grouped, joined, roughly } from '../wording.ts'
 import type { Problem } from './problem.ts'
 
-/** Consumers report a record after 5 s; many take longer on purpose. */
+/** Consumers report a record as slow after 5 s, but many handlers legitimately take longer. */
 const STUCK_MS = 60_000
-/** Kafka's clients report nothing: a partition with waiting records and the same committed offset for so long is suspicious. */
+/**
+ * Kafka clients do not report slow records. A partition counts as stalled if it has lag and its committed offset has
+ * not moved for this time.
+ */
 const STOPPED_MS = 10 * 60_000
-/** A service that is being deployed has no members for a while. */
+/** Grace period, because a group has no members while its service is being deployed. */
 const EMPTY_MS = 60_000
-/** More problems of one kind are told as one. */
+/** More problems of one kind than this are summarized as one. */
 const TOLD_MAX = 10
 
 export function groupProblems(groups: readonly GroupProgress[], nowMs: number): Problem[] {
@@ -25,7 +28,7 @@ export function groupProblems(groups: readonly GroupProgress[], nowMs: number): 
     ),
     ...summarised(
       groups.flatMap((group) => empty(group, nowMs)),
-      'have no members, and records wait for them',
+      'have no members but have unread records',
     ),
   ]
 }
@@ -44,7 +47,7 @@ function stuck(progress: GroupProgress, nowMs: number): Problem[] {
   const where = `${topic}-${partition}`
   const more = others === 0 ? '' : ` and ${counted(others, 'other partition')}`
   const duration = roughly(nowMs - sinceAtMs)
-  const waiting = lagRecords === null || lagRecords <= 1 ? '' : ` ${grouped(lagRecords)} records of the group wait.`
+  const waiting = lagRecords === null || lagRecords <= 1 ? '' : ` The group's lag is ${grouped(lagRecords)} records.`
   return [
     {
       kind: 'stuck-group',
@@ -67,7 +70,7 @@ function stopped(progress: GroupProgress, nowMs: number): Problem[] {
       kind: 'lagging-group',
       severity: 'warning',
       title: `Consumer group ${group} makes no progress on ${topic}-${partition}`,
-      text: `It has ${counted(memberCount, 'member')}, and has committed offset ${offset} for ${roughly(nowMs - sinceAtMs)} although records wait: ${grouped(lagRecords ?? 0)} in all.`,
+      text: `It has ${counted(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${roughly(nowMs - sinceAtMs)}. Its total lag is ${grouped(lagRecords ?? 0)}.`,
       sinceAtMs,
       place: { group, topic, partition, offset },
       command: commandFor(group),
@@ -82,7 +85,7 @@ function empty({ groupId: group, memberCount, emptySinceMs, lagRecords }: GroupP
       kind: 'group-without-members',
       severity: 'warning',
       title: `Consumer group ${group} has no members`,
-      text: `${counted(lagRecords, 'record')} ${lagRecords === 1 ? 'waits' : 'wait'} for it. Start its members, or delete the group if it is not needed any more.`,
+      text: `Its lag is ${counted(lagRecords, 'record')}. Start its consumers, or delete the group if it is no longer needed.`,
       sinceAtMs: emptySinceMs,
       place: { group },
       command: commandFor(group),
@@ -94,7 +97,7 @@ function commandFor(group: string): string {
   return `stratalog group describe ${shellWord(group)}`
 }
 
-/** One problem in place of very many. */
+/** Replaces a long list of problems with one summary. */
 function summarised(problems: readonly Problem[], predicate: string): readonly Problem[] {
   const [first] = problems
   if (first === undefined || problems.length <= TOLD_MAX) return problems

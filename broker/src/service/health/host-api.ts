@@ -1,4 +1,4 @@
-/** Collects what brokers run on, for operators who look for what is wrong. */
+/** Collects host and process information from all brokers, for troubleshooting. */
 import * as v from '@badrap/valita'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -14,7 +14,7 @@ import { type HostFacts, readHostFacts } from './host-facts.ts'
 
 export interface BrokerHost {
   readonly brokerId: number
-  /** Compared with the clock of the broker that answers; may be wrong by half of the round trip. */
+  /** Clock offset relative to the responding broker, accurate to half the round-trip time. */
   readonly clockAheadMs: number
   readonly roundTripMs: number
   readonly facts: HostFacts
@@ -24,7 +24,7 @@ export interface HostsDescription {
   readonly brokerId: number
   /** ms since 1970. */
   readonly nowMs: number
-  /** By broker id; those that do not tell have an error: INVALID_REQUEST from release 0.1.0. */
+  /** Ordered by broker id. A broker that did not report has an error: INVALID_REQUEST if it runs release 0.1.0. */
   readonly hosts: ReadonlyArray<BrokerHost | { readonly brokerId: number; readonly error: StratalogError }>
 }
 
@@ -80,7 +80,7 @@ export class HostApi {
     try {
       const facts = await requests.ask(brokerId, HOST, null)
       const roundTripMs = clock.monotonicMs() - startedMs
-      // A broker tells its time last, so the way back is all that lies in between.
+      // A broker reads its clock just before it responds, so only the return trip has elapsed since.
       const clockAheadMs = facts.nowMs - (clock.nowMs() - roundTripMs / 2)
       return { brokerId, roundTripMs, clockAheadMs, facts }
     } catch (error) {

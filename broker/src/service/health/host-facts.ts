@@ -1,4 +1,4 @@
-/** What this broker's process and host are like. Figures are 0 where the operating system does not tell them. */
+/** Information about this broker's process and host. Values that the operating system does not provide are 0. */
 import { readdir, readFile } from 'node:fs/promises'
 import { availableParallelism, totalmem } from 'node:os'
 import type { DescribedSetting } from '../../config/described-setting.ts'
@@ -9,7 +9,7 @@ export interface HostFacts {
   /** ms since 1970. */
   readonly nowMs: number
   readonly openFiles: number
-  /** Limit of the process. */
+  /** The process's limit on open files. */
   readonly openFilesMax: number
   readonly threadPoolSize: number
   readonly nodeVersion: string
@@ -18,11 +18,11 @@ export interface HostFacts {
   readonly processMemoryBytes: number
   readonly hostMemoryBytes: number
   readonly certificates: readonly CertificateExpiry[]
-  /** Those that are set; secrets are hidden. */
+  /** The settings that are set, with secrets redacted. */
   readonly settings: Readonly<Record<string, string>>
 }
 
-/** For files as good as none. */
+/** Stands for an unlimited number of open files. */
 const UNLIMITED = 2 ** 32 - 1
 const HIDDEN = '(hidden)'
 
@@ -49,7 +49,7 @@ export async function readHostFacts(
   }
 }
 
-/** Addresses may have a user and a password in them. */
+/** Redacts credentials, which URLs may also contain. */
 export function shownSettings(settings: readonly DescribedSetting[]): Record<string, string> {
   const given = settings.filter(({ source }) => source !== 'default')
   return Object.fromEntries(

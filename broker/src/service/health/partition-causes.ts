@@ -1,25 +1,25 @@
 /**
- * Finds out which broker is to blame for each partition that is not as it should be, so that nobody is told of partitions whose only
- * fault is that their broker is down.
+ * Attributes each unhealthy partition to a broker, so that partitions are not reported separately when the only cause
+ * is their broker.
  *
  * ```
- *  a replica is missing, behind or not served ── its broker is down? ── damaged? ── its disk full? ── being rebuilt? ── else unexplained
+ *  a replica is missing, behind or not served ── broker down? ── corrupt? ── disk full? ── being rebuilt? ── else unexplained
  * ```
  */
 import { topicPartitionKey } from '@stratalog/proto'
 import type { BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 
-/** What the partitions of one or several brokers suffer from. */
+/** The impact of a problem on the partitions of one or more brokers. */
 export interface Damage {
   /** Partitions without a leader. */
   leaderless: number
-  /** Partitions with a leader and fewer good replicas than they should have. */
+  /** Partitions that have a leader but are under-replicated. */
   lacking: number
-  /** Partitions that take no records, as a disk is full. */
+  /** Partitions that reject writes because a disk is full. */
   blocked: number
 }
 
-/** Brokers that are down; several where partitions have no leader because of all of them. */
+/** Brokers that are down. Several form one outage if together they leave partitions without a leader. */
 export interface Outage extends Damage {
   readonly brokerIds: readonly number[]
   /** Whether the metadata log has no leader because of them. */
@@ -28,10 +28,10 @@ export interface Outage extends Damage {
 
 export interface PartitionCauses {
   readonly outages: readonly Outage[]
-  /** By broker: what replicas suffer that are damaged, on a full disk, or being rebuilt. */
+  /** By broker: the impact of replicas that are corrupt, on a full disk, or being rebuilt. */
   readonly ofBrokers: ReadonlyMap<number, Damage>
   readonly leaderlessElse: readonly PartitionStatus[]
-  /** Partitions with replicas that are behind on brokers where nothing is wrong, by broker. */
+  /** By broker: the number of partitions whose replica lags although the broker is healthy. */
   readonly behindElse: ReadonlyMap<number, number>
   readonly hasControllerElse: boolean
 }
@@ -116,7 +116,7 @@ function noDamage(): Damage {
   return { leaderless: 0, lacking: 0, blocked: 0 }
 }
 
-/** Whether replicas are missing there for a reason of the broker's own. */
+/** Whether a problem on the broker itself explains its missing replicas. */
 function hasOwnTrouble({ report }: BrokerStatus): boolean {
   const { damagedCount = 0, rebuild = null } = report?.health ?? {}
   return damagedCount > 0 || rebuild !== null
@@ -130,7 +130,10 @@ function isBehind({ role, isLive, isCaughtUp }: ReplicaStatus): boolean {
   return !isLive || !isCaughtUp || role === 'missing' || role === 'learner'
 }
 
-/** One outage for all brokers that a partition needs together. @param groups brokers of one partition each. */
+/**
+ * Merges the brokers that a partition needs into one outage.
+ * @param groups the brokers of each partition.
+ */
 function joinOutages(down: ReadonlySet<number>, groups: readonly (readonly number[])[]): ReadonlyMap<number, Outage> {
   const memberships = new Map(Array.from(down, (id) => [id, new Set([id])]))
   for (const group of groups) {

@@ -1,14 +1,14 @@
-/** Remembers since when problems have been there whose beginning nobody has written down. */
+/** Tracks when problems were first observed, for those that have no recorded start time. */
 import type { Problem } from './problem.ts'
 
-/** After a longer time without a look nobody knows when a problem began that is there now. */
+/** After a longer gap between checks, the start time of a new problem is unknown. */
 const LOOK_GAP_MS = 60_000
 
 export class ProblemTimes {
   #sinceMs = new Map<string, number | null>()
   #lookedAtMs = Number.NEGATIVE_INFINITY
 
-  /** Adds the times. To be called with all problems at once. */
+  /** Adds start times. Must be called with the complete list of problems. */
   complete(problems: readonly Problem[], nowMs: number): readonly Problem[] {
     const startedMs = nowMs - this.#lookedAtMs <= LOOK_GAP_MS ? nowMs : null
     const before = this.#sinceMs

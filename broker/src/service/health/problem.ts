@@ -1,4 +1,4 @@
-/** A problem of the cluster as operators are told of it: one for each cause. */
+/** A cluster problem as it is reported to operators. There is one problem per cause. */
 
 /** Among problems of the same severity, the most urgent first. */
 export const PROBLEM_KINDS = [
@@ -17,7 +17,7 @@ export const PROBLEM_KINDS = [
 
 export type ProblemKind = (typeof PROBLEM_KINDS)[number]
 
-/** Only the fields that apply are there. */
+/** The affected resource. Only the fields that apply are set. */
 export interface ProblemPlace {
   readonly brokerId?: number
   readonly topic?: string
@@ -32,16 +32,16 @@ export interface Problem {
   readonly severity: 'urgent' | 'warning'
   /** A sentence without a full stop. */
   readonly title: string
-  /** What it means and what still works. */
+  /** The impact of the problem, and what still works. */
   readonly text: string
   /** ms since 1970; null when unknown. */
   readonly sinceAtMs: number | null
   readonly place: ProblemPlace
-  /** That shows or mends it. */
+  /** A CLI command that shows details or fixes the problem. */
   readonly command: string | null
 }
 
-/** Problems of readers leave the cluster itself healthy. */
+/** Whether the problem concerns a consumer group. Such problems do not make the cluster unhealthy. */
 export function isOfGroup({ kind }: Pick<Problem, 'kind'>): boolean {
   return kind === 'stuck-group' || kind === 'lagging-group' || kind === 'group-without-members'
 }

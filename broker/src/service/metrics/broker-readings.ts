@@ -1,4 +1,4 @@
-/** The broker itself: what it runs, its disk and its memory for clients, and how long its work takes. */
+/** Metrics of the broker itself: version, disk, client buffer memory and latencies. */
 import { VERSION } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'

@@ -1,4 +1,4 @@
-/** When the certificates of this broker expire. */
+/** Expiry times of this broker's certificates. */
 import { type Reading, reading } from './reading.ts'
 
 export interface CertificateExpiry {
@@ -7,7 +7,10 @@ export interface CertificateExpiry {
   readonly expiresAtMs: number
 }
 
-/** Clients and other brokers may be shown the same file, which one of them may have read anew before the other: the first to expire counts. */
+/**
+ * The client and peer listeners may use the same file, and one may have reloaded it before the other. The earliest
+ * expiry is reported.
+ */
 export function* certificateReadings(certificates: readonly CertificateExpiry[]): Generator<Reading> {
   const first = new Map<string, number>()
   for (const { setting, expiresAtMs } of certificates) {

@@ -1,9 +1,9 @@
-/** What clients ask of this broker, and how it copes with them. */
+/** Metrics of client requests, connections and throttling. */
 import type { CallMeters } from '../../runtime/call-meter.ts'
 import { type Reading, reading } from './reading.ts'
 
 export interface ConnectionFigures {
-  /** Of those open, by protocol. */
+  /** Open connections by protocol. */
   readonly counts: ReadonlyMap<string, number>
   readonly openedCount: number
   readonly refusedCount: number

@@ -1,4 +1,6 @@
-/** What this broker knows of the cluster: brokers, the controller and the metadata. Nobody is asked. */
+/**
+ * Metrics of this broker's local view of the cluster: brokers, the controller and the metadata. Sends no peer requests.
+ */
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataFreshness } from '../../cluster/metadata-freshness.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'

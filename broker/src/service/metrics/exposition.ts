@@ -1,7 +1,7 @@
 /**
- * Writes readings as Prometheus and OpenMetrics want them, together with what prom-client knows of the process.
+ * Formats readings as Prometheus or OpenMetrics text, together with prom-client's process metrics.
  *
- * prom-client is loaded with the first request: a broker that nobody watches does not hold it in memory.
+ * prom-client is loaded on the first request, so that it takes no memory in a broker that is never scraped.
  */
 import type { Registry } from 'prom-client'
 import type { Histogram } from '../../runtime/histogram.ts'
@@ -17,7 +17,7 @@ export interface MetricsText {
 
 type Client = typeof import('prom-client')
 
-/** What a registry wants to know of a metric. */
+/** A metric in the form that a prom-client registry expects. */
 interface Samples {
   readonly name: string
   readonly help: string
@@ -26,16 +26,16 @@ interface Samples {
 }
 
 interface Sample {
-  /** That of the metric, unless it is part of a histogram. */
+  /** Defaults to the metric's name; set for the parts of a histogram. */
   readonly metricName?: string
   readonly labels: Readonly<Record<string, string | number>>
   readonly value: number
 }
 
-/** Look at every handle or file of the process, of which there may be a hundred thousand. */
+/** Omitted because they iterate over every handle or open file of the process, and there may be 100,000. */
 const LEFT_OUT = /^(nodejs_active_|process_open_fds$)/
 
-/** Its metrics are those of the whole process, which may have several brokers. */
+/** Its metrics cover the whole process, which may host several brokers. */
 interface ProcessClient {
   readonly client: Client
   readonly registry: Registry
@@ -56,12 +56,12 @@ export async function exposition(readings: Iterable<Reading>, format: MetricsFor
   for (const [name, found] of byName) {
     if (found.length > 0) register(registry, samplesOf(name, ALL_METRICS.get(name)!, found))
   }
-  // For OpenMetrics a registry renames the counters that it is given. So it gets copies.
+  // Register copies, because an OpenMetrics registry renames the counters that it is given.
   for (const samples of await ofProcess.getMetricsAsJSON()) register(registry, samples as unknown as Samples)
   return { contentType: registry.contentType, text: await registry.metrics() }
 }
 
-/** What is known of the process, for the documentation. */
+/** Describes the process metrics, for the documentation. */
 export async function processMetrics(): Promise<readonly Omit<Samples, 'values'>[]> {
   const { registry } = await processClient()
   return (await registry.getMetricsAsJSON()) as unknown as Samples[]

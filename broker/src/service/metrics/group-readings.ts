@@ -1,4 +1,7 @@
-/** The consumer groups that this broker coordinates. Those furthest behind have values of their own, the others are summed up. */
+/**
+ * Metrics of the consumer groups that this broker coordinates. The groups with the most lag have their own series; the
+ * rest are aggregated.
+ */
 import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
 import type { GroupProgress } from '../group-progress.ts'
 import { type Reading, reading } from './reading.ts'
@@ -13,7 +16,7 @@ interface TopicOfGroup {
 
 const STATES: readonly GroupStateName[] = ['stable', 'reconciling', 'empty']
 
-/** @param pairsMax groups with values of their own, each counted for every topic that it reads. */
+/** @param pairsMax the maximum number of group-topic pairs with their own series. */
 export function* groupReadings(groups: readonly GroupProgress[], pairsMax: number, nowMs: number): Generator<Reading> {
   const states = new Map<string, number>(STATES.map((state) => [state, 0]))
   for (const { state } of groups) states.set(state, (states.get(state) ?? 0) + 1)
@@ -21,7 +24,7 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   // Queue groups have their own metrics and alerts.
   const consumers = groups.filter(({ isForQueues }) => !isForQueues)
   const known = consumers.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
-  // Any text may be the id of a group.
+  // A group id can be any string, including the label of the aggregate.
   const shown = known.filter(({ group }) => group.groupId !== REST).slice(0, pairsMax)
   const shownGroups = new Set(shown.map(({ group }) => group))
   for (const { group, topic, lagRecords, lagMs } of shown) yield* lagReadings(group.groupId, topic, lagRecords, lagMs)
@@ -35,7 +38,7 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   if (restGroups.length > 0) yield* memberReadings(REST, restGroups, nowMs)
 }
 
-/** Without those of which nothing is known: nothing is committed, or no leader answers. */
+/** Omits topics with unknown lag: no offset is committed, or no leader responds. */
 function topicsOf(group: GroupProgress): TopicOfGroup[] {
   return group.topics.flatMap(({ topic, lagRecords, lagMs }) =>
     lagRecords === null ? [] : [{ group, topic, lagRecords, lagMs: lagMs ?? 0 }],

@@ -1,7 +1,7 @@
 /**
- * The metrics of this broker, read when somebody asks for them: until then they cost a few counters.
+ * Serves this broker's metrics. Values are collected on request; between requests only a few counters are maintained.
  *
- * Whoever asks within a second of somebody else gets the same values, so that many who watch cost no more than one.
+ * Requests within one second share the same values, so that additional scrapers add no cost.
  */
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataFreshness } from '../../cluster/metadata-freshness.ts'
@@ -53,7 +53,7 @@ export interface MetricsApiOptions {
 const VALID_MS = 1000
 
 export class MetricsApi {
-  /** Of all protocols. */
+  /** Request metrics for all protocols. */
   readonly calls: CallMeters = new CallMeters()
   readonly #options: MetricsApiOptions
   readonly #partitions: PartitionReadings

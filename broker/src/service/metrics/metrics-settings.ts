@@ -1,12 +1,12 @@
-/** What the broker's configuration says about its metrics. */
+/** The broker settings that concern metrics. */
 export interface MetricsSettings {
-  /** Whether everybody may read them. */
+  /** Whether metrics can be read without authentication or authorization. */
   readonly isOpen: boolean
-  /** Topics with values of their own. */
+  /** Maximum number of topics with their own series. */
   readonly topicsMax: number
-  /** Groups, counted once for each topic that they read, with values of their own. */
+  /** Maximum number of group-topic pairs with their own series. */
   readonly groupsMax: number
   readonly rack: string
-  /** Null: a share of the disk. */
+  /** Null = a fraction of the disk size. */
   readonly diskReserveBytes: number | null
 }

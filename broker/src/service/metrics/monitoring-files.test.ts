@@ -1,4 +1,4 @@
-/** What deploy/monitoring offers to Prometheus and Grafana fits the metrics that there are, and the runbook. */
+/** Checks that the Prometheus and Grafana files in deploy/monitoring match the broker's metrics and the runbook. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

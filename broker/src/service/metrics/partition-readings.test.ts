@@ -4,7 +4,7 @@ import { EMPTY_IMAGE, type MetadataImage, type TopicImage } from '../../metadata
 import { PartitionReadings } from './partition-readings.ts'
 
 const PARTITION_COUNT = 10_000
-/** What a look at one partition takes here. */
+/** Simulated time to read one partition. */
 const LOOK_MS = 0.01
 
 function imageOf(partitionCount: number): MetadataImage {

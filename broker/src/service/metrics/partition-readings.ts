@@ -1,9 +1,10 @@
 /**
- * What takes time for each partition: the state of this broker's replicas, the traffic and size of their topics, and which partitions of the
- * cluster have no leader.
+ * Metrics whose cost grows with the number of partitions: replica state, topic traffic and size, and leaderless
+ * partitions.
  *
- * A broker may have ten thousand partitions, and be asked every few seconds. So the answer stays valid for as long as it takes until reading it
- * was half a percent of the time: a second with a few hundred partitions, half a minute with ten thousand. Others have their turn in between.
+ * A broker may have 10,000 partitions and be scraped every few seconds. The result is therefore cached long enough that
+ * collection takes at most 0.5% of the time: one second for a few hundred partitions, 30 seconds for 10,000. Collection
+ * yields to the event loop between chunks.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -22,7 +23,7 @@ export interface PartitionSources {
 }
 
 const TIME_SHARE_MAX = 0.005
-/** Looked at before others have their turn. */
+/** Partitions to read before yielding to the event loop. */
 const PARTITIONS_PER_TURN = 500
 
 export class PartitionReadings {
@@ -104,7 +105,7 @@ export class PartitionReadings {
   }
 }
 
-/** As the status of partitions has it. */
+/** Uses the same definition as the partition status. */
 function isUnderReplicated(partition: Partition, wantedCount: number): boolean {
   let count = 0
   for (const { role, isCaughtUp } of partition.replicaStates()) if (role === 'voter' && isCaughtUp) count++
@@ -120,7 +121,7 @@ function* topicReadings(
   let restBytes = 0
   for (const bytes of logBytes.values()) restBytes += bytes
   for (const { topic, recordsIn, bytesIn, bytesOut } of shown) {
-    // The rest comes last.
+    // The aggregate of the other topics comes last.
     const bytes = logBytes.get(topic) ?? restBytes
     restBytes -= bytes
     yield reading('stratalog_topic_records_in_total', recordsIn, { topic })

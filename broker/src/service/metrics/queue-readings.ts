@@ -1,4 +1,7 @@
-/** The queue groups that this broker reports. Those with the oldest jobs have series of their own, the others are summed up. */
+/**
+ * Metrics of the queue groups that this broker reports. The groups with the oldest jobs have their own series; the rest
+ * are aggregated.
+ */
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import {
   type Backlog,
@@ -42,7 +45,7 @@ function* groupReadings(queue: string, group: string, backlogs: readonly Backlog
   if (ageMs !== null) yield reading('stratalog_queue_oldest_job_seconds', ageMs / 1000, labels)
 }
 
-/** Not summed up for other groups, because a sum over a changing set is no counter. */
+/** Not aggregated for the other groups, because a sum over a changing set is not monotonic. */
 function* outcomeReadings({ queue, groupId: group, outcomes }: Measured): Generator<Reading> {
   const counts = { completed: outcomes.completed, retried: outcomes.retried, dead_lettered: outcomes.deadLettered }
   for (const [outcome, count] of Object.entries(counts))

@@ -1,8 +1,8 @@
-/** The value that a metric has at the moment. */
+/** The current value of a metric. */
 import type { Histogram } from '../../runtime/histogram.ts'
 
 export interface Reading {
-  /** One of the table of metrics. */
+  /** A name from the metric table. */
   readonly name: string
   /** A histogram for a metric of that type. */
   readonly value: number | Histogram

@@ -10,7 +10,7 @@ const partitionOf = (topic: string): CountedPartition & { readonly traffic: Part
 }
 const bytesOf = (counts: readonly TopicCounts[]) => Object.fromEntries(counts.map((each) => [each.topic, each.bytesIn]))
 
-test('partitions are added up by topic; one that is opened anew, or gone, makes no sum smaller', () => {
+test('partitions are summed by topic, and reopening or removing one never decreases a sum', () => {
   const counters = new TopicCounters(10)
   const [one, two] = [partitionOf('orders'), partitionOf('orders')]
   one.traffic.written(1, 100)

@@ -1,9 +1,10 @@
 /**
- * Adds up the traffic of partitions by topic, for a bounded number of topics: those with the most traffic lately have counters of their own,
- * and one more counts the rest.
+ * Sums partition traffic by topic, for a bounded number of topics. The topics with the most recent traffic have their
+ * own counters, and one more counter aggregates the rest.
  *
- * The counters of partitions begin at 0 again when a replica is opened anew, and vanish with it. Prometheus would take a sum of them that falls
- * for a restart, and see traffic that never was. So only what was added since the last look is counted, and every sum only grows.
+ * A partition's counters reset when its replica is reopened, and disappear when it is removed. Prometheus would
+ * interpret a decreasing sum as a restart and report traffic that never happened. So only the increase since the last
+ * collection is added, and every sum is monotonic.
  */
 import type { TrafficCounts } from '../../partition/traffic.ts'
 
@@ -18,20 +19,20 @@ export interface TopicCounts extends TrafficCounts {
   readonly topic: string
 }
 
-/** No topic can be called so. */
+/** Not a valid topic name, so it cannot collide with one. */
 export const REST = '(other)'
 
-/** How much of the earlier traffic still counts at the next look. */
+/** Decay factor that is applied to earlier traffic at each collection. */
 const MEMORY_SHARE = 0.9
-/** A topic needs this many times the traffic of another one to take its place: series should not come and go. */
+/** A topic needs this multiple of another topic's traffic to replace it. This keeps series from flapping. */
 const ADVANTAGE = 2
 
 interface Topic extends Record<keyof TrafficCounts, number> {
-  /** Bytes, those of earlier looks with less weight. */
+  /** Bytes of traffic, exponentially decayed. */
   activity: number
   /** Whether it has counters of its own. */
   isShown: boolean
-  /** The look at which it was there last. */
+  /** The last collection that included the topic. */
   seenAt: number
 }
 
@@ -43,15 +44,16 @@ export class TopicCounters {
   #lookCount = 0
   #shownCount = 0
 
-  /** @param topicsMax with counters of their own. */
+  /** @param topicsMax the maximum number of topics with their own counters. */
   constructor(topicsMax: number) {
     this.#topicsMax = topicsMax
   }
 
-  /** @returns one for each topic that is shown, and the rest if there are others. */
+  /** @returns an entry for each topic with its own counters, and one for the rest, if any. */
   count(partitions: Iterable<CountedPartition>): readonly TopicCounts[] {
     this.#lookCount++
-    // Before anything is added: what a topic has counted since it was shown last would be lost with its counters.
+    // Choose before adding: if a topic lost its counters afterwards, its traffic since the last collection would be
+    // lost too.
     this.#choose()
     for (const topic of this.#topics.values()) topic.activity *= MEMORY_SHARE
     for (const partition of partitions) this.#add(partition)

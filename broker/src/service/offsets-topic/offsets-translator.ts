@@ -32,7 +32,7 @@ export interface Translation {
   readonly isComplete: boolean
 }
 
-/** Where a record is in the log. */
+/** A record's position in the log. */
 interface Position extends Pick<LogRecord, 'offset' | 'timestamp'> {
   readonly leaderEpoch: number
 }

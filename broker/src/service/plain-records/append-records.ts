@@ -1,9 +1,10 @@
 /**
  * Appends plain records for clients without a client library.
  *
- * The records of a request that fall into one partition are one batch: they are appended together or not at all, in the order of
- * the request. There is no producer id, so a retry after a timeout may write them twice. Those of a partition that another broker
- * leads are forwarded to it. While the leadership changes they wait for the next leader, unless they may have been written already.
+ * The records of a request that go to one partition form one batch, so they are appended atomically and in request
+ * order. There is no producer id, so a retry after a timeout may duplicate them. Records for a partition that another
+ * broker leads are forwarded to it. During a leader change they wait for the new leader, unless they may already have
+ * been written.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
@@ -33,7 +34,7 @@ export interface PlainAppenderOptions {
   readonly clock: Pick<Clock, 'nowMs'>
   readonly produceTimeoutDefaultMs: number
   readonly produceTimeoutMaxMs: number
-  /** Of the whole broker: for records that other brokers forward. */
+  /** The broker-wide budget, used for records that other brokers forward. */
   readonly produceBudget: ByteBudget
 }
 
@@ -46,12 +47,12 @@ interface Share {
   readonly builder: RecordBatchBuilder
 }
 
-/** Of a forwarded request: the connection carries heartbeats as well. */
+/** Maximum size of a forwarded request, because the connection also carries heartbeats. */
 const FORWARDED_BYTES_MAX = 4 * 1024 * 1024
-/** For how long a partition may have no leader, and how often it is looked for. */
+/** The time to wait for a leader, and the polling interval. */
 const ELECTION_MS = 5000
 const RETRY_MS = 50
-/** What a record takes there in addition to its size in a batch, at most. */
+/** Maximum overhead of a forwarded record, in addition to its size in a batch. */
 const RECORD_OVERHEAD_BYTES = 16
 
 export class PlainAppender {
@@ -154,7 +155,7 @@ export class PlainAppender {
       return await requests.ask(leaderId, PRODUCE_RECORDS, { ...request, partition, records }, timeoutMs)
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      // A broker of an older release: the client has to ask it itself.
+      // The leader runs an older release, so the client must contact it directly.
       if (isUnknownRequest(error, PRODUCE_RECORDS)) return 'older leader'
       return timestamps.map((timestampMs) => ({ partition, offset: -1, timestampMs, durability: null, error }))
     } finally {
@@ -177,7 +178,7 @@ export class PlainAppender {
   }
 }
 
-/** The error of a partition without a leader here, when nothing was tried: the records may be sent again. */
+/** The error for a leaderless partition when no write was attempted, so the records can safely be resent. */
 function unwritten(error: StratalogError): StratalogError {
   if (!LEADERSHIP.has(error.code)) return error
   const { code, message, topic, partition, leader, hint, metadata } = error
@@ -189,7 +190,7 @@ function unwritten(error: StratalogError): StratalogError {
   })
 }
 
-/** @param delta place of the record in its batch. */
+/** @param delta the record's index in its batch. */
 function resultOf(partition: number, delta: number, timestampMs: number, outcome: ProduceOutcome): RecordResult {
   if (outcome.kind === 'error') return { partition, offset: -1, timestampMs, durability: null, error: outcome.error }
   const { baseOffset, logAppendTimeMs, durability } = outcome

@@ -2,10 +2,10 @@
  * Reads plain records for clients without a client library, from any broker.
  *
  * ```
- *  request ── partitions led here ───── LocalRecords ───────┐
- *          └─ led by others ── LeaderRecords, one a leader ─┴─ one answer, when any of them has records
+ *  request ── partitions led here ───── LocalRecords ─────────┐
+ *          └─ led by others ── LeaderRecords, one per leader ─┴─ one response, when any of them has records
  * ```
- * Nothing is kept between two requests, so whatever was read and is not in the answer is read again.
+ * No state is kept between requests, so data that was read but not returned is read again.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
@@ -34,12 +34,12 @@ export interface RecordFetcherOptions extends LocalRecordsOptions, ServingOption
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
 }
 
-/** Who reads: a client, or the broker itself. */
+/** A client, or the broker itself. */
 export interface Reader extends Pick<RequestContext, 'signal'> {
   readonly connection: Pick<RequestContext['connection'], 'fetchBudget' | 'fetchAccount'>
 }
 
-/** Partitions of a request that one broker answers for. */
+/** The partitions of a request that one broker serves. */
 interface Share {
   /** Null for this broker. */
   readonly leaderId: number | null
@@ -47,17 +47,17 @@ interface Share {
   readonly places: number[]
 }
 
-/** A request that is being answered. */
+/** A request in flight. */
 interface Call {
   /** For the whole response. */
   readonly reservation: Reservation
-  /** Ends all waiting: the client is gone, or the broker stops. */
+  /** Aborts all waits when the client disconnects or the broker stops. */
   readonly signal: AbortSignal
   /** A leader of an older release takes no forwarded requests: the client must ask it directly. */
   hasOlderLeader: boolean
 }
 
-/** For how long a partition may have no leader, and how often it is tried again. */
+/** The time to wait for a leader, and the retry interval. */
 const ELECTION_MS = 3000
 const RETRY_MS = 100
 
@@ -76,8 +76,9 @@ export class RecordFetcher {
   }
 
   /**
-   * The bytes of the answer count against the connection's budget and the fetch memory until `context.signal` aborts. Errors: OVERLOADED.
-   * @param request was checked, and the client may read all that it names.
+   * The response's bytes count against the connection's budget and the fetch memory until `context.signal` aborts.
+   * Errors: OVERLOADED.
+   * @param request already validated and authorized.
    * @param interruption ends the wait.
    */
   async fetch(
@@ -114,7 +115,7 @@ export class RecordFetcher {
     }
   }
 
-  /** Readers that wait are answered with what there is: the broker stops. */
+  /** Called when the broker stops. Completes waiting reads with the available records. */
   endWaits(): void {
     for (const wait of this.#waits) wait.abort()
     this.#endBrokersWaits()
@@ -126,11 +127,11 @@ export class RecordFetcher {
     let asked = request
     for (;;) {
       const found = await readWhenAdmitted(asked, call.reservation, call.signal, (next) => this.#round(next, call))
-      // Ended before another broker was asked: its clients are sent there.
+      // Aborted before another broker was queried, so the client is redirected there.
       const answers = found ?? (await this.#local.fetch({ ...asked, maxWaitMs: 0 }, call.reservation, call.signal))
       if (!isLeaderless(answers) || call.hasOlderLeader || call.signal.aborted) return answers
       const nowMs = performance.now()
-      // From when it was noticed: the leader may end after a long wait.
+      // Counted from when the loss was noticed, because the leader may fail after a long wait.
       electionEndMs = Math.min(electionEndMs, nowMs + ELECTION_MS)
       if (nowMs >= electionEndMs || nowMs + RETRY_MS >= endMs) return answers
       call.reservation.trim()
@@ -141,8 +142,8 @@ export class RecordFetcher {
   }
 
   /**
-   * Asks all leaders once, and if none of them has anything, again to wait for the first that has.
-   * Null if the memory for the responses of other brokers was refused.
+   * Queries all leaders once. If none has records, queries them again and waits for the first that does. Returns null
+   * if the memory for the responses of other brokers was refused.
    */
   async #round(request: RecordRequest, call: Call): Promise<PartitionRecords[] | null> {
     const { reservation, signal } = call
@@ -177,8 +178,8 @@ export class RecordFetcher {
   }
 
   /**
-   * Null when `signal` ended it. A leader that cannot be asked is named in the errors, for the client to go there.
-   * @param reservedBytes what was added to the reservation for the response of another broker.
+   * Returns null if `signal` aborted. An unreachable leader is named in the errors, so that the client can contact it.
+   * @param reservedBytes the bytes added to the reservation for the response of another broker.
    */
   async #ask(
     leaderId: number | null,
@@ -212,7 +213,7 @@ export class RecordFetcher {
   }
 }
 
-/** The limits of the answer, divided among the brokers that are asked. */
+/** Divides the response limits among the queried brokers. */
 function withShareOf(request: RecordRequest, count: number): RecordRequest {
   const { records, bytes } = request.limits
   return { ...request, limits: { records: Math.ceil(records / count), bytes: Math.ceil(bytes / count) } }
@@ -246,7 +247,7 @@ function hasResult(answer: PartitionRecords): boolean {
   return hasRecords(answer) || answer.error !== null
 }
 
-/** Nothing but partitions without a leader, and others that have no records either. */
+/** Whether some partitions have no leader and none of the others has records. */
 function isLeaderless(answers: readonly PartitionRecords[]): boolean {
   const results = answers.filter(hasResult)
   return results.length > 0 && results.every(({ error }) => error !== null && LEADERLESS.has(error.code))

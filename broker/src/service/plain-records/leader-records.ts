@@ -1,9 +1,9 @@
 /**
- * Plain records of partitions that another broker leads: the request is forwarded to it, and its records come back encoded, so
- * that this broker only hands them on.
+ * Fetches plain records from a partition leader on another broker. The records come back encoded, so this broker only
+ * relays them.
  *
- * They travel on the connection that also carries heartbeats, so an answer has at most {@link FORWARDED_BYTES_MAX}. The leader waits
- * for records; when nobody waits here any more, it gets a second request that ends the first.
+ * They share a connection with heartbeats, so a response has at most {@link FORWARDED_BYTES_MAX}. The leader waits for
+ * records; if the client stops waiting, a second request cancels the first.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -21,8 +21,8 @@ const WAITING_BYTES_MAX = 64 * 1024
 const PEER_MEMORY_FRACTION = 1 / 4
 const WAIT_ID_END = 2 ** 32
 /**
- * Requests that may wait at one leader: as many in all may be open between two brokers, and their own must not be refused. A
- * reader beyond these asks again after {@link RETRY_MS}.
+ * Maximum requests waiting at one leader. Open requests between two brokers are limited, and the brokers' own must not
+ * be rejected. Further readers retry after {@link RETRY_MS}.
  */
 const WAITS_MAX = 300
 const RETRY_MS = 1000
@@ -37,7 +37,10 @@ export class LeaderRecords {
     this.#requests = requests
   }
 
-  /** As LocalRecords.fetch, of partitions that `leaderId` leads; the error when it cannot be asked, null when `signal` ended it. */
+  /**
+   * As LocalRecords.fetch, for partitions that `leaderId` leads. Returns an error if it is unreachable, and null if
+   * `signal` aborted.
+   */
   async fetch(
     leaderId: number,
     request: RecordRequest,
@@ -86,7 +89,10 @@ export interface ServingOptions {
   readonly fetchMemory: FetchMemory
 }
 
-/** Answers requests that other brokers forward to this one, the leader. @returns how to end their waiting. */
+/**
+ * Serves fetches that other brokers forward to this leader.
+ * @returns a function that ends their waits.
+ */
 export function serveLeaderRecords(
   { requests, assertStarted, fetchMemory }: ServingOptions,
   local: LocalRecords,
@@ -119,7 +125,7 @@ export function serveLeaderRecords(
   }
 }
 
-/** The answer, or null when `signal` is first. */
+/** Resolves with the result, or with null if `signal` aborts first. */
 async function unlessAborted<Answer>(answer: Promise<Answer>, signal: AbortSignal): Promise<Answer | null> {
   if (signal.aborted) return null
   let onAbort = (): void => {}

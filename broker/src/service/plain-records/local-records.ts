@@ -1,8 +1,8 @@
 /**
- * Reads plain records of the partitions that this broker leads, and waits for records when there are none.
+ * Reads plain records from the partitions that this broker leads, and waits if there are none.
  *
- * The partitions of a request share its limits, and another one begins each time, so that none keeps the others waiting. A
- * reader that waits costs a timer and a listener for each partition, and no fetch memory.
+ * The partitions of a request share its limits, and the starting partition rotates so that none starves the others. A
+ * waiting reader costs one timer and one listener per partition, and no fetch memory.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -15,24 +15,24 @@ import { RecordPacker } from './record-packer.ts'
 import type { PartitionRecords, RecordLimits, RecordQuery, RecordRequest } from './record-types.ts'
 import { RECORD_COPIES } from './response-memory.ts'
 
-/** Of one read: compressed batches may expand to more than fits. */
+/** Maximum bytes per read, because compressed batches may expand beyond the response limit. */
 const READ_BYTES_MAX = 256 * 1024
-/** Searches by time under way for one request: each may read from disk. */
+/** Maximum concurrent timestamp searches per request, because each may read from disk. */
 const SEARCHES_AT_ONCE = 8
 /** Position of a reader that has none yet. */
 const NO_POSITION = -1
 
 export interface LocalRecordsOptions {
-  /** A reader that has not checked its position, or why the partition cannot be read here. */
+  /** Returns a reader whose position is not yet validated, or an error if the partition cannot be read here. */
   readonly find: (start: FetchPosition) => PartitionReader | StratalogError
-  /** Names an error of a read; logs what has no name. */
+  /** Converts a read error for the client, and logs unexpected ones. */
   readonly nameError: (error: unknown) => StratalogError
   readonly errorDelay: Pick<LeaderErrorDelay, 'report'>
 }
 
 export class LocalRecords {
   readonly #options: LocalRecordsOptions
-  /** Which of a request's partitions begins. */
+  /** Rotates the partition that is read first. */
   #turn = 0
 
   constructor(options: LocalRecordsOptions) {
@@ -40,8 +40,8 @@ export class LocalRecords {
   }
 
   /**
-   * Answers in the order of the queries: at once when there are records or errors, else when there are, when the time is over, or
-   * when `signal` aborts. It does not wait for memory: if `reservation` is refused, the result may be empty.
+   * Returns results in query order, as soon as there are records or errors, the wait times out, or `signal` aborts.
+   * Does not wait for memory: if `reservation` is refused, the result may be empty.
    */
   async fetch(request: RecordRequest, reservation: Reservation, signal: AbortSignal): Promise<PartitionRecords[]> {
     const endMs = performance.now() + request.maxWaitMs
@@ -57,7 +57,7 @@ export class LocalRecords {
         if (leftMs <= 0 || signal.aborted || reservation.isRefused || reads.some(({ hasResult }) => hasResult)) break
         reservation.trim()
         await changes.next(leftMs)
-        // What is committed in the same turn comes in the same answer.
+        // Records that are committed in the same event loop turn go into the same response.
         await nextTurn()
       }
     } finally {
@@ -88,7 +88,7 @@ export class LocalRecords {
   }
 }
 
-/** One partition of a request: its reader, and what was found or went wrong. */
+/** One partition of a request: its reader, and its records or error. */
 class QueryRead {
   /** Null when the partition cannot be read here. */
   readonly reader: PartitionReader | null = null
@@ -119,7 +119,7 @@ class QueryRead {
     else this.reader = found
   }
 
-  /** Whether there is something to answer with. */
+  /** Whether there are records or an error to return. */
   get hasResult(): boolean {
     return this.#error !== null || (this.#packer?.recordCount ?? 0) > 0
   }
@@ -232,7 +232,7 @@ class ChangeWait {
     this.#wake?.()
   }
 
-  /** Resolves at the next change, at once if there was one since the last call, or after `timeoutMs`. */
+  /** Resolves at the next change, immediately if there was one since the last call, or after `timeoutMs`. */
   async next(timeoutMs: number): Promise<void> {
     if (!this.#hasChange) {
       await new Promise<void>((resolve) => {
@@ -248,7 +248,7 @@ class ChangeWait {
   }
 }
 
-/** What the first of so many partitions may take of what is left. */
+/** The share of the remaining limits for the first of `partitionCount` partitions. */
 function shareOf({ records, bytes }: RecordLimits, partitionCount: number): RecordLimits {
   return { records: Math.ceil(records / partitionCount), bytes: Math.ceil(bytes / partitionCount) }
 }

@@ -1,4 +1,7 @@
-/** Reads of plain records over logs in memory: who waits costs nothing, who is gone leaves nothing, and all get their turn. */
+/**
+ * Tests plain-record reads on in-memory logs: waiting holds no memory, cancelled reads leak nothing, and no partition
+ * starves.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -133,7 +136,7 @@ function queryOf(partition: number, position: Partial<RecordQuery>): RecordQuery
   return { topic: 't', partition, topicId: NO_BYTES, offset: null, anchor: null, timestampMs: null, ...position }
 }
 
-test('who waits holds no memory, and leaves nothing when it is gone', async () => {
+test('a waiting read holds no memory, and leaks nothing when its client disconnects', async () => {
   const { local, budget, partitions } = new Leader()
   const memory = new FetchAccount(budget).open()
   const call = new AbortController()

@@ -1,8 +1,8 @@
 /**
- * Turns record batches into the plain records of an answer, within limits of records and bytes.
+ * Converts record batches to the plain records of a response, within limits on records and bytes.
  *
- * A broker otherwise never decodes the batches that it serves, so this is done in small steps between which the event loop goes on,
- * with CRC and compression checked as a consumer would: the client cannot.
+ * A broker otherwise never decodes the batches that it serves, so this runs in small steps that yield to the event
+ * loop. CRC and compression are checked here because the client cannot check them.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -37,10 +37,10 @@ export interface PackerOptions {
 
 /** The records of one partition in one answer. */
 export class RecordPacker {
-  /** Where the reader goes on: after what was packed, or at the record that did not fit. */
+  /** The next offset to read: after the packed records, or at the record that did not fit. */
   position: number
   recordCount = 0
-  /** Upper bound of what the records take in the answer. */
+  /** An upper bound for the size of the records in the response. */
   bytes = 0
   isFull = false
   /** Encoded records, see `encodeRecords`. */
@@ -74,11 +74,11 @@ export class RecordPacker {
   }
 
   /**
-   * Adds the records of these batches from the position on, until it is full.
+   * Adds the records of these batches, from the position until the packer is full.
    *
-   * @param nextOffset position of a reader that has read all of them.
-   * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE, with the offset after the bad batch. Records before it come first: the
-   * error is that of the next answer.
+   * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE, with the offset after the bad batch. Records before that
+   * batch are returned first, and the next response gets the error.
+   * @param nextOffset the position after the last batch.
    */
   async add(batches: Buffer, nextOffset: number): Promise<void> {
     let batchEnd = nextOffset
@@ -110,7 +110,7 @@ export class RecordPacker {
     this.#endStep()
   }
 
-  /** @returns whether there is room for more. */
+  /** @returns whether more records fit. */
   #put(record: RecordView): boolean {
     const plain = plainRecord(record)
     const bytes = bytesOf(plain)
@@ -155,7 +155,7 @@ function bytesOf({ key, value, headers }: PlainRecord): number {
   return bytes
 }
 
-/** The error of a batch that cannot be decoded, as consumers have it. */
+/** The error for a batch that cannot be decoded, in the same form as consumers report it. */
 function unreadable(
   { topic, partition }: { readonly topic: string; readonly partition: number },
   offset: number,
@@ -172,7 +172,7 @@ function unreadable(
       topic,
       partition,
       metadata: { offset: String(offset), nextOffset: String(nextOffset) },
-      hint: `Ask from offset ${nextOffset} on to leave these records out. \`stratalog segment verify\` on the broker that leads the partition shows whether the disk is damaged or a producer encoded the records wrongly.`,
+      hint: `Read from offset ${nextOffset} to skip these records. \`stratalog segment verify\` on the partition's leader shows whether the data on disk is corrupt or a producer encoded the records incorrectly.`,
     },
   )
 }

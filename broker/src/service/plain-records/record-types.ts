@@ -1,4 +1,4 @@
-/** Requests for plain records, which clients without a client library write and read, and their answers. */
+/** Request and response types for plain records, which clients without a client library write and read. */
 import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Isolation } from '../../partition/partition-types.ts'
@@ -11,13 +11,13 @@ export interface PlainRecord {
   readonly headers?: { readonly key?: string | null; readonly value?: Uint8Array | null }[] | null
   /** ms since 1970; 0 or none = now, -1 = the record has none. */
   readonly timestampMs?: number | null
-  /** Its own, where the request names none for all. */
+  /** The record's partition, if the request specifies none. */
   readonly partition?: number
 }
 
 export interface PlainRecords {
   readonly topic: string
-  /** Null: by key, and records without one to a partition that this broker leads, another one each time. */
+  /** Null = partition by key. Records without a key rotate over the partitions that this broker leads. */
   readonly partition: number | null
   readonly acks: Acks
   /** 0 = the default. */
@@ -34,7 +34,7 @@ export interface RecordResult {
   readonly error: StratalogError | null
 }
 
-/** What an answer, or what is left of it, may hold. */
+/** The limits of a response, or their remainder. */
 export interface RecordLimits {
   readonly records: number
   readonly bytes: number
@@ -44,7 +44,7 @@ export interface RecordLimits {
 export interface RecordQuery {
   readonly topic: string
   readonly partition: number
-  /** 16 bytes that the topic's id must equal, or none. */
+  /** The expected topic id (16 bytes), or empty. */
   readonly topicId: Uint8Array
   readonly offset: number | null
   readonly anchor: 'earliest' | 'latest' | null
@@ -55,19 +55,19 @@ export interface RecordQuery {
 export interface RecordRequest {
   readonly queries: readonly RecordQuery[]
   readonly limits: RecordLimits
-  /** How long the answer may wait while there is no record for it. */
+  /** Maximum time to wait for records. */
   readonly maxWaitMs: number
-  /** History that is read in bulk. */
+  /** Whether this is a bulk read of historical data. */
   readonly isReplay: boolean
   /** Default `committed`. */
   readonly isolation?: Isolation
-  /** Whether partitions that this broker leads answer with `decoded`. */
+  /** Whether partitions that this broker leads return `decoded`. */
   readonly isDecoded?: boolean
   /** The read only validates positions. Its records are not sent to the client, and do not count against its quota. */
   readonly isProbe?: boolean
 }
 
-/** A partition's part of an answer. */
+/** One partition's part of a response. */
 export interface PartitionRecords {
   readonly topic: string
   readonly partition: number
@@ -79,7 +79,10 @@ export interface PartitionRecords {
   readonly logStartOffset: number
   readonly leaderEpoch: number
   readonly error: StratalogError | null
-  /** Pieces of whole records, see `encodeRecords`: encoded as they are read, so that no answer holds up the event loop. */
+  /**
+   * Pieces of whole records (see `encodeRecords`), encoded as they are read so that a large response does not block the
+   * event loop.
+   */
   readonly records: readonly Uint8Array[]
   /** Instead of `records`, see {@link RecordRequest.isDecoded}. Keys and values are parts of larger buffers. */
   readonly decoded?: readonly LogRecord[]
@@ -87,7 +90,7 @@ export interface PartitionRecords {
 
 const PARTITIONS_MAX = 1000
 const WAIT_MS_MAX = 300_000
-/** With the rest of an answer it stays below the 4 MiB that gRPC clients accept by default. */
+/** Keeps the whole response below the 4 MiB that gRPC clients accept by default. */
 const BYTES_MAX = 3 * 1024 * 1024
 
 /** Errors: INVALID_REQUEST, which names field, value and limit. */

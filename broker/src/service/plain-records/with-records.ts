@@ -1,4 +1,4 @@
-/** Opens batches whose records a broker itself looks at, as a consumer would: CRC and compression are checked. */
+/** Decodes batches whose records the broker itself inspects, checking CRC and compression as a consumer would. */
 import {
   type BatchHeader,
   CorruptMessageError,

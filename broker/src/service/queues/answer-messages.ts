@@ -1,13 +1,13 @@
-/** What a worker answers to a job, as clients send it and brokers pass it on. */
+/** A worker's response to a job, as clients send it and brokers forward it. */
 import { stratalog } from '@stratalog/proto'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
 
 export interface JobAnswer {
-  /** Of the job's headers. */
+  /** Copied from the job's headers. */
   readonly replyTo: string
   readonly correlationId: string
   readonly value: Buffer | null
-  /** Why there is no answer and will be none; null if there is one. */
+  /** The reason why the job failed and will never have a response; null if there is a response. */
   readonly failure: string | null
 }
 

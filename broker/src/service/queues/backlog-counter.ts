@@ -22,13 +22,13 @@ export interface OffsetRange {
 }
 
 interface Chunk extends OffsetRange, BacklogCount {
-  /** One of its jobs expires then. */
+  /** The time at which the first of its jobs expires. */
   readonly validUntilMs: number
   /** Whether one of its records is not counted, or can expire. */
   readonly isSelective: boolean
 }
 
-/** Of one call, in addition to the first read of each partition. */
+/** Maximum reads per call, in addition to the first read of each partition. */
 const READS_MAX = 100
 
 export class BacklogCounter {
@@ -82,7 +82,7 @@ export class BacklogCounter {
         count += chunk.count
         isSelective ||= chunk.isSelective
         if (chunk.count > 0) first ??= chunk
-        // The last one may be short, and polling would accumulate those.
+        // The last chunk is not cached: it may be short, and polling would accumulate short chunks.
         if (chunk.endOffset < endOffset) chunks.push(chunk)
       }
       position = chunk?.endOffset ?? limit

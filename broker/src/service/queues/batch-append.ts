@@ -1,4 +1,7 @@
-/** Writes one batch of a producer to a partition, wherever it is led. Repeating it is safe: the leader knows the producer's sequence. */
+/**
+ * Appends one producer batch to a partition through its leader. Retries are safe because the leader deduplicates by the
+ * producer's sequence.
+ */
 import * as v from '@badrap/valita'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { Partition } from '../../partition/partition.ts'
@@ -36,7 +39,7 @@ const place = v.object({
   extraBytes: v.number().optional(),
 })
 
-/** A JSON object with its length before it, and the batch behind it. */
+/** Encoded as a length-prefixed JSON object followed by the batch. */
 const APPEND_BATCH: PeerRequestType<NamedBatch, { readonly baseOffset: number }> = {
   kind: 'append-batch',
   timeoutMs: TIMEOUT_MS,
@@ -49,7 +52,7 @@ const APPEND_BATCH: PeerRequestType<NamedBatch, { readonly baseOffset: number }>
     },
     decode: (bytes) => {
       const headEnd = LENGTH_BYTES + bytes.readUInt32BE(0)
-      // The leader writes into it.
+      // The leader modifies the batch in place.
       return {
         ...jsonBody(place).decode(bytes.subarray(LENGTH_BYTES, headEnd)),
         batch: Buffer.from(bytes.subarray(headEnd)),
@@ -67,7 +70,7 @@ export class BatchAppend {
     options.requests.serve(APPEND_BATCH, (request) => this.#produce(request))
   }
 
-  /** Resolves when a majority has it. Errors: those of the partition and its leader. */
+  /** Resolves when the batch is committed. Errors: those of the partition and its leader. */
   async append(target: TargetPartition, batch: Buffer): Promise<void> {
     const { errors, requests } = this.#options
     const leaderId = errors.otherLeaderOf(target.topic, target.partition)

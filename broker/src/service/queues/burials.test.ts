@@ -8,7 +8,7 @@ const CONTENT = { timestampMs: 0, key: null, value: null, headers: [] }
 const WRITE_MS = 10
 const OFFSETS = Array.from({ length: 3 * WRITES_IN_FLIGHT_MAX }, (_, offset) => offset)
 
-/** Begins a dead letter for each of the offsets. */
+/** Starts writing a dead letter for each offset. */
 function beginAll(fails: (offset: number) => boolean) {
   const clock = new ManualClock()
   const state = { started: [] as number[], written: [] as number[], warningCount: 0, isOver: false }

@@ -1,12 +1,15 @@
-/** Takes jobs that nobody could do to the dead letters, however long that takes. */
+/** Writes failed jobs to the dead-letter topic, retrying indefinitely. */
 import { InvariantError } from '@stratalog/proto'
 import type { DeadJob, JobContent, JobPlace } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
 export interface BurialsOptions {
-  /** Writes a job to the dead letters. Rejects when it may not be there. */
+  /** Writes a job to the dead-letter topic. Rejects if the write may have failed. */
   readonly bury: (dead: DeadJob, content: JobContent) => Promise<void>
-  /** Reads a job that was not kept; undefined when that is not possible now, null when the log does not have it any more. */
+  /**
+   * Reads a job that is not in memory. Returns undefined if it cannot be read now, and null if it is no longer in the
+   * log.
+   */
   readonly read: (place: JobPlace) => Promise<JobContent | null | undefined>
   readonly onBuried: (dead: DeadJob) => void
   /** Ends early when {@link isOver} becomes true. */
@@ -39,7 +42,7 @@ export class Burials {
     this.#running.add(burial)
   }
 
-  /** Resolves when those under way are over, or after a while. */
+  /** Resolves when the writes in progress have finished, or after `timeoutMs`. */
   async settled(timeoutMs: number): Promise<void> {
     if (this.#running.size > 0) await Promise.race([Promise.all(this.#running), this.#options.pause(timeoutMs)])
   }
@@ -52,7 +55,7 @@ export class Burials {
       try {
         if (isOver()) return
         const content = dead.content ?? (await read(dead.delivery))
-        // Null: retention was first.
+        // Null means that retention has already deleted the job.
         if (content) await bury(dead, content)
         if (content !== undefined) {
           onBuried(dead)

@@ -20,7 +20,7 @@ test('a coordinator is certain for a moment after a majority has said so, and no
   await clock.advance(60, turn)
   assert.equal(lead.isCertain(), true)
   assert.equal(questions.length, 1, 'it asks in time')
-  // The answer is to a question from before it stood still.
+  // The response belongs to a request that was sent before the pause.
   await clock.advance(2000, turn)
   questions.pop()!()
   assert.equal(lead.isCertain(), false)

@@ -1,16 +1,19 @@
 /**
- * Whether a coordinator still coordinates. One that stood still or was cut off may have a successor that it does not know of, and would hand out
- * jobs that are done.
+ * A coordinator's leadership lease. A coordinator that was paused or partitioned may have been replaced without knowing
+ * it, and would then deliver jobs that are already complete.
  *
- * A majority that has confirmed it a moment ago cannot have elected another one since.
+ * The lease is safe because a majority that has just confirmed the leader cannot have elected another one since.
  */
 import type { Clock } from '../../runtime/clock.ts'
 
-/** Far less than brokers need to elect a leader that has read its groups. */
+/** Lease duration. Much shorter than the time needed to elect a new leader and load its groups. */
 const CERTAIN_MS = 100
-/** An answer that took no longer lets its owner act once, however slow the lines are: others stand for election only after a longer silence. */
+/**
+ * A confirmation that arrives within this time lets the coordinator act once, even if a slow network has used up the
+ * lease. The election timeout is longer than this.
+ */
 const FRESH_MS = 700
-/** Questions may be dropped. */
+/** Retry interval, because confirmation requests can be dropped. */
 const RETRY_MS = 500
 
 export class ConfirmedLead {
@@ -20,10 +23,13 @@ export class ConfirmedLead {
   #untilMs = Number.NEGATIVE_INFINITY
   #isAsking = false
   #isWanted = false
-  /** While {@link #onCertain} runs after an answer. */
+  /** True while {@link #onCertain} runs after a confirmation. */
   #isFresh = false
 
-  /** @param ask see ReplicatedLog.confirmLeadership. @param onCertain called when it is certain after {@link isCertain} was false. */
+  /**
+   * @param ask see ReplicatedLog.confirmLeadership.
+   * @param onCertain called when leadership is confirmed after {@link isCertain} was false.
+   */
   constructor(
     ask: (confirmed: () => void) => void,
     clock: Pick<Clock, 'monotonicMs' | 'schedule'>,
@@ -37,7 +43,7 @@ export class ConfirmedLead {
   isCertain(): boolean {
     if (this.#isFresh) return true
     const nowMs = this.#clock.monotonicMs()
-    // In time, so that nobody waits who asks again and again.
+    // Renew the lease before it expires, so that frequent callers never wait.
     if (!this.#isAsking && nowMs >= this.#untilMs - CERTAIN_MS / 2) this.#confirm(nowMs)
     const isCertain = nowMs < this.#untilMs
     if (!isCertain) this.#isWanted = true

@@ -73,7 +73,7 @@ export const QUEUE_BACKLOGS: PeerRequestType<null, readonly Backlog[]> = {
   ),
 }
 
-/** The names of the topics that the queue groups of a coordinator have begun with. */
+/** Returns the names of the topics that a coordinator's queue groups have started consuming. */
 export const WORKED_TOPICS: PeerRequestType<null, readonly string[]> = {
   kind: 'worked-topics',
   timeoutMs: TOPICS_TIMEOUT_MS,

@@ -8,7 +8,10 @@ import { CoordinatorRequests } from './coordinator-requests.ts'
 
 const REQUEST = { kind: 'test', timeoutMs: 1000, request: EMPTY_BODY, answer: EMPTY_BODY }
 
-/** Brokers 1, 2, ... coordinate the group in turn, and the error at the place of each is its answer; the next one answers. */
+/**
+ * Brokers 1, 2, ... coordinate the group in turn. Each fails with the error at its index, and the one after the last
+ * succeeds.
+ */
 function requestsTo(...errors: readonly StratalogError[]) {
   let leaderId = 0
   const asked: number[] = []

@@ -1,11 +1,14 @@
-/** Asks the coordinator of a group that works on queues, and the next one when it has changed. */
+/** Sends requests to the coordinator of a queue group, and retries when the coordinator changes. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { PeerRequests, PeerRequestType } from '../../peer/peer-requests.ts'
 import { LostAnswer } from '../../peer/request-errors.ts'
 import type { GroupLocator } from '../group-locator.ts'
 
-/** Errors of a broker that does not coordinate the group, or not yet: it did nothing, unless the error is a LostAnswer. */
+/**
+ * Errors from a broker that is not, or not yet, the group's coordinator. The request had no effect, unless the error is
+ * a LostAnswer.
+ */
 const ELSEWHERE: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'BROKER_NOT_AVAILABLE',
   'COORDINATOR_LOAD_IN_PROGRESS',
@@ -33,8 +36,9 @@ export class CoordinatorRequests {
   }
 
   /**
-   * Errors: those of the coordinator, and of asking it.
-   * @param isRepeatable whether the request may take effect twice; otherwise NETWORK_EXCEPTION when it may have done so once.
+   * Errors: those of the coordinator, and those of the connection to it.
+   * @param isRepeatable whether the request may safely take effect twice. If not, an unknown outcome fails with
+   * NETWORK_EXCEPTION.
    */
   async ask<Request, Answer>(
     groupId: string,
@@ -62,7 +66,7 @@ export class CoordinatorRequests {
     { timeoutMs, isRepeatable = true }: AskOptions,
   ): Promise<Answer> {
     const endMs = performance.now() + ELECTION_MS
-    // Who has just lost a group knows the next coordinator first.
+    // The previous coordinator is the first to know its successor.
     let namedId: number | null = null
     for (;;) {
       try {
@@ -72,7 +76,7 @@ export class CoordinatorRequests {
         return await this.#requests.ask(leaderId, type, request, timeoutMs)
       } catch (error) {
         if (error instanceof LostAnswer && !isRepeatable) {
-          throw new StratalogError('NETWORK_EXCEPTION', `${error.message}; it may have done what it was asked for`)
+          throw new StratalogError('NETWORK_EXCEPTION', `${error.message}; the request may have taken effect`)
         }
         const mayRepeat =
           isStratalogError(error) && (ELSEWHERE.has(error.code) || (isRepeatable && error.code === 'NETWORK_EXCEPTION'))

@@ -1,4 +1,4 @@
-/** The headers that turn a failed job into a dead letter, and the job that a redrive makes of it again. */
+/** Converts a failed job to a dead letter by adding headers, and converts it back for a redrive. */
 import { DEAD_SUFFIX, JOB_HEADERS } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { PRIORITIES, PRIORITY_COUNT, type Priority } from '../../coordinator/queues/priorities.ts'

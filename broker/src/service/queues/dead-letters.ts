@@ -1,6 +1,6 @@
 /**
- * Writes failed jobs to the dead letters: the topic with the queue's name and `.dead`, which is a queue as well. It is created with the
- * queue, or for the first dead letter if a group works on an ordinary topic.
+ * Writes failed jobs to the dead-letter topic `QUEUE.dead`, which is itself a queue. The topic is created with the
+ * queue, or with the first dead letter if a group consumes an ordinary topic.
  */
 import { DEAD_SUFFIX, isStratalogError, JOB_HEADERS, jobPlacement, StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-record-store.ts'
@@ -14,14 +14,14 @@ import type { JobWriter } from './job-writer.ts'
 
 export { isDeadLetterQueue } from './dead-letter-format.ts'
 
-/** Dead letters wait for an operator. The broker's own may exceed `max.message.bytes`. */
+/** Dead letters are kept for an operator to handle. Those that the broker writes may exceed `max.message.bytes`. */
 export const DEAD_CONFIGS: Readonly<Record<string, string>> = {
   'retention.ms': String(30 * 24 * 3_600_000),
   'max.message.bytes': String(8 * 1024 * 1024),
 }
 
 export interface DeadLetter extends FailedJob {
-  /** Unique for the group, so that a letter that is repeated after a failure is written once. */
+  /** Unique within the group, so that a write that is retried after a failure is deduplicated. */
   readonly id: string
 }
 
@@ -39,7 +39,10 @@ export class DeadLetters {
     this.#options = options
   }
 
-  /** Resolves when a majority has it. Errors: those of {@link JobWriter} and of creating the topic, with a message that names the job. */
+  /**
+   * Resolves when the dead letter is committed. Errors: those of {@link JobWriter} and of creating the topic, with a
+   * message that names the job.
+   */
   async add(letter: DeadLetter): Promise<void> {
     const { writer } = this.#options
     const { queue, groupId, id, dead } = letter
@@ -84,7 +87,7 @@ export class DeadLetters {
     }
   }
 
-  /** Once for all jobs that need it. */
+  /** Creates the topic. Concurrent callers share one request. */
   async #create(topic: string): Promise<void> {
     const creating =
       this.#creating.get(topic) ?? this.#options.topics.ensure(topic, 1, new Map(Object.entries(DEAD_CONFIGS)))

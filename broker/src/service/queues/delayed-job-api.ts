@@ -90,14 +90,14 @@ export class DelayedJobApi {
   async cancel(context: RequestContext, queue: string, jobId: string): Promise<boolean> {
     const { access, coordinators } = this.#options
     access.assert(context, 'write', 'topic', queue)
-    if (jobId === '') throw invalidField('id', 'id is empty: name the job')
+    if (jobId === '') throw invalidField('id', 'id is empty: specify the job')
     return await coordinators.ask(queue, CANCEL_JOB, { queue, jobId })
   }
 
   /** Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of {@link Quotas.meterRead}. */
   async list(context: RequestContext, { queue, schedules, count, pageToken }: ListRequest): Promise<ListResponse> {
     const { access, coordinators, lookup, quotas } = this.#options
-    if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
+    if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
     access.assert(context, 'read', 'topic', queue)
     if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
     const query = { queue, schedules, count: count || PAGE_COUNT, afterId: afterIdOf(pageToken) }
@@ -119,7 +119,7 @@ export class DelayedJobApi {
       await lookup.catchUp()
       const hasPriorities = (await configOf()).queuePriorities === 'yes'
       if (!hasPriorities)
-        throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without`)
+        throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without them`)
     }
     // A job that its topic rejects when it is due becomes a dead letter, which this user must not be able to cause.
     if (!deadLetterAccess.allows(context, queue)) for (const job of jobs) assertAcceptable(queue, config, job)
@@ -137,7 +137,7 @@ export function visibleTo(access: AccessControl, caller: AccessCaller, job: Dela
 function checkedJob(queue: string, job: NewDelayedJob): NewDelayedJob {
   const { jobId, priority, dueMs, delayMs } = job
   if (jobId !== null && (jobId.length > ID_LENGTH_MAX || isReservedId(jobId))) {
-    throw invalidField('id', `an id has at most ${ID_LENGTH_MAX} characters, and does not begin with NUL`)
+    throw invalidField('id', `an id has at most ${ID_LENGTH_MAX} characters and must not begin with NUL`)
   }
   if (priority >= PRIORITY_COUNT) {
     throw invalidField('priority', `priority is ${priority}; it must be 0 (normal), 1 (high) or 2 (low)`)

@@ -37,7 +37,7 @@ export interface ImportPlan {
   readonly removed: readonly DueJob[]
   /** In the order in which they must be written. */
   readonly added: readonly DueJob[]
-  /** Once the change is committed. */
+  /** The progress of the import once the change is committed. */
   readonly progress: ImportProgress
 }
 

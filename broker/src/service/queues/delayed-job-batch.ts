@@ -1,4 +1,4 @@
-/** Chooses the due jobs that enter their queue as one batch, and gives them the form that they have there. */
+/** Selects the due jobs to enqueue as one batch, and converts them to queue records. */
 import { JOB_HEADERS, jobPlacement, partitionForKey } from '@stratalog/proto'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
 import type { DueJob } from '../../coordinator/group-record-store.ts'

@@ -1,4 +1,6 @@
-/** Delayed jobs go with their topic, also those of release 0.2.0 and while no coordinator is watching. */
+/**
+ * Delayed jobs are deleted with their topic, even if release 0.2.0 stored them or no coordinator observed the deletion.
+ */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'

@@ -1,12 +1,13 @@
 /**
  * Ties a queue's stored jobs to the id of its topic, and removes them when that topic is deleted.
  *
- * Jobs are stored under the queue's name, together with a marker that holds the topic id. Invariant: the marker is written before the first
- * job and removed after the last, and nothing is added while jobs of a deleted topic are left. Jobs without a marker were stored by release
- * 0.2.0, and belong to the topic that has their name.
+ * Jobs are stored under the queue's name, together with a marker that holds the topic id. Invariant: the marker is
+ * written before the first job and removed after the last, and nothing is added while jobs of a deleted topic are left.
+ * Jobs without a marker were stored by release 0.2.0, and belong to the topic that has their name.
  *
- * Below feature level 3 a coordinator of release 0.2.0 may have added jobs for a new topic without changing the marker. So the marker also
- * holds the last term that has maintained it, and condemns the jobs only if no other term lies in between.
+ * Below feature level 3, a coordinator of release 0.2.0 may have added jobs for a new topic without changing the
+ * marker. The marker therefore also holds the last term that maintained it, and the jobs are removed only if there has
+ * been no other term since.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-record-store.ts'

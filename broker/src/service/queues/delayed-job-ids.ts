@@ -18,7 +18,7 @@ const IMPORT = '\0import/'
 const SEQUENCE_DIGITS = 14
 
 export const TOPIC_MARKER_ID = '\0topic'
-/** Of the random part of a generated id. */
+/** Length of the random part of a generated id. */
 export const ID_SUFFIX_BYTES = 9
 
 export function isReservedId(jobId: string): boolean {

@@ -56,13 +56,13 @@ interface PutRequest {
   readonly reject: (error: unknown) => void
 }
 
-/** What the generated ids of a request derive from. */
+/** The seed from which a request's generated ids are derived. */
 interface IdSeed {
   readonly sequence: number
   readonly suffix: string
 }
 
-/** How long a request waits for its due jobs to be enqueued. */
+/** Maximum time that a request waits for its due jobs to be enqueued. */
 const PUT_WAIT_MS = 5000
 /** Requests are saved together up to this size. */
 const BATCH_BYTES_MAX = 1024 * 1024

@@ -1,4 +1,4 @@
-/** What a new job does to the stored job with its id. */
+/** Tests how a new job affects the stored job with the same id. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'

@@ -1,4 +1,4 @@
-/** Decides what new jobs do to the stored jobs with their ids: deduplication, replacement, and schedules that are declared again. */
+/** Decides how new jobs affect stored jobs with the same ids: deduplication, replacement, and redeclared schedules. */
 import { isDeepStrictEqual } from 'node:util'
 import type { DueJob } from '../../coordinator/group-record-store.ts'
 import { immediateId } from './delayed-job-ids.ts'
@@ -42,7 +42,7 @@ export class JobPlan {
     return this.#withId(jobId).filter(({ dueMs, value }) => !value.isPut && dueMs <= this.#nowMs)
   }
 
-  /** Stores a job or a marker, whatever has its id. */
+  /** Stores a job or a marker, replacing any entry with the same id. */
   set(job: DueJob): void {
     this.#changed.set(job.jobId, job)
   }
@@ -72,7 +72,7 @@ export class JobPlan {
     return value.isPut ? dueMs > this.#nowMs : dueMs <= this.#nowMs && !isSchedule(value)
   }
 
-  /** An enqueued job's id still deduplicates after a job for later has taken its name. */
+  /** Keeps an enqueued job's id for deduplication after a delayed job has taken its name. */
   #keepId(enqueued: DueJob): void {
     const jobId = immediateId(enqueued.jobId)
     const other = this.find(jobId)

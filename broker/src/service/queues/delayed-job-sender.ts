@@ -33,7 +33,7 @@ export interface JobSenderOptions {
 
 export const RETRY_MS = 200
 const DUE_COUNT_MAX = 2000
-/** The batch was not written, and would not be with this producer: another one writes it. */
+/** Errors after which the batch was not written and must be retried with a new producer id. */
 const OTHER_PRODUCER: ReadonlySet<ErrorName> = new Set([
   'INVALID_PRODUCER_EPOCH',
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
@@ -46,7 +46,7 @@ export class JobSender {
   readonly #options: JobSenderOptions
   /** With their next sequences, by topic id and partition. */
   readonly #producers = new Map<string, Pick<JobDispatch, 'producerId' | 'sequence'>>()
-  /** Falls to 1 when the queue rejects a batch, to find the job that is at fault. */
+  /** Drops to 1 when the queue rejects a batch, to isolate the offending job. */
   #countMax = DUE_COUNT_MAX
   #lastBatch = { partition: -1, timestampMs: -1 }
 
@@ -56,7 +56,7 @@ export class JobSender {
     this.#options = options
   }
 
-  /** Repeats the dispatch that a former coordinator, or a failure, has left. */
+  /** Retries the dispatch that a previous coordinator or a failure left incomplete. */
   async recover(): Promise<void> {
     const table = this.#table
     await table.whenCurrent()
@@ -75,7 +75,10 @@ export class JobSender {
     await this.#table.save(change)
   }
 
-  /** @param unsaved what is still to be saved of the last batch. @returns the same for this one. */
+  /**
+   * @param unsaved the unsaved changes of the previous batch.
+   * @returns the unsaved changes of this batch.
+   */
   async #sendNext(unsaved: Change): Promise<Change> {
     const table = this.#table
     const { clock, topicView, scheduleOwners } = this.#options
@@ -126,7 +129,10 @@ export class JobSender {
     return await this.#send(dispatch, jobs, false)
   }
 
-  /** @param isRepeat whether the jobs may be in the queue already. @returns what is to be saved next. */
+  /**
+   * @param isRepeat whether the jobs may already be in the queue.
+   * @returns the change to save next.
+   */
   async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRepeat: boolean): Promise<Change> {
     const table = this.#table
     const { clock, giveUp } = this.#options
@@ -152,7 +158,10 @@ export class JobSender {
     return { ...this.#afterRun(jobs), dispatch: null }
   }
 
-  /** @returns null when the batch is written, now or before; otherwise why it will not be. UNKNOWN_TOPIC_ID = its topic is deleted. */
+  /**
+   * @returns null if the batch is written, by this or an earlier attempt; otherwise the error that rejected it.
+   * UNKNOWN_TOPIC_ID means that its topic was deleted.
+   */
   async #append(
     { topicId, partition, producerId, sequence }: JobDispatch,
     jobs: readonly DueJob[],
@@ -205,7 +214,7 @@ function targetOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'partiti
   return `${topicId}-${partition}`
 }
 
-/** What remains of a job after a run: its next run, or its id for a while. */
+/** The entry to store after a job has run: its next run, or its id for the deduplication window. */
 function nextOf({ value, ...job }: DueJob, nowMs: number): DueJob | null {
   const dueMs = nextRunMs(value, job.dueMs, nowMs)
   if (dueMs !== null) return { ...job, dueMs, value }

@@ -19,7 +19,7 @@ export interface RemovedJob extends DelayedJobTime {
 export interface Change {
   readonly removed?: readonly RemovedJob[]
   readonly added?: readonly DueJob[]
-  /** Null = it is complete. */
+  /** Null = the dispatch is complete. */
   readonly dispatch?: JobDispatch | null
 }
 
@@ -111,7 +111,10 @@ export class DelayedJobTable {
     return areRemoved
   }
 
-  /** Resolves when the change is committed. Errors: those of the coordinator; NETWORK_EXCEPTION, after which it may be. */
+  /**
+   * Resolves when the change is committed. Errors: those of the coordinator; NETWORK_EXCEPTION if the outcome is
+   * unknown.
+   */
   save(change: Change): Promise<void> {
     const saved = this.#save(change)
     this.#saving = Promise.allSettled([this.#saving, saved]).then(() => undefined)

@@ -1,4 +1,7 @@
-/** Jobs that are put later come at their time and once, in situations in which other queues were late, or lost or doubled them. */
+/**
+ * Delayed jobs are enqueued on time and exactly once in situations where other queue systems delayed, lost or
+ * duplicated them.
+ */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
@@ -38,7 +41,7 @@ function assertPut(count: number, fromMs: number): void {
 }
 
 // bullmq#1658
-test('a job comes at its time though nobody led the group for the ten seconds before', async () => {
+test('a job is enqueued on time although the group had no leader for the previous ten seconds', async () => {
   await putLater(1, 20_000)
   await passes(9000)
   later.cluster.depose()
@@ -98,7 +101,7 @@ test('jobs come once when the partition of the queue was cut off for a minute', 
   await putLater(20, 1000)
   let isFirst = true
   later.fault = () => {
-    // The first batch is written, and its answer lost.
+    // The first batch is written, but the response is lost.
     const fault = { error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: isFirst }
     isFirst = false
     return fault

@@ -79,7 +79,7 @@ export class DelayedQueue {
     })
   }
 
-  /** Errors of this and the other queries: those of the coordinator, StoreError. */
+  /** Errors (also of the other queries): those of the coordinator, StoreError. */
   async count(): Promise<number> {
     await this.#whenCurrent()
     return await this.#table.count.get()

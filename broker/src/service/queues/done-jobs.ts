@@ -62,8 +62,8 @@ export class DoneJobs {
   }
 
   /**
-   * @param from by partition: what is deleted already. @returns the same afterwards. Errors: those of brokers that do not answer, and of the
-   * partitions' leaders.
+   * @param from by partition, the offset below which jobs are already deleted.
+   * @returns the same offsets after the deletion. Errors: those of unreachable brokers and of the partition leaders.
    */
   async delete(topic: QueueTopic, from: readonly number[]): Promise<readonly number[]> {
     const { cluster } = this.#options

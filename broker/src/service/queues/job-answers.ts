@@ -1,16 +1,17 @@
 /**
- * Requests to workers: jobs whose callers wait for what the handler returns.
+ * Request-reply over a queue: the caller waits for the result of the worker's handler.
  *
  * ```
  *  caller ─► any broker ── job with `reply-to` (this broker) and `correlation-id` ──► queue ──► worker
  *              ▲ waits                                                                            │
- *              └──── that broker ◄───────────── any broker ◄─────────── answer ───────────────────┘
+ *              └──── that broker ◄───────────── any broker ◄────────── response ──────────────────┘
  * ```
- * The broker that was asked keeps the caller in memory, under an id that cannot be guessed, and hands it the first answer. Answers are stored
- * nowhere: if that broker fails, so does the call, and the job is done all the same. A job that goes to the dead letters answers with the reason.
+ * The broker that received the request keeps the caller in memory under an unguessable id, and returns the first
+ * response to it. Responses are not stored: if that broker fails, the call fails, but the job is still processed. If
+ * the job is dead-lettered, the caller receives the reason.
  *
- * Every reader of the topic sees the correlation id, so knowing it does not authorize a response. The id ends with the name of the queue
- * that the request was sent to, and only a user who may work in that queue's own group may respond.
+ * Every reader of the topic sees the correlation id, so knowing it does not authorize a response. The id ends with the
+ * name of the queue that the request was sent to, and only a user who may work in that queue's own group may respond.
  */
 import { randomBytes } from 'node:crypto'
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
@@ -28,7 +29,7 @@ import { ANSWER_JOB, type JobAnswer } from './answer-messages.ts'
 export interface JobRequest {
   readonly queue: string
   readonly job: PlainRecord
-  /** For the answer; 0 = 30 s. */
+  /** Time to wait for the response; 0 = 30 s. */
   readonly timeoutMs: number
 }
 
@@ -55,9 +56,9 @@ const BROKER_ADDRESS = /^broker:(\d{1,10})$/
 const ID_WITH_QUEUE = /^[0-9a-f]{32}:(.+)$/
 const TIMEOUT_MS = { default: 30_000, max: 3_600_000 }
 const ANSWER_BYTES_MAX = 1024 * 1024
-/** Of one broker. */
+/** Maximum waiting callers per broker. */
 const CALLER_COUNT_MAX = 10_000
-/** For connections between brokers that are being made anew. */
+/** Forwarding is retried because the connection between the brokers may be reconnecting. */
 const PASS_ON_ATTEMPTS = 5
 const PASS_ON_PAUSE_MS = 500
 const ELECTION_PAUSE_MS = 100
@@ -72,8 +73,9 @@ export class JobAnswers {
   }
 
   /**
-   * Puts the job and resolves with its answer. Errors: JOB_FAILED with the worker's reason; REQUEST_TIMED_OUT and CANCELLED, after which the
-   * job is done all the same; OVERLOADED; those of ProduceApi.appendRecords.
+   * Enqueues the job and resolves with the worker's response. Errors: JOB_FAILED with the worker's reason;
+   * REQUEST_TIMED_OUT and CANCELLED, after which the job is still processed; OVERLOADED; those of
+   * ProduceApi.appendRecords.
    * @param partition null = any, or by key.
    */
   async request(
@@ -86,16 +88,19 @@ export class JobAnswers {
     }
     const given = job.headers ?? []
     const taken = given.find(({ key }) => key === REPLY_TO || key === CORRELATION_ID)
-    if (taken !== undefined) throw invalidField('headers', `the header ${taken.key} is for the broker to set`)
+    if (taken !== undefined) throw invalidField('headers', `the header ${taken.key} is reserved for the broker`)
     if (this.#callers.size >= CALLER_COUNT_MAX) {
-      throw new StratalogError('OVERLOADED', `${CALLER_COUNT_MAX} callers wait for answers of workers at this broker`)
+      throw new StratalogError(
+        'OVERLOADED',
+        `${CALLER_COUNT_MAX} callers are already waiting for workers on this broker`,
+      )
     }
     const { brokerId, clock } = this.#options
     const { promise, resolve, reject } = withResolvers<Buffer | null>()
     const id = `${randomBytes(16).toString('hex')}:${queue}`
     const limitMs = timeoutMs || TIMEOUT_MS.default
     const stopTimer = clock.schedule(limitMs, () => {
-      reject(new StratalogError('REQUEST_TIMED_OUT', `no worker of ${queue} has answered within ${limitMs} ms`))
+      reject(new StratalogError('REQUEST_TIMED_OUT', `no worker of ${queue} responded within ${limitMs} ms`))
     })
     const onAbort = (): void => reject(new StratalogError('CANCELLED'))
     context.signal.addEventListener('abort', onAbort, { once: true })
@@ -113,8 +118,9 @@ export class JobAnswers {
   }
 
   /**
-   * A worker has done a job of the queue. Resolves when the caller has the response, or is gone.
-   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link Quotas.admitWrite}.
+   * Delivers a worker's response. Resolves when the caller has received it or has disconnected.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link
+   * Quotas.admitWrite}.
    */
   async answer(context: RequestContext, queue: string, answer: JobAnswer): Promise<void> {
     const { access, quotas } = this.#options
@@ -124,14 +130,14 @@ export class JobAnswers {
     if ((answer.value?.length ?? 0) > ANSWER_BYTES_MAX) {
       throw invalidField(
         'value',
-        `the answer has ${answer.value?.length} bytes; at most ${ANSWER_BYTES_MAX} are allowed`,
+        `the response has ${answer.value?.length} bytes; at most ${ANSWER_BYTES_MAX} are allowed`,
       )
     }
     await quotas.admitWrite(context, () => (answer.value?.length ?? 0) + Buffer.byteLength(answer.failure ?? ''))
     await this.#passOn(answer)
   }
 
-  /** Nobody could do a job: whoever waits for its answer is told why. */
+  /** Reports a job's permanent failure to the caller that is waiting for its response, if any. */
   async failed(queue: string, headers: readonly RecordHeader[], reason: string): Promise<void> {
     const [replyTo, correlationId] = [REPLY_TO, CORRELATION_ID].map((name) => textOf(headers, name))
     if (!replyTo || !correlationId) return
@@ -140,7 +146,7 @@ export class JobAnswers {
     await this.#passOn({ replyTo, correlationId, value: null, failure: reason })
   }
 
-  /** Waits for a leader as long as the caller does. */
+  /** Enqueues the job, waiting for a partition leader as long as the caller is waiting. */
   async #put(context: RequestContext, request: PlainRecords, isAwaited: () => boolean): Promise<void> {
     const { produce, clock } = this.#options
     for (;;) {
@@ -155,7 +161,7 @@ export class JobAnswers {
   async #passOn(answer: JobAnswer): Promise<void> {
     const { requests, clock } = this.#options
     const [, brokerId] = BROKER_ADDRESS.exec(answer.replyTo) ?? []
-    // Headers of that name may be meant for others.
+    // An application may use these header names for its own purposes.
     if (brokerId === undefined) return
     for (let attempt = 1; ; attempt++) {
       try {
@@ -163,7 +169,7 @@ export class JobAnswers {
         return
       } catch (error) {
         if (!isStratalogError(error)) throw error
-        // Whoever waited there knows that the broker is gone.
+        // If that broker is down, its caller has already received an error.
         if (error.code !== 'BROKER_NOT_AVAILABLE' || attempt === PASS_ON_ATTEMPTS) return
         await pauseOn(clock, PASS_ON_PAUSE_MS)
       }

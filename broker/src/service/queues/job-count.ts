@@ -1,21 +1,24 @@
-/** How many jobs of a queue are to be put later: counted once, and kept from then on. */
+/** Counts a queue's delayed jobs: scans the store once, then tracks changes. */
 export class JobCount {
   readonly #storedIds: () => AsyncIterable<string>
   #count: number | null = null
-  /** Whether jobs that changed while others were counted are there. */
+  /** Jobs that changed during the scan, and whether each now exists. */
   #changes: Map<string, boolean> | null = null
-  /** Of jobs that are put, though the store still has them. */
+  /** Ids of jobs that are enqueued but not yet removed from the store. */
   readonly #putIds = new Set<string>()
   #counting: Promise<void> | null = null
 
-  /** @param storedIds gives those of all that were there before the call. */
+  /** @param storedIds yields the ids of all jobs that were stored before the call. */
   constructor(storedIds: () => AsyncIterable<string>) {
     this.#storedIds = storedIds
   }
 
-  /** Counts them if they are few: those that come later are known then, and nobody has to wait for a million. */
+  /**
+   * Counts the jobs eagerly if there are few. Later additions are then tracked, so that a query never has to wait for a
+   * large scan.
+   */
   begin(): void {
-    // Whoever asks for the number gets the error.
+    // The error surfaces when the count is requested.
     this.#countUpTo(COUNTED_AT_ONCE).catch(() => undefined)
   }
 
@@ -24,12 +27,12 @@ export class JobCount {
     return this.#count - this.#putIds.size
   }
 
-  /** To be called for each job that is in the queue for good, before it is removed. */
+  /** Must be called for each job that is enqueued for the last time, before it is removed. */
   put(jobId: string): void {
     this.#putIds.add(jobId)
   }
 
-  /** To be called for each job that is added or removed, in that order. */
+  /** Must be called for each added or removed job, in the order of the changes. */
   changed(jobId: string, isThere: boolean): void {
     if (!isThere) this.#putIds.delete(jobId)
     this.#changes?.set(jobId, isThere)

@@ -1,4 +1,7 @@
-/** Reads for a JobDispatch: new jobs ahead of the workers, the contents that it is missing, and the ends of the partitions. */
+/**
+ * Reads the log for a JobDispatch: prefetches new jobs, loads missing job contents, and finds the end offsets of the
+ * partitions.
+ */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { JobContent, JobPlace } from '../../coordinator/queues/queue-types.ts'

@@ -1,4 +1,4 @@
-/** Reads the jobs of a queue from its topic, wherever the partitions are led. */
+/** Reads a queue's jobs from the partition leaders of its topic. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
@@ -14,7 +14,7 @@ export interface QueueTopic {
   readonly partitionCount: number
 }
 
-/** Reads partitions wherever they are led. The answer's memory is free to be used again when `signal` aborts. */
+/** Reads partitions from their leaders. The response's memory may be reused once `signal` aborts. */
 export type ReadRecords = (request: RecordRequest, signal: AbortSignal) => Promise<readonly PartitionRecords[]>
 
 export interface JobReaderOptions {
@@ -34,10 +34,10 @@ export interface ReadJobs extends Pick<PartitionRecords, 'nextOffset' | 'logStar
   readonly jobs: readonly ReadJob[]
 }
 
-/** Records of one read. */
+/** Maximum records per read. */
 export const READ_COUNT_MAX = 1000
 const READ_BYTES_MAX = 1024 * 1024
-/** For elections of the partitions' leaders. */
+/** Time to wait for partition leader elections. */
 const LEADERS_MS = 5000
 const RETRY_MS = 50
 const READ_OVER = new StratalogError('CANCELLED')
@@ -48,14 +48,17 @@ export class JobReader {
   /** Grows with the topic. */
   partitionCount: number
 
-  /** @param closing ends reads that wait. */
+  /** @param closing aborts reads that are waiting. */
   constructor(options: JobReaderOptions, closing: AbortSignal) {
     this.#options = options
     this.#closing = closing
     this.partitionCount = options.topic.partitionCount
   }
 
-  /** Never rejects: errors are those of the partitions. @param positions by partition. */
+  /**
+   * Never rejects: errors are reported per partition.
+   * @param positions by partition.
+   */
   async read(
     partitions: readonly number[],
     positions: readonly number[],
@@ -108,7 +111,7 @@ export class JobReader {
     }
   }
 
-  /** One past the last record of each partition. Errors: as of {@link bounds}. */
+  /** One past the last record of each partition. Errors: as for {@link bounds}. */
   async ends(): Promise<readonly number[]> {
     return (await this.bounds()).map(({ endOffset }) => endOffset)
   }
@@ -120,7 +123,9 @@ export class JobReader {
     return answers.map(({ logStartOffset, visibleEnd }) => ({ startOffset: logStartOffset, endOffset: visibleEnd }))
   }
 
-  /** The first record of each partition in the last so many ms, or its end. Errors: as of {@link ends}. */
+  /**
+   * The offset of each partition's first record in the last `lastMs`, or its end offset. Errors: as for {@link ends}.
+   */
   async offsetsSince(lastMs: number): Promise<readonly number[]> {
     const timestampMs = Math.max(0, this.#options.clock.nowMs() - lastMs)
     const queries = this.#partitions().map((partition) => this.#queryOf(partition, { timestampMs }))
@@ -128,7 +133,7 @@ export class JobReader {
     return answers.map(({ jobs, visibleEnd }) => jobs[0]?.offset ?? visibleEnd)
   }
 
-  /** Asks again while leaders change. Errors: those of the first partition that does not answer. */
+  /** Retries while leaders change. Errors: those of the first partition that does not respond. */
   async #queryAll(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly ReadJobs[]> {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + LEADERS_MS
@@ -143,7 +148,7 @@ export class JobReader {
 
   async #query(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly ReadJobs[]> {
     const done = new AbortController()
-    // With a reason of its own there would be an error each time, and its stack.
+    // A shared abort reason avoids creating an error and a stack trace for every read.
     const end = (): void => done.abort(READ_OVER)
     this.#closing.addEventListener('abort', end, { once: true })
     try {
@@ -169,7 +174,7 @@ export class JobReader {
   }
 }
 
-/** Copies: a job that waits for long must not keep all that was read with it. */
+/** Copies the record, so that a long-waiting job does not retain the whole read buffer. */
 function jobOf({ offset, timestamp, key, value, headers }: LogRecord): ReadJob {
   const content = {
     timestampMs: timestamp,

@@ -1,11 +1,11 @@
-/** When jobs come that are put again and again. */
+/** Computes the run times of recurring jobs. */
 import { Cron } from 'croner'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
 import { invalidField } from '../invalid-field.ts'
 
 export type RunTimes = Pick<DelayedJob, 'everyMs' | 'cron' | 'timeZone'>
 
-/** What is stored in place of an enqueued job until its id expires. */
+/** The placeholder that is stored for an enqueued job until its id expires. */
 export const ID_ONLY: DelayedJob = {
   everyMs: 0,
   cron: '',
@@ -18,10 +18,10 @@ export const ID_ONLY: DelayedJob = {
   isPut: true,
 }
 
-/** How long the id of an enqueued job, or of a request, deduplicates. */
+/** The deduplication window for the ids of enqueued jobs and of requests. */
 export const ID_KEPT_MS: number = 5 * 60_000
 const EVERY_MS_MIN = 1000
-/** The last date that the keys of the store hold in order: about the year 33,000. */
+/** The latest date that sorts correctly in the store's keys: about the year 33,000. */
 export const DUE_MS_MAX = 999_999_999_999_999
 const UTC = 'UTC'
 
@@ -29,7 +29,7 @@ export function isSchedule({ everyMs, cron }: RunTimes): boolean {
   return everyMs !== 0 || cron !== ''
 }
 
-/** The first time, from `fromMs` on. Errors: INVALID_REQUEST. */
+/** The first run at or after `fromMs`. Errors: INVALID_REQUEST. */
 export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number): number {
   if (everyMs !== 0 && everyMs < EVERY_MS_MIN) {
     throw invalidField('every_ms', `every_ms is ${everyMs}; it must be 0, or ${EVERY_MS_MIN} or more`)
@@ -39,9 +39,9 @@ export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number
     if (timeZone !== '') throw invalidField('time_zone', 'time_zone is for jobs with cron only')
     return fromMs
   }
-  if (everyMs !== 0) throw invalidField('cron', 'a job has either cron or every_ms')
+  if (everyMs !== 0) throw invalidField('cron', 'cron and every_ms cannot both be set')
   if (!isTimeZone(timeZone)) {
-    throw invalidField('time_zone', `time_zone '${timeZone}' is not known; it is a name such as Europe/Berlin`)
+    throw invalidField('time_zone', `time_zone '${timeZone}' is not known; use a name such as Europe/Berlin`)
   }
   let next: number | null
   try {
@@ -49,11 +49,14 @@ export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number
   } catch (error) {
     throw invalidField('cron', `cron '${cron}' is not valid: ${(error as Error).message}`)
   }
-  if (next === null) throw invalidField('cron', `cron '${cron}' names a time that never comes`)
+  if (next === null) throw invalidField('cron', `cron '${cron}' specifies a time that never comes`)
   return next
 }
 
-/** The time after `dueMs`; of runs that were missed while no broker was up, one was made. Null when there is none. */
+/**
+ * The next run after `dueMs`, or null if there is none. Runs that were missed while the cluster was down collapse into
+ * one.
+ */
 export function nextRunMs({ everyMs, cron, timeZone }: RunTimes, dueMs: number, nowMs: number): number | null {
   if (cron !== '') return nextByCron({ cron, timeZone }, Math.max(dueMs, nowMs))
   if (everyMs === 0) return null

@@ -1,4 +1,4 @@
-/** Requests for jobs that wait up to a given time. An empty response means that the queue had no job for the worker. */
+/** Long polls for jobs. An empty response means that the queue had no job for the worker. */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
 import type { Worker } from '../../coordinator/queues/waiting-workers.ts'
@@ -8,21 +8,27 @@ import type { JobsWanted } from './queue-stats.ts'
 export interface WaitingQueue {
   readonly dispatch: JobDispatch
   readonly clock: Pick<Clock, 'schedule'>
-  /** Delivers what can be delivered. */
+  /** Delivers all jobs that can be delivered now. */
   readonly run: () => void
   /** Whether the queue has considered all jobs that are in the log. */
   readonly hasLooked: () => boolean
   readonly isClosed: () => boolean
 }
 
-/** A wait is extended by at most this much, in steps, until the queue has looked for jobs: one of 0 ms gets those that are there. */
+/**
+ * A wait is extended in steps, by at most this time, until the queue has checked for jobs. So a wait of 0 ms still
+ * returns the available jobs.
+ */
 const LOOK_MS_MAX = 2000
 const LOOK_STEP_MS = 5
 /** The wait of a worker that is over its quota is extended likewise, because an empty response would report an empty queue. */
 const THROTTLED_MS_MAX = 30_000
 const THROTTLED_STEP_MS = 250
 
-/** @param respond is called once, during this call if there are jobs. @returns ends the wait. */
+/**
+ * @param respond called once; synchronously if jobs are available.
+ * @returns a function that ends the wait.
+ */
 export function waitForJobs(
   { dispatch, clock, run, hasLooked, isClosed }: WaitingQueue,
   worker: Worker,

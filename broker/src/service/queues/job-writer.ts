@@ -47,7 +47,10 @@ export class JobWriter {
     return storedBytes(job) > Math.min(STORED_BYTES_MAX, this.#bytesMaxOf(topic))
   }
 
-  /** Resolves when a majority has the jobs. They wait at the coordinator while the topic is full. Errors: those of the coordinator. */
+  /**
+   * Resolves when the jobs are committed. They wait at the coordinator while the topic is full. Errors: those of the
+   * coordinator.
+   */
   async put({ name }: TopicImage, jobs: readonly MovedJob[]): Promise<void> {
     const { coordinators, clock } = this.#options
     const now = { everyMs: 0, cron: '', timeZone: '', dueMs: clock.nowMs(), delayMs: 0, unlessPut: true }
@@ -56,7 +59,7 @@ export class JobWriter {
   }
 
   /**
-   * Resolves when a majority has the job. Errors: MESSAGE_TOO_LARGE, QUEUE_FULL and others of the partition.
+   * Resolves when the job is committed. Errors: MESSAGE_TOO_LARGE, QUEUE_FULL and others of the partition.
    * @param allowedExcess bytes by which its batch may exceed `max.message.bytes`.
    */
   async append(topic: TopicImage, job: PrioritizedJob, allowedExcess: number): Promise<void> {

@@ -1,7 +1,7 @@
 /**
- * Takes for clients that hold no stream (HTTP, TakeJobs), on the broker that serves the client.
+ * Serves polling workers (HTTP, TakeJobs) on the broker that the client is connected to.
  *
- * Invariant: jobs that are known not to have reached the client are given back, so that they use no attempt.
+ * Invariant: jobs that are known not to have reached the client are released, so that they use no attempt.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Delivery, JobResult } from '../../coordinator/queues/queue-types.ts'
@@ -15,7 +15,10 @@ export interface PolledTakeOptions extends TakeSender {
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows'>
 }
 
-/** Empty if the caller has gone, or has lost the permission for dead letters that its request states. Errors: its revocation. */
+/**
+ * Returns no jobs if the caller has disconnected, or has lost the dead-letter permission that its request states.
+ * Errors: those of revoked access.
+ */
 export async function pollJobs(
   options: PolledTakeOptions,
   context: RequestContext,

@@ -31,7 +31,7 @@ export interface QueueBacklogsOptions extends BacklogReaderOptions {
   readonly locator: Pick<GroupLocator, 'placeOf' | 'coordinatorsByPartition'>
   readonly openQueues: Pick<OpenQueues, 'find'>
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
-  /** Members of a Kafka share group, which are no workers between two fetches. */
+  /** Counts the members of a Kafka share group, which do not appear as workers between fetches. */
   readonly shareMemberCount: (groupId: string) => number
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
   readonly clock: Clock
@@ -61,13 +61,13 @@ export class QueueBacklogs {
     })
   }
 
-  /** Not older than the call. Concurrent calls share one read. */
+  /** The backlogs that this broker reports, read no earlier than the call. Concurrent calls share one read. */
   async own(): Promise<readonly DetailedBacklog[]> {
     await this.#reads.run()
     return this.#latest
   }
 
-  /** Of all queues of a cluster that has no offsets topic, and therefore no group. */
+  /** The backlogs of all queues in a cluster that has no offsets topic, and therefore no group. */
   async beforeFirstGroup(): Promise<readonly DetailedBacklog[]> {
     return await readBacklogs(this.#options, await this.#awaited([], () => true))
   }
@@ -77,12 +77,12 @@ export class QueueBacklogs {
     return await readBacklogs(this.#options, this.#positions(this.#options.coordinator.activeOf(groupId), groupId))
   }
 
-  /** Of the groups that this broker coordinates. */
+  /** The backlogs of the groups that this broker coordinates. */
   async ofAllGroups(): Promise<readonly DetailedBacklog[]> {
     return await readBacklogs(this.#options, this.#begun())
   }
 
-  /** Of the groups with bindings that this broker coordinates. */
+  /** The backlogs of the groups with bindings that this broker coordinates. */
   async ofBoundGroups(): Promise<readonly DetailedBacklog[]> {
     const bound = this.#begun().filter(({ controls }) => controls.bindings.length > 0)
     return await readBacklogs(this.#options, bound)
@@ -119,7 +119,7 @@ export class QueueBacklogs {
     })
   }
 
-  /** The own groups that have not begun, of the topics that keep their jobs for them. */
+  /** The queues' own groups that have not started yet, for topics that keep their jobs until they do. */
   async #awaited(begun: readonly GroupOnQueue[], isMeant: (topic: TopicImage) => boolean): Promise<GroupOnQueue[]> {
     const { image, deadLetterAccess } = this.#options
     const withOwnGroup = new Set(begun.flatMap(({ groupId, topic }) => (groupId === topic.name ? [groupId] : [])))

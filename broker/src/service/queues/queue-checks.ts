@@ -22,7 +22,7 @@ export function authorizeQueue(
   { queue, group }: NamedQueue,
   operation: 'read' | 'describe' = 'read',
 ): QueueName {
-  if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
+  if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
   access.assert(context, operation, 'topic', queue)
   const groupId = group === '' ? queue : group
   access.assert(context, operation, 'group', groupId)

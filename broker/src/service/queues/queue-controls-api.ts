@@ -49,7 +49,7 @@ export class QueueControlsApi {
    */
   async alter(context: RequestContext, queue: string, group: string, change: ControlsChange): Promise<GroupControls> {
     const { access, lookup, queueTopics, coordinators } = this.#options
-    if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
+    if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
     const groupId = group || queue
     access.assert(context, 'read', 'topic', queue)
     access.assert(context, 'read', 'group', groupId)

@@ -1,6 +1,6 @@
 /**
- * The queues whose groups this broker coordinates, opened when somebody first asks for one and closed when nobody has used it for a while,
- * and the requests about them that other brokers forward.
+ * Hosts the queues whose groups this broker coordinates, and serves the queue requests that other brokers forward. A
+ * queue is opened on first use and closed after it has been idle for a while.
  */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -51,7 +51,7 @@ export interface QueueHostOptions
   readonly doneJobs: DoneJobs
   readonly openQueues: Pick<OpenQueues, 'add'>
   readonly delayed: DelayedJobs
-  /** Topic configuration that the broker's settings replace. */
+  /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
   readonly clock: Clock
 }
@@ -63,21 +63,23 @@ interface Hosted {
   /** The metadata that the queue's rules follow. */
   followed: TopicImage
   readonly groupId: string
-  /** The group's `share.delivery.count.limit` that they follow. */
+  /** The group's `share.delivery.count.limit` that the rules follow. */
   deliveryLimit: number | null
   isolation: ShareGroupConfig['isolation']
   /** By partition: jobs below it are deleted. */
   deletedEnds: readonly number[]
-  /** When more of them are, at the earliest. */
+  /** The earliest time of the next deletion. */
   nextDeletionMs: number
 }
 
 const IDLE_MS = 60_000
 const SWEEP_MS = 10_000
 const DELETION_MS = 10_000
-/** Where producers wait for the room. */
+/** The deletion interval for a bounded queue, whose producers may be waiting for capacity. */
 const PROMPT_DELETION_MS = 100
-/** Of the most jobs of a partition, that go together: each deletion takes a place in the log. */
+/**
+ * The fraction of a partition's job limit that is deleted at a time, because each deletion adds an entry to the log.
+ */
 const PROMPT_DELETION_PART = 1 / 32
 const BACKOFF = { backoffMs: 1000, backoffMaxMs: 60_000 }
 
@@ -147,7 +149,7 @@ export class QueueHost {
       bury: async (dead, content) => {
         const { partition, offset } = dead.delivery
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })
-        // Other groups work on copies: nobody waits for what they make of it.
+        // Only the queue's own group responds to callers; other groups process copies of the job.
         if (groupId === name) void answers.failed(name, content.headers, dead.reason)
       },
       onDiscarded: this.#discardReporter({ queue: name, groupId }),
@@ -192,14 +194,17 @@ export class QueueHost {
     return () => mayDeadLetter || this.#options.deadLetterAccess.isQueue(queue)
   }
 
-  /** Errors: as {@link open}; INVALID_REQUEST below the feature level. @param start see {@link Queue.begin}. */
+  /**
+   * Errors: as for {@link open}; INVALID_REQUEST below the feature level.
+   * @param start see {@link Queue.begin}.
+   */
   async openToWork(name: QueueName, start?: GroupStart): Promise<Queue> {
     const queue = await this.open(name)
     await queue.begin(start)
     return queue
   }
 
-  /** Ends the work on a queue, so that it goes on from what the group's log has. */
+  /** Closes a queue, so that it resumes from the state in the group's log. */
   async reopen({ queue: name, groupId }: QueueName): Promise<void> {
     const { topicId } = await this.#options.lookup.topic(name)
     await this.discard(groupId, topicId)
@@ -210,10 +215,13 @@ export class QueueHost {
     const hosted = this.#hosted.get(`${groupId}/${topicId}`)
     this.#hosted.delete(`${groupId}/${topicId}`)
     const queue = await hosted?.queue.catch(() => null)
-    queue?.close(new StratalogError('NOT_COORDINATOR', 'the group begins anew with the queue'))
+    queue?.close(new StratalogError('NOT_COORDINATOR', 'the group is restarting on the queue'))
   }
 
-  /** Jobs whose locks only time ends; none when there is none in time. @param signal ends the wait. */
+  /**
+   * Takes jobs whose locks are not tied to a connection and end only by timeout. Returns no jobs if the wait times out.
+   * @param signal aborts the wait.
+   */
   async take(
     { lockMs, count, waitMs, bytesMax, ...name }: TakeRequest,
     signal: AbortSignal,
@@ -279,7 +287,7 @@ export class QueueHost {
       const queue = await hosted.queue.catch(() => null)
       if (queue === null || (!queue.isClosed && queue.idleMs < IDLE_MS)) continue
       if (this.#hosted.get(key) === hosted) this.#hosted.delete(key)
-      queue.close(new StratalogError('NOT_COORDINATOR', 'nobody has used the queue for a while'))
+      queue.close(new StratalogError('NOT_COORDINATOR', 'the queue was closed because it was idle'))
     }
   }
 
@@ -306,8 +314,8 @@ export class QueueHost {
         hosted.deletedEnds = await doneJobs.delete({ ...hosted.topic, partitionCount: deletedEnds.length }, deletedEnds)
       }
     } catch (error) {
-      // Repeated soon.
-      if (!isStratalogError(error)) warn(error, 'jobs that are done could not be deleted')
+      // The deletion is retried soon.
+      if (!isStratalogError(error)) warn(error, 'finished jobs could not be deleted')
     }
     hosted.nextDeletionMs = nowMs + (isPrompt ? PROMPT_DELETION_MS : DELETION_MS)
   }
@@ -327,7 +335,7 @@ function groupConfigOf(active: ActiveCoordinator, groupId: string): ShareGroupCo
   return shareGroupConfig(active.settingsOf(groupId) ?? {})
 }
 
-/** Nobody looks after the dead letters of dead letters. */
+/** Derives a queue's rules from its configuration. A dead-letter queue has no dead letters of its own. */
 function rulesOf(
   name: string,
   { queueAttemptsMax, queueTtlMs, queueOrder, queuePriorities }: QueueConfig,

@@ -49,7 +49,7 @@ export interface ListedQueue {
 export interface ListedQueues {
   /** By name. */
   readonly queues: readonly ListedQueue[]
-  /** Why groups may be missing. */
+  /** Errors that may have left groups out of the list. */
   readonly errors: readonly StratalogError[]
 }
 

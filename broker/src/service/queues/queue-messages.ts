@@ -1,4 +1,4 @@
-/** Jobs as protobuf messages, which clients and other brokers get alike, and the requests about queues that brokers forward. */
+/** Jobs as protobuf messages, shared by the client and peer protocols, and the queue requests that brokers forward. */
 import * as v from '@badrap/valita'
 import { fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
@@ -19,7 +19,7 @@ export type { Delivery, JobResult } from '../../coordinator/queues/queue-types.t
 const v1 = stratalog.v1
 
 export interface QueueName {
-  /** Of the topic. */
+  /** The topic name. */
   readonly queue: string
   readonly groupId: string
 }
@@ -92,7 +92,7 @@ function deliveryIdOf(message: stratalog.v1.JobDelivery.$Properties | null | und
 
 /** Errors: INVALID_REQUEST. */
 export function jobResultOf({ delivery, ...outcome }: stratalog.v1.JobResult.$Properties): JobResult {
-  if (!delivery) throw invalidField('results', 'a result has no delivery: say which job it is about')
+  if (!delivery) throw invalidField('results', 'a result has no delivery: specify the job that it belongs to')
   return { delivery: deliveryIdOf(delivery), outcome: outcomeOf(outcome) }
 }
 
@@ -111,7 +111,7 @@ function outcomeOf(message: stratalog.v1.JobResult.$Properties): Outcome {
   if (!retry)
     throw invalidField(
       'results',
-      'a result has no outcome: it is done, retry, fail, extend, give_back, done_with or progress',
+      'a result has no outcome: set done, retry, fail, extend, give_back, done_with or progress',
     )
   const delayMs = retry.delayMs ?? null
   if (delayMs !== null && delayMs > RETRY_DELAY_MS_MAX) {
@@ -194,7 +194,7 @@ const NAME: BodyCodec<QueueName> = {
   },
 }
 
-/** The answer may wait for as long as the request says, on top of the timeout. */
+/** The response may take the request's wait time in addition to the timeout. */
 export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
   kind: 'take-jobs',
   timeoutMs: TIMEOUT_MS,
@@ -248,7 +248,7 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
     },
   },
   answer: {
-    // As many as there are results: those without an error have code 0.
+    // One entry per result; code 0 means success.
     encode: (errors) => {
       const refusals = errors.map((error, index) => ({
         index,
@@ -309,7 +309,7 @@ export const COUNT_DELAYED_JOBS: PeerRequestType<QueueName, number> = {
   answer: jsonBody(v.number()),
 }
 
-/** Where the groups that a broker coordinates have their first jobs of a topic that are not done. */
+/** Returns the first unfinished offsets on a topic, for each group that a broker coordinates. */
 export const QUEUE_STARTS: PeerRequestType<
   { readonly queue: string; readonly topicId: string; readonly partitionCount: number },
   {

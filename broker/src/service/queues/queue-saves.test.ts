@@ -4,7 +4,7 @@ import { type Resolvers, withResolvers } from '@stratalog/proto'
 import { settled } from '../../testing/manual-clock.ts'
 import { QueueSaves } from './queue-saves.ts'
 
-/** Saves whose writes end when the test says so. */
+/** Saves whose writes complete only when the test releases them. */
 function heldSaves() {
   const writes: Resolvers<void>[] = []
   const log: string[] = []

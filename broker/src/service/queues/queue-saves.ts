@@ -1,7 +1,7 @@
-/** Writes what has changed in a queue to the log of its group: several saves at the same time, which end in the order in which they began. */
+/** Writes a queue's changes to its group's log. Saves may overlap, and complete in the order in which they started. */
 import { GatheredRuns } from '../../runtime/gathered-runs.ts'
 
-/** What comes while one save is on its way to the disk need not wait for it. */
+/** Allows a second save in flight, so that new changes need not wait for the previous write. */
 const UNDER_WAY_MAX = 2
 
 export class QueueSaves {
@@ -10,7 +10,10 @@ export class QueueSaves {
   readonly #runs = new GatheredRuns(() => this.#save(), UNDER_WAY_MAX)
   #last: Promise<void> = Promise.resolve()
 
-  /** @param write writes all that has changed since its last call; those after one that fails fail, too. @param onSaved is called after each. */
+  /**
+   * @param write writes all changes since its last call. Once a write fails, all later ones fail too.
+   * @param onSaved called after each save.
+   */
   constructor(write: () => Promise<void>, onSaved: () => void) {
     this.#write = write
     this.#onSaved = onSaved
@@ -20,7 +23,7 @@ export class QueueSaves {
     return this.#runs.isRunning
   }
 
-  /** Resolves when all that had changed before the call is in the log. Errors: those of `write`. */
+  /** Resolves when all changes made before the call are in the log. Errors: those of `write`. */
   run(): Promise<void> {
     return this.#runs.run()
   }

@@ -1,4 +1,4 @@
-/** What a queue is asked for, and what it says of itself. */
+/** Types for queue requests and queue statistics. */
 import type { PartitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import type { OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
 
@@ -22,7 +22,7 @@ export interface QueueStats {
   }[]
 }
 
-/** Of a worker that asks for each job. */
+/** The request of a worker that polls for jobs. */
 export interface JobsWanted {
   readonly count: number
   readonly waitMs: number
@@ -31,9 +31,9 @@ export interface JobsWanted {
 }
 
 export interface PartitionProgress {
-  /** Everything below it is done; -1 for a partition that the group has not begun with. */
+  /** All jobs below this offset are finished; -1 if the group has not started on the partition. */
   readonly startOffset: number
-  /** Records from there on that are not done, or -1. */
+  /** The number of unfinished records from that offset on, or -1. */
   readonly openCount: number
   readonly endOffset: number
 }

@@ -1,7 +1,8 @@
 /**
- * The time of a queue, and the timer for its next deadline.
+ * A queue's clock, and the timer for its next deadline.
  *
- * Locks do not run out while the broker's own event loop is blocked, because it cannot read their renewals then. Nor does `passTime` end them.
+ * Locks do not expire while the broker's event loop is blocked, because it cannot read their renewals then. `passTime`
+ * does not expire them either.
  */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'

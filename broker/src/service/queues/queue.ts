@@ -1,14 +1,16 @@
 /**
- * A queue and a group that works on it, on the group's coordinator: reads the log ahead of the workers, and writes what they say.
+ * The state of one group on one queue, held by the group's coordinator. Prefetches jobs from the log, delivers them to
+ * workers, and persists their results.
  *
  * ```
  *  partitions ─ read ─► JobDispatch ─ deliver ─► workers
  *                          ▲  │                    │
- *                          │  └ ledgers' changes ─ save (group's log) ─► answers
+ *                          │  └ ledgers' changes ─ save (group's log) ─► responses
  *                          └────────── settle ◄────┘
  * ```
- * What workers say while one save is under way goes into the next one together. When a save fails, or the coordinator changes, the queue
- * ends: its workers go to the next coordinator, and what they had comes again.
+ * Results that arrive while a save is in flight are batched into the next save. If a save fails or the coordinator
+ * changes, the queue closes: its workers reconnect to the next coordinator, and their unacknowledged jobs are
+ * redelivered.
  */
 import { setMaxListeners } from 'node:events'
 import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
@@ -61,7 +63,7 @@ export interface QueueOptions extends Pick<BurialsOptions, 'bury'>, Pick<JobRead
   readonly onDiscarded?: (job: DeadJob) => void
   readonly clock: Clock
   readonly random: () => number
-  /** What should not happen, such as a partition that ends before the jobs that were handed out. */
+  /** Reports unexpected conditions, such as a partition that ends before jobs that were already delivered. */
   readonly warn: (error: unknown, text: string) => void
 }
 
@@ -85,12 +87,12 @@ export class Queue {
   readonly #lead: ConfirmedLead
   readonly #waits: WaitingQueue
   #isGathering = false
-  /** Looking at a queue leaves no trace. */
+  /** False until {@link begin}, so that inspecting a queue writes nothing. */
   #hasBegun = false
-  /** Jobs are delivered when a majority has confirmed this coordinator. */
+  /** Whether delivery is waiting for a majority to confirm this coordinator. */
   #awaitsLead = false
   #beginning: Promise<void> | null = null
-  /** Of the topic. No job is delivered until each of these has a ledger. */
+  /** The topic's partition count. No job is delivered until each partition has a ledger. */
   #partitionCount: number
   #growing: Promise<void> = Promise.resolve()
   /** Monotonic. */
@@ -103,7 +105,7 @@ export class Queue {
     const nowMs = (): number => this.#timer.nowMs()
     const isClosed = (): boolean => this.isClosed
     const pause = (ms: number): Promise<void> => this.#pause(ms)
-    // Every read and pause in flight listens.
+    // Every read and pause in flight adds a listener.
     setMaxListeners(0, this.#closing.signal)
     const reader = new JobReader(options, this.#closing.signal)
     const dispatch = new JobDispatch({
@@ -146,14 +148,15 @@ export class Queue {
     active.onEnd((error) => this.close(error))
   }
 
-  /** Errors: INCONSISTENT_GROUP_PROTOCOL for a group that reads topics; those of the coordinator. */
+  /** Errors: INCONSISTENT_GROUP_PROTOCOL for a consumer group; those of the coordinator. */
   static async open(options: QueueOptions): Promise<Queue> {
     return new Queue(options, await loadLedgers(options, options.topic.partitionCount))
   }
 
   /**
-   * To be called before anybody works on it: from then on the group is one that works on queues. Errors: as of {@link settle}, and of
-   * partitions that do not say where they end. @param start for a group that has not begun with the topic.
+   * Must be called before any worker uses the queue. Makes the group a queue group. Errors: as for {@link settle}, and
+   * those of partitions whose end offset is unavailable.
+   * @param start the initial position, if the group has not started on the topic.
    */
   async begin(start: GroupStart = 'earliest'): Promise<void> {
     if (this.#hasBegun) return
@@ -178,7 +181,7 @@ export class Queue {
     return this.#closing.signal.aborted
   }
 
-  /** For how long no worker has been connected, no job taken, and no delivery counted by the rate limit. */
+  /** The time since a worker was last connected, a job taken, or a delivery counted by the rate limit. */
   get idleMs(): number {
     const dispatch = this.#dispatch
     const nowMs = this.#options.clock.monotonicMs()
@@ -206,19 +209,23 @@ export class Queue {
     this.#run()
   }
 
-  /** Hands out jobs after the budget of a worker has regained capacity. */
+  /** Resumes delivery after a worker's budget has regained capacity. */
   resume(): void {
     this.#run()
   }
 
-  /** The worker wants no more jobs than it has. */
+  /** Stops delivering jobs to the worker. */
   stop({ claim, aheadClaim }: Worker): void {
     this.#dispatch.withdraw(claim)
     this.#dispatch.withdraw(aheadClaim)
     this.#run()
   }
 
-  /** Some jobs at once; none when there is none in time. @param signal ends the wait. @param partitions null = any. */
+  /**
+   * Takes a batch of jobs; returns none if the wait times out.
+   * @param signal aborts the wait.
+   * @param partitions null = any.
+   */
   async take(
     worker: Worker,
     count: number,
@@ -236,12 +243,16 @@ export class Queue {
     }
   }
 
-  /** As {@link take}. @param answer is called once, during this call if there are jobs. @returns ends the wait. */
+  /**
+   * As {@link take}, with a callback.
+   * @param answer called once; synchronously if jobs are available.
+   * @returns a function that ends the wait.
+   */
   request(worker: Worker, wanted: JobsWanted, answer: (deliveries: readonly Delivery[]) => void): () => void {
     return waitForJobs(this.#waits, worker, wanted, answer)
   }
 
-  /** Jobs are handed out once for all that a worker says at the same time. */
+  /** Runs several calls of a worker and dispatches jobs only once, afterwards. */
   together(say: () => void): void {
     this.#isGathering = true
     try {
@@ -257,8 +268,9 @@ export class Queue {
   }
 
   /**
-   * Resolves when what was said is committed. One for each result: null, LOCK_LOST, INVALID_REQUEST; for jobs of a transaction also
-   * CONCURRENT_TRANSACTIONS, PRODUCER_FENCED, OVERLOADED. Rejects when the queue ends.
+   * Applies job results and resolves when they are committed. Returns for each result null, LOCK_LOST or
+   * INVALID_REQUEST; for transactional results also CONCURRENT_TRANSACTIONS, PRODUCER_FENCED or OVERLOADED. Rejects if
+   * the queue closes.
    * @param mayDeadLetter see {@link JobDispatch.settle}.
    */
   async settle(
@@ -278,22 +290,25 @@ export class Queue {
     return outcome.kind === 'stage' ? active.stagedJobs.check(groupId, outcome.transaction) : null
   }
 
-  /** See {@link JobDispatch.endStaged}. Resolves when what has become of the jobs is committed. */
+  /** See {@link JobDispatch.endStaged}. Resolves when the outcome of the jobs is committed. */
   async endStaged(producerId: number, raisedEpoch: number, outcome: 'commit' | 'abort'): Promise<void> {
     this.#dispatch.endStaged(producerId, raisedEpoch, outcome)
     await this.#saved()
   }
 
-  /** Resolves when all that has changed is in the log, and does what can be done now. */
+  /** Dispatches jobs, and resolves when all changes are in the log. */
   async #saved(): Promise<void> {
-    // What is repeated may still be on its way there.
+    // A repeated result changes nothing, but the save of the original may still be in flight.
     const isUnsaved = this.#saves.isRunning || this.#dispatch.hasChanges
     const saved = isUnsaved ? this.#saves.run() : null
     this.#run()
     await saved
   }
 
-  /** Resolves when jobs that have failed are with the dead letters, or after a while: they will be. */
+  /**
+   * Resolves when failed jobs are written to the dead-letter topic, or after a timeout, in which case the writes
+   * continue.
+   */
   whenBuried(): Promise<void> {
     return this.#burials.settled(BURY_WAIT_MS)
   }
@@ -308,7 +323,7 @@ export class Queue {
     return { partitions, workerCount: this.#workers.size, waitingWorkerCount, outcomes }
   }
 
-  /** By partition: everything below is done. */
+  /** By partition: the offset below which all jobs are finished. */
   firstOpenOffsets(): readonly number[] {
     return this.#dispatch.ledgers.map(({ firstOpenOffset }) => firstOpenOffset)
   }
@@ -324,7 +339,7 @@ export class Queue {
     return await this.#view.describe()
   }
 
-  /** The first jobs that are not done, of each partition in turn. */
+  /** The first unfinished jobs of each partition in turn. */
   async peek(count: number): Promise<readonly Delivery[]> {
     await this.#growing
     return await this.#listing.peek(count)
@@ -370,7 +385,7 @@ export class Queue {
     this.#run()
   }
 
-  /** Drops all jobs that are there now. */
+  /** Drops all current jobs. */
   async purge(): Promise<void> {
     await this.#growing
     const ends = await this.#reader.ends()
@@ -415,7 +430,7 @@ export class Queue {
     this.#run()
   }
 
-  /** Workers get the error. */
+  /** Closes the queue. Workers receive the error. */
   close(error: StratalogError): void {
     if (this.isClosed) return
     this.#closing.abort(error)
@@ -466,7 +481,7 @@ export class Queue {
     } catch (error) {
       if (error instanceof InvariantError) throw error
       const named = isStratalogError(error) ? error : new StratalogError('STORAGE_ERROR', undefined, { cause: error })
-      // What is in memory is ahead of the log by an unknown part.
+      // The in-memory state is now ahead of the log by an unknown amount.
       this.close(named)
       throw named
     }

@@ -66,7 +66,7 @@ export class RedriveApi {
 
   #authorize(context: RequestContext, queue: string): void {
     const { access } = this.#options
-    if (queue === '') throw invalidField('queue', 'queue is empty: name the queue')
+    if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
     access.assert(context, 'write', 'topic', queue)
     access.assert(context, 'read', 'topic', queue + DEAD_SUFFIX)
     access.assert(context, 'read', 'group', queue + DEAD_SUFFIX)

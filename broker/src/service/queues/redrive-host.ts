@@ -39,7 +39,7 @@ export interface RedriveRound {
 
 export interface RedriveProgress {
   readonly redrivenCount: number
-  /** Of the redriven jobs, as quotas count them. */
+  /** The size of the redriven jobs, as quotas count it. */
   readonly bytes: number
   /** The first letter that this round has left for the next one; null if there is none. */
   readonly nextId: string | null

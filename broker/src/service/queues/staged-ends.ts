@@ -1,4 +1,7 @@
-/** Ends transactions with jobs at the groups that this broker coordinates: the queues learn it first, then the groups forget the transactions. */
+/**
+ * Ends transactions that settle jobs, for the groups that this broker coordinates. The queues apply the outcome first;
+ * then the groups drop the transaction.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
@@ -19,7 +22,10 @@ export class StagedEnds {
     this.#options = options
   }
 
-  /** Offsets of a group that reads topics end here as well. May be repeated, and come to a group that has nothing of it. Errors: those of the coordinator. */
+  /**
+   * Also ends the staged offsets of a consumer group. Idempotent, and safe for a group that has no part in the
+   * transaction. Errors: those of the coordinator.
+   */
   async end(groupId: string, end: End): Promise<void> {
     const { coordinator, queues } = this.#options
     const { producerId, producerEpoch, outcome } = end
@@ -40,7 +46,10 @@ export class StagedEnds {
     if (isCommit) await this.#forget(groupId, end)
   }
 
-  /** At the same moment in both places: another transaction may stage the jobs from then on, and comes later in the log. */
+  /**
+   * Aborts in the queues and the group in the same tick: from then on another transaction may stage the jobs, and it
+   * must come later in the log.
+   */
   async #abort(groupId: string, opened: readonly Queue[], aborted: Omit<End, 'outcome'>): Promise<void> {
     const { producerId, producerEpoch } = aborted
     const forgotten = this.#forget(groupId, { ...aborted, outcome: 'abort' })

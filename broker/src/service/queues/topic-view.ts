@@ -1,4 +1,4 @@
-/** What the coordinator of delayed jobs needs to know about topics. The view is this broker's, and may lag. */
+/** The topic metadata that the coordinator of delayed jobs needs. This is the broker's local view, which may lag. */
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'

@@ -1,4 +1,4 @@
-/** How many records of a partition fall into each part of a time, from the indexes by time: no record is counted. */
+/** Computes a histogram of a partition's records over time from the time indexes, without scanning records. */
 import { iterateBatches } from '@stratalog/proto/records'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import type { PartitionPlace } from './leader-queries.ts'
@@ -12,13 +12,13 @@ export interface ActivityQuery extends PartitionPlace {
 export interface PartitionActivity {
   readonly logStartOffset: number
   readonly visibleEnd: number
-  /** Of the first batch; null without records. */
+  /** The timestamp of the first batch; null if there are no records. */
   readonly firstMs: number | null
   /** For each time the first offset at which the log has reached it. */
   readonly offsets: readonly number[]
 }
 
-/** Each may read from disk. */
+/** Maximum concurrent lookups, because each may read from disk. */
 const AT_ONCE = 4
 
 /** Errors: those of the partition. */

@@ -1,11 +1,11 @@
 /**
- * The language of record filters: terms with spaces between them, which must all match. Pure.
+ * Parses record filters: space-separated terms that must all match. Pure.
  *
  * ```
  *  text   "two words"   key=C-20*   amount>500   depot.city="New York"   header.type=x   p=7   offset>=1000   .key=x
  * ```
- * A name stands for a field of the value's JSON, unless it is one of `key`, `p`, `offset` and `header.NAME`; with a point before it, it
- * always does.
+ * A name refers to a field of the JSON value, except for `key`, `p`, `offset` and `header.NAME`. With a leading dot it
+ * always refers to a field.
  */
 import { invalidField } from '../invalid-field.ts'
 
@@ -20,11 +20,11 @@ export interface Condition {
   readonly subject: Subject
   readonly comparison: Comparison
   readonly operand: string
-  /** An operand in quotes is a text, and a star in it is a star. */
+  /** A quoted operand is a literal string, in which `*` is not a wildcard. */
   readonly isQuoted: boolean
 }
 
-/** Found anywhere in key, value and headers, in capitals or not. */
+/** Matches anywhere in the key, value or headers, case-insensitively. */
 export interface TextTerm {
   readonly kind: 'text'
   readonly text: string

@@ -1,4 +1,4 @@
-/** Records that an answer keeps after their batch: copies, with the beginning of a long value. Pure. */
+/** Copies records out of their batch for a response, truncating long values. Pure. */
 import { isText } from '@stratalog/proto'
 import { copyRecord, type LogRecord } from '@stratalog/proto/records'
 import type { FoundRecord } from './search-progress.ts'
@@ -10,7 +10,7 @@ export function copyBeginning(record: LogRecord, valueBytesMax: number): FoundRe
   return { record: copyRecord({ offset, timestamp, key, headers, value: beginning }), valueBytes: value.length }
 }
 
-/** Whole characters, if it is a text. */
+/** Truncates a value, at a character boundary if it is text. */
 function beginningOf(value: Buffer, bytesMax: number): Buffer {
   for (let end = bytesMax; end > bytesMax - 4; end--) {
     const beginning = value.subarray(0, end)

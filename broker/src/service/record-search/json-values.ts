@@ -1,11 +1,11 @@
-/** Values in a JSON text by the names that lead to them, as they are written there. Pure. */
+/** Extracts values from JSON text by path, exactly as they are written. Pure. */
 import { jsonItems, jsonMembers } from '@stratalog/proto'
 
 /**
- * The texts of all values at `path`, such as `depot.city`. A name may itself have points. Lists are searched item by item, or by the
- * number of an item; a list at the end counts as itself and as each of its items.
+ * Yields the text of every value at `path`, such as `depot.city`. A name may itself contain dots. Arrays are searched
+ * element by element, or by index. An array at the end of the path yields itself and each of its elements.
  *
- * @param text that `JSON.parse` accepts.
+ * @param text valid JSON.
  */
 export function* valuesAt(text: string, path: string): Generator<string, void, undefined> {
   const value = text.trim()
@@ -18,7 +18,7 @@ export function* valuesAt(text: string, path: string): Generator<string, void, u
     const [, number = '', rest] = /^(\d+)(?:\.(.*))?$/s.exec(path) ?? []
     for (const [index, item] of jsonItems(value).entries()) {
       if (String(index) === number) yield* rest === undefined ? ends(item) : valuesAt(item, rest)
-      // A list in a list is found by its number only.
+      // A nested array is reachable only by its index.
       else if (item.startsWith('{')) yield* valuesAt(item, path)
     }
   }

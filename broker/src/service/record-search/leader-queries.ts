@@ -1,4 +1,4 @@
-/** Questions about one partition that only its leader can answer: asked here or at another broker. */
+/** Runs a partition query on the partition's leader, locally or through a peer request. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { isUnknownRequest, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
@@ -20,7 +20,7 @@ export interface PartitionPlace {
   readonly partition: number
 }
 
-/** For how long a partition may have no leader, and how often it is asked again. */
+/** The time to wait for a leader, and the retry interval. */
 const ELECTION_MS = 3_000
 const RETRY_MS = 100
 
@@ -32,9 +32,10 @@ export class LeaderQueries {
   }
 
   /**
-   * While the partition has no leader it is asked again, for `waitMs` if that is given.
-   * @param type its timeout comes on top of `waitMs`.
-   * @param answer on the leader. @returns how to ask, which never rejects.
+   * Registers a query. It is retried while the partition has no leader, for `waitMs` if given.
+   * @param type its timeout is added to `waitMs`.
+   * @param answer runs on the leader.
+   * @returns a function that runs the query and never rejects.
    */
   serve<Query extends PartitionPlace, Answer>(
     type: PeerRequestType<Query, Answer>,

@@ -1,11 +1,12 @@
 /**
- * Records of a topic as they are committed, for people who watch: a few times a second, and a sample when there are more than anybody reads.
+ * A live view of a topic's committed records for human readers: a few events per second, sampled if there are too many
+ * records.
  *
  * ```
- *  log   ......|-- examined --|------ skipped ------|        next look: from the end of the log on
+ *  log   ......|-- examined --|------ skipped ------|        next poll: from the end of the log
  *                 matches ──> at most EVENT_RECORDS_MAX, evenly spread
  * ```
- * Whoever takes long to take an event gets the next one later, with more left out, and no memory is held meanwhile.
+ * A slow client receives the next event later and with more records skipped. No memory is held in the meantime.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
@@ -24,9 +25,9 @@ import type { Match } from './search-progress.ts'
 
 export interface LiveEvent {
   readonly records: readonly Match[]
-  /** Since the event before, whether they match or not. */
+  /** Records committed since the previous event, matching or not. */
   readonly committedCount: number
-  /** Of the matching records, those that are here: 1 unless there are too many. */
+  /** The fraction of matching records that the event includes: 1 unless there are too many. */
   readonly share: number
 }
 
@@ -36,13 +37,13 @@ export interface LiveRecordsOptions {
   readonly nowMs: () => number
 }
 
-/** Between two events; with it, 500 records a second. */
+/** The interval between events, which limits the output to 500 records per second. */
 const EVENT_MS = 250
 const EVENT_RECORDS_MAX = 125
-/** Of one look. What is committed beyond it is skipped if the next look could not catch up either. */
+/** Maximum records per poll. The rest are skipped if the next poll could not catch up either. */
 const LOOK_RECORDS_MAX = 5_000
 const LOOK_BYTES_MAX = 1024 * 1024
-/** Of a value in an event. */
+/** Maximum bytes of a value in an event. */
 const VALUE_BYTES_MAX = 16 * 1024
 const WAIT_MS = 10_000
 const RETRY_MS = 500
@@ -72,7 +73,7 @@ export class LiveRecords {
 
   /** Finds the ends of all partitions: records from then on are shown. Errors: those of reading the topic. */
   async begin(): Promise<void> {
-    // What has no leader now begins with records of this time.
+    // A partition that has no leader now will start at this time.
     const sinceMs = this.#options.nowMs()
     for (const partition of this.#partitions()) {
       this.#positions.set(partition, { offset: null, anchor: 'latest', timestampMs: null })
@@ -84,7 +85,7 @@ export class LiveRecords {
     }
   }
 
-  /** Events until the client is gone. Errors: as of {@link begin}, when the topic can be read no more. */
+  /** Yields events until the client disconnects. Errors: as for {@link begin}, if the topic can no longer be read. */
   async *events(): AsyncGenerator<LiveEvent, void, undefined> {
     const { signal } = this.#context
     while (!signal.aborted) {
@@ -109,7 +110,7 @@ export class LiveRecords {
     throw invalidField('filter', text)
   }
 
-  /** The memory of an answer is given back at once: only matches are kept. */
+  /** Releases the response's memory immediately, and keeps only the matches. */
   async #fetch(maxWaitMs: number): Promise<readonly PartitionRecords[]> {
     const { connection, principal, clientId, deadlineMs, signal } = this.#context
     const look = new AbortController()

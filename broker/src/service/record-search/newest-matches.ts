@@ -1,4 +1,4 @@
-/** The newest records of a piece of a partition that match, while it is read forwards. */
+/** Collects the newest matching records of a partition range while it is read forward. */
 import type { LogRecord } from '@stratalog/proto/records'
 import { copyBeginning } from './found-record.ts'
 import { type FoundRecord, type SearchLimits, sizeOf } from './search-progress.ts'
@@ -9,7 +9,7 @@ interface Kept extends FoundRecord {
   readonly countBefore: number
 }
 
-/** Of a value in an answer: enough for a table, and to see what it is. */
+/** Maximum bytes of a value in a response; enough for a preview. */
 const VALUE_BYTES_MAX = 16 * 1024
 
 export class NewestMatches {
@@ -19,7 +19,7 @@ export class NewestMatches {
   #keptBytes = 0
   #hasDropped = false
   #count = 0
-  /** Of the first record. */
+  /** The timestamp of the first record. */
   #firstMs: number | null = null
 
   constructor(isMatch: (record: LogRecord) => boolean, limits: SearchLimits) {
@@ -38,7 +38,7 @@ export class NewestMatches {
     return this.#kept.map(({ record, valueBytes }) => ({ record, valueBytes })).reverse()
   }
 
-  /** The oldest match that is kept, if older ones found no room: nothing before it counts as looked at. */
+  /** The offset of the oldest kept match, if older ones were dropped. Records before it count as not examined. */
   get cutOffset(): number | null {
     return this.#hasDropped ? this.#kept[0]!.record.offset : null
   }

@@ -1,8 +1,9 @@
 /**
- * Looks at the newest records of a partition before an offset, on the broker that leads it.
+ * Searches the newest records of a partition before an offset, on its leader.
  *
- * A log is read forwards only. So the offset index says where the last piece of about one read begins, and that piece is read. It waits for
- * live readers like any reader of history, and lets the event loop go on every {@link TURN_MS}.
+ * A log can only be read forward, so the offset index locates the start of a final range of about one read, and that
+ * range is scanned. Like any replay, the search gives priority to live readers. It yields to the event loop every
+ * {@link TURN_MS}.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -36,7 +37,7 @@ export interface PartitionSearchOptions {
 }
 
 const TURN_MS = 2
-/** Records between two looks at the time. */
+/** Records between two clock checks. */
 const TURN_RECORDS = 16
 const SPAN_GROWTH = 8
 const SPAN_MAX = 2 ** 40
@@ -76,7 +77,7 @@ export async function searchPartition(
   }
 }
 
-/** Where the search of the partition begins or goes on. */
+/** The offset from which the backward search starts or resumes. */
 async function endOf(searched: SearchablePartition, { endOffset, beforeMs }: PartitionQuery): Promise<number> {
   const state = searched.state()
   if (state.kind === 'unavailable') throw state.error
@@ -87,7 +88,7 @@ async function endOf(searched: SearchablePartition, { endOffset, beforeMs }: Par
 
 interface PieceRead {
   readonly bytes: number
-  /** Why batches were left out: what is wrong with the first of them. */
+  /** The error of the first batch that was skipped. */
   readonly problem: { readonly offset: number; readonly cause: StratalogError } | null
 }
 

@@ -12,7 +12,7 @@ import type { Findings } from './search-progress.ts'
 const nullable = <Value>(type: v.Type<Value>): v.Type<Value | null> => v.union(type, v.null())
 const place = { topic: v.string(), topicId: v.string(), partition: v.number() }
 
-/** A JSON object with its length before it, and records behind it. */
+/** Encodes a length-prefixed JSON object followed by records. */
 function headAndRecords<Head>(
   schema: v.Type<Head>,
 ): BodyCodec<{ readonly head: Head; readonly records: readonly LogRecord[] }> {
@@ -52,7 +52,7 @@ const findingsBody = headAndRecords(
   }),
 )
 
-/** It may wait for other readers: the timeout comes on top of that. The answer is null when they had to go first all the time. */
+/** The timeout is added to the wait for other readers. The response is null if they had priority for the whole wait. */
 export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, Findings | null> = {
   kind: 'search-partition',
   timeoutMs: 5000,

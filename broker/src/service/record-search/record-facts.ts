@@ -24,12 +24,12 @@ export interface BatchFacts {
 
 export interface RecordFacts extends FoundRecord {
   readonly batch: BatchFacts
-  /** Of the records before and after it; null where there is none. */
+  /** The offsets of the previous and next records; null if there is none. */
   readonly previousOffset: number | null
   readonly nextOffset: number | null
 }
 
-/** Larger values are for those who want a file. */
+/** Larger values must be downloaded separately. */
 export const VALUE_BYTES_MAX: number = 1024 * 1024
 const WAIT_MS = 2_000
 

@@ -1,4 +1,4 @@
-/** The language of filters, and what matches. */
+/** Tests the filter syntax and its matching rules. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { LogRecord } from '@stratalog/proto/records'

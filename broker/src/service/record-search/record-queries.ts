@@ -1,4 +1,7 @@
-/** What clients ask about the records of a topic without reading it from end to end: through any broker, answered by the partitions' leaders. */
+/**
+ * Search, activity and single-record queries on a topic. Any broker accepts them and forwards them to the partition
+ * leaders.
+ */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
@@ -18,11 +21,11 @@ export interface RecordQueriesOptions extends PartitionSearchOptions, LeaderQuer
 }
 
 export interface PartialActivity extends TopicActivity {
-  /** Why partitions are left out. */
+  /** Errors of the partitions that were omitted. */
   readonly problems: readonly StratalogError[]
 }
 
-/** Looked up for one answer in all partitions together: each may read from disk. */
+/** Maximum timestamp lookups per response across all partitions, because each may read from disk. */
 const TIMES_MAX = 4_000
 const LEADERS_AT_ONCE = 8
 /** Queries of one kind that a leader runs concurrently, for all clients and brokers. Each holds batches in memory while it examines them. */

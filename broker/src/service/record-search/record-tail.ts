@@ -1,10 +1,11 @@
 /**
- * All records of a topic from a position on, for as long as somebody takes them, or up to the end that the topic has now.
+ * Streams all records of a topic from a position, indefinitely or up to the topic's current end.
  *
  * ```
- *  fetch ── a piece for each partition ── the reader takes them ── fetch ...
+ *  fetch ── a piece for each partition ── the reader consumes them ── fetch ...
  * ```
- * Nothing is read ahead: a slow reader holds one answer, which counts against the budget of its connection until the next is asked for.
+ * Nothing is prefetched. A slow reader holds one response, which counts against its connection's budget until it
+ * requests the next.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -20,20 +21,20 @@ import type { LiveRecordsOptions } from './live-records.ts'
 import { orThrow } from './partition-search.ts'
 import { mayHaveMatches, recordTest } from './record-test.ts'
 
-/** Where to begin in a partition: one of the fields is set. */
+/** The start position in a partition. Exactly one field is set. */
 export type TailPosition = Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'>
 
 export interface TailRequest {
   readonly topic: string
-  /** As of a search. */
+  /** A filter, as in a search. */
   readonly filter: string
   /** For all partitions, or by partition; one that is missing begins at its start, as new ones do. */
   readonly from: TailPosition | ReadonlyMap<number, TailPosition>
-  /** Whether it goes on at the end. */
+  /** Whether to keep following at the end of the log. */
   readonly isEndless: boolean
 }
 
-/** What a reader takes at once: records of a partition, none if none matched, or that some are gone. */
+/** One item of the stream: a partition's records (empty if none matched), or a gap of deleted records. */
 export type TailPiece =
   | {
       readonly kind: 'records'
@@ -43,13 +44,13 @@ export type TailPiece =
     }
   | { readonly kind: 'gap'; readonly partition: number; readonly offset: number; readonly nextOffset: number }
 
-/** Partitions of one reader: their positions come with each record. */
+/** Maximum partitions per reader, because their positions accompany each record. */
 const PARTITIONS_MAX = 200
 const ANSWER: RecordLimits = { records: 5_000, bytes: 512 * 1024 }
 const ONE_RECORD: RecordLimits = { records: 1, bytes: 1 }
 const WAIT_MS = 10_000
 const RETRY_MS = 500
-/** For how long a reader that wants to come to the end waits for partitions without a leader. */
+/** Maximum time that a bounded read waits for leaderless partitions. */
 const FAILING_MS_MAX = 30_000
 const ANY_ID = new Uint8Array()
 const LATEST = at({ anchor: 'latest' })
@@ -62,7 +63,7 @@ export class RecordTail {
   readonly #terms: readonly Term[]
   readonly #isMatch: (record: LogRecord) => boolean
   readonly #positions = new Map<number, TailPosition>()
-  /** Where each partition ends for this reader; null: nowhere. */
+  /** The end offset of each partition for this reader; null = unbounded. */
   #ends: ReadonlyMap<number, number> | null = null
 
   /** Errors: INVALID_REQUEST. */
@@ -74,7 +75,7 @@ export class RecordTail {
     this.#isMatch = recordTest(this.#terms)
   }
 
-  /** Where each partition goes on behind what was taken, the lowest first. */
+  /** The next position of each partition, lowest partition first. */
   get positions(): ReadonlyMap<number, TailPosition> {
     return this.#positions
   }
@@ -89,7 +90,7 @@ export class RecordTail {
     }
     const topic = this.#topic()
     if (isMap(from)) for (const partition of from.keys()) orThrow(findPartition(topic, partition))
-    // What has no leader now begins with records of this time.
+    // A partition that has no leader now will start at this time.
     const now = at({ timestampMs: this.#options.nowMs() })
     const ends = await this.#findEnds(partitions)
     for (const partition of partitions) {
@@ -106,7 +107,7 @@ export class RecordTail {
     for (const { error } of answers) if (error !== null && !error.retriable && !isDeleted(error)) throw error
   }
 
-  /** To be taken one by one, until the client is gone or the end is reached. Errors: as of {@link begin}. */
+  /** Yields pieces until the client disconnects or the end is reached. Errors: as for {@link begin}. */
   async *pieces(): AsyncGenerator<TailPiece, void, undefined> {
     const { signal } = this.#context
     let workedMs = performance.now()
@@ -143,7 +144,7 @@ export class RecordTail {
     throw invalidField('filter', text)
   }
 
-  /** Those that have, or may get, something for the reader. */
+  /** The partitions that have, or may get, records for the reader. */
   #unfinished(): number[] {
     const ends = this.#ends
     if (ends === null) return this.#partitions()
@@ -152,7 +153,7 @@ export class RecordTail {
     )
   }
 
-  /** A reader that is to come to the end waits for those that are unknown. */
+  /** A bounded read waits for end offsets that are not yet known. */
   async #findEnds(partitions: readonly number[]): Promise<ReadonlyMap<number, number>> {
     const ends = new Map<number, number>()
     const untilMs = performance.now() + FAILING_MS_MAX
@@ -172,7 +173,7 @@ export class RecordTail {
     }
   }
 
-  /** @returns also how to give back the memory of the answers. */
+  /** @returns the results, and a function that releases their memory. */
   async #fetch(
     partitions: readonly number[],
     limits: RecordLimits,
@@ -216,7 +217,7 @@ export class RecordTail {
   }
 }
 
-/** By retention or on request: the log goes on behind. An offset beyond its end is one that it never had. */
+/** Whether the offset was removed by retention or on request, as opposed to lying beyond the log's end. */
 function isDeleted({ code, metadata }: StratalogError): boolean {
   return code === 'OFFSET_OUT_OF_RANGE' && Number(metadata['offset']) < Number(metadata['logStartOffset'])
 }

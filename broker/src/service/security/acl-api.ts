@@ -1,4 +1,6 @@
-/** ACLs: created, found and deleted. What they allow is decided elsewhere, and only where the broker's setting `rights` says so. */
+/**
+ * Creates, lists and deletes ACLs. They are enforced elsewhere, and only if the broker setting `rights` enables that.
+ */
 import { randomBytes } from 'node:crypto'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { Acl } from '../../metadata/security-image.ts'
@@ -26,10 +28,11 @@ export class AclApi {
   }
 
   /**
-   * Creates ACLs; one that exists already is no error. @returns the error of each, or null.
+   * Creates ACLs. Creating an existing ACL is not an error.
    *
-   * @param read gives the ACL that an item of the request stands for, or throws why there is none.
-   * @param warn is told what should be known about those that have no effect.
+   * @param read converts a request item to an ACL; throws if the item is invalid.
+   * @param warn receives a warning for each ACL that has no effect.
+   * @returns the error for each item, or null.
    */
   async create<Item>(
     context: RequestContext,
@@ -56,9 +59,10 @@ export class AclApi {
   }
 
   /**
-   * Deletes what the filters find, all or none. @returns for each filter the ACLs, or why it is invalid.
+   * Atomically deletes the ACLs that match the filters.
    *
-   * @param read as that of {@link create}.
+   * @param read as for {@link create}.
+   * @returns for each filter, the deleted ACLs, or an error if the filter is invalid.
    */
   async delete<Item>(
     context: RequestContext,

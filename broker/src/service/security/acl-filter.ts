@@ -1,10 +1,10 @@
-/** Finds ACLs by what they say, as Kafka's filters do. Pure. */
+/** Matches ACLs against filters, with Kafka's semantics. Pure. */
 import type { Acl } from '../../metadata/security-image.ts'
 
-/** Null stands for whatever it is. */
+/** A null field matches any value. */
 export interface AclFilter {
   readonly resourceType: Acl['resourceType'] | null
-  /** `match`: all that count for the name, also by a prefix or for every name. */
+  /** `match` selects every ACL that applies to the name, including prefixed and wildcard ACLs. */
   readonly pattern: Acl['pattern'] | 'match' | null
   readonly name: string | null
   readonly principal: string | null

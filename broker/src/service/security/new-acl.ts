@@ -1,4 +1,4 @@
-/** What a new ACL may say. */
+/** Validates new ACLs. */
 import type { Acl, Operation, ResourceType } from '../../metadata/security-image.ts'
 import { CLUSTER } from '../../security/access-control.ts'
 import { AddressPattern } from '../../security/address-pattern.ts'
@@ -28,15 +28,15 @@ export function checkAcl({ resourceType, name, principal, host }: NewAcl): void 
   }
   checkName('principal', principal)
   if (!/^User:./s.test(principal)) {
-    const text = `principal is ${JSON.stringify(principal)}; it must be User:NAME, or User:* for everybody`
+    const text = `principal is ${JSON.stringify(principal)}; it must be User:NAME, or User:* for all users`
     throw invalidField('principal', text)
   }
   AddressPattern.parse(host)
 }
 
-/** Says why an ACL that can be made has no effect; null for all others. */
+/** Returns a warning if a valid ACL has no effect; otherwise null. */
 export function warningOf({ resourceType, operation }: NewAcl): string | null {
   const known = OPERATIONS_OF[resourceType]
   if (operation === 'all' || known.includes(operation)) return null
-  return `no request needs ${operation} on a ${resourceType}, so this ACL has no effect; what is needed is ${known.join(', ')}`
+  return `no request needs ${operation} on a ${resourceType}, so this ACL has no effect; the operations that apply are ${known.join(', ')}`
 }

@@ -1,4 +1,7 @@
-/** Quotas: how much users and client ids may write, read and change in a second, for each broker. */
+/**
+ * Lists and alters quotas: per-broker limits on the rates at which users and client ids may write, read and make
+ * changes.
+ */
 import type { StratalogError } from '@stratalog/proto'
 import { type Quota, type QuotaEntity, quotaKey, type SecurityRecord } from '../../metadata/security-image.ts'
 import { checkQuota } from '../../security/quota-check.ts'
@@ -15,18 +18,18 @@ export interface EntityQuotas {
   readonly quotas: readonly Pick<Quota, 'key' | 'value'>[]
 }
 
-/** @param value null removes the quota; if there is none, that is no error. */
+/** @param value null removes the quota. Removing a quota that does not exist is not an error. */
 export interface QuotaChange {
   readonly entity: QuotaEntity
   readonly quotas: readonly { readonly key: string; readonly value: number | null }[]
 }
 
-/** `any`: it has a name or is the default for all. Null: the default. */
+/** `any` matches every name and the default entity. A null name matches only the default entity. */
 type NameFilter = { readonly name: string | null } | 'any'
 
 export interface QuotaFilter {
   readonly names: { readonly [Kind in keyof QuotaEntity]?: NameFilter }
-  /** Whether entities may have nothing besides. */
+  /** Whether to exclude entities that have components other than those in the filter. */
   readonly isStrict: boolean
 }
 
@@ -53,7 +56,10 @@ export class QuotaApi {
     return [...entities].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, each]) => each)
   }
 
-  /** @returns the error of each, or null. @param read gives the change that an item of the request stands for. */
+  /**
+   * @param read converts a request item to a change.
+   * @returns the error for each item, or null.
+   */
   async change<Item>(
     context: RequestContext,
     items: readonly Item[],

@@ -1,7 +1,8 @@
 /**
- * How users, ACLs and quotas are read and changed, whoever asks.
+ * The common path for reading and changing users, ACLs and quotas, for all protocols.
  *
- * The caller's right comes first, then what was committed before the call, then the change; each leaves a line in the audit log.
+ * Each call authorizes the caller, catches up with the metadata committed before the call, and then applies the change.
+ * Every change is written to the audit log.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { hostOf } from '../../config/host-port.ts'
@@ -18,19 +19,19 @@ import { userOf } from '../user-of.ts'
 export interface SecurityChangesOptions {
   readonly access: AccessControl
   readonly audit: Pick<AuditLog, 'write'>
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly lookup: Pick<TopicLookup, 'catchUp'>
 }
 
 export interface ChangeOptions {
-  /** Check and answer as if it had been done. */
+  /** Validate and respond without applying the change. */
   readonly validateOnly?: boolean
-  /** One change that is invalid fails all of them, with its error. */
+  /** If true, one invalid change fails all changes with its error. */
   readonly isWhole?: boolean
 }
 
-/** Changes of one request: they are one batch of the metadata log, and every broker applies them at once. */
+/** Maximum changes per request. They form one batch of the metadata log, which every broker applies in one step. */
 const RECORDS_MAX = 10_000
 
 export class SecurityChanges {
@@ -40,7 +41,10 @@ export class SecurityChanges {
     this.#options = options
   }
 
-  /** Everything that was committed before the call. Errors: CLUSTER_AUTHORIZATION_FAILED. @param right on the cluster. */
+  /**
+   * Returns an image with everything that was committed before the call. Errors: CLUSTER_AUTHORIZATION_FAILED.
+   * @param right the required permission on the cluster.
+   */
   async read(context: RequestContext, right: Operation): Promise<SecurityImage> {
     const { access, lookup, controller } = this.#options
     access.assertOnCluster(context, right)
@@ -49,10 +53,12 @@ export class SecurityChanges {
   }
 
   /**
-   * Makes the changes that are valid, all of them or none. @returns the error of each, or null.
+   * Atomically applies the valid changes.
    *
-   * Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST for too many, and below the feature level that knows them.
-   * @param recordsOf throws why a change is invalid.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST if there are too many changes or the feature level is too
+   * low.
+   * @param recordsOf converts a change to metadata records; throws if the change is invalid.
+   * @returns the error for each change, or null.
    */
   async changeEach<Change>(
     context: RequestContext,
@@ -76,7 +82,7 @@ export class SecurityChanges {
     return errors
   }
 
-  /** Errors: as those of {@link changeEach}. The caller's right was asked for. */
+  /** The caller must already be authorized. Errors: as for {@link changeEach}. */
   async change(context: RequestContext, records: readonly SecurityRecord[], validateOnly = false): Promise<void> {
     if (records.length === 0) return
     if (records.length > RECORDS_MAX) {
@@ -91,7 +97,7 @@ export class SecurityChanges {
     for (const record of records) audit.write({ event: 'changed', ...caller, details: detailsOf(record, before) })
   }
 
-  /** Somebody was given what checks the passwords. */
+  /** Writes an export of the password verifiers to the audit log. */
   noteExport(context: RequestContext): void {
     this.#options.audit.write({ event: 'exported', ...callerOf(context), details: { what: 'passwords of all users' } })
   }
@@ -101,7 +107,10 @@ function callerOf({ principal, clientId, connection }: RequestContext): Omit<Aud
   return { principal: principalText(principal), address: hostOf(connection.clientAddress), clientId }
 }
 
-/** Without what is secret. @param before the change. */
+/**
+ * Audit log details, without secrets.
+ * @param before the image before the change.
+ */
 function detailsOf(record: SecurityRecord, before: SecurityImage): Readonly<Record<string, string | number>> {
   const change = record.type
   switch (record.type) {
@@ -122,7 +131,7 @@ function detailsOf(record: SecurityRecord, before: SecurityImage): Readonly<Reco
 }
 
 function aclText(acl: Acl | undefined): string {
-  if (acl === undefined) return 'removed by somebody else'
+  if (acl === undefined) return 'removed by another request'
   const { permission, principal, host, operation, resourceType, pattern, name } = acl
   return `${permission} ${principal} at ${host}: ${operation} on ${pattern} ${resourceType} ${name}`
 }

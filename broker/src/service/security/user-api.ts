@@ -1,4 +1,7 @@
-/** Users who log in with a password. Only what checks the password is taken, kept or shown to `security`, never the password. */
+/**
+ * Manages users that authenticate with a password. Passwords are never stored or returned; only their SCRAM verifiers
+ * are.
+ */
 import { newScramVerifier, type ScramVerifier, StratalogError, scramVerifierOf } from '@stratalog/proto'
 import {
   type Credential,
@@ -21,7 +24,7 @@ export interface UserDescription {
   readonly credentials: readonly Pick<Credential, 'mechanism' | 'iterations'>[]
 }
 
-/** @param verifier null removes what the user has for the mechanism. */
+/** @param verifier null removes the user's credential for the mechanism. */
 export interface CredentialChange {
   readonly mechanism: ScramMechanism
   readonly verifier: ScramVerifier | null
@@ -43,7 +46,10 @@ export class UserApi {
     this.#changes = changes
   }
 
-  /** All by name, or those of `names` in their order: RESOURCE_NOT_FOUND and DUPLICATE_RESOURCE are errors of single ones. */
+  /**
+   * Lists all users sorted by name, or those in `names` in that order. Per-user errors: RESOURCE_NOT_FOUND,
+   * DUPLICATE_RESOURCE.
+   */
   async list(
     context: RequestContext,
     names: readonly string[] = [],
@@ -66,7 +72,7 @@ export class UserApi {
     })
   }
 
-  /** What checks the passwords, by user: as secret as the passwords. */
+  /** Returns the password verifiers by user. They are as sensitive as the passwords. */
   async export(context: RequestContext): Promise<ReadonlyMap<string, readonly Credential[]>> {
     const { credentials } = await this.#changes.read(context, 'alter')
     this.#changes.noteExport(context)
@@ -78,10 +84,10 @@ export class UserApi {
   }
 
   /**
-   * Sets and removes credentials. @returns the error of each user, or null.
+   * Sets and removes credentials. Per-user errors: UNACCEPTABLE_CREDENTIAL, RESOURCE_NOT_FOUND, DUPLICATE_RESOURCE.
    *
-   * @param read gives the change that an item of the request stands for, or throws why there is none.
-   * Errors of single ones: UNACCEPTABLE_CREDENTIAL, RESOURCE_NOT_FOUND, DUPLICATE_RESOURCE.
+   * @param read converts a request item to a change; throws if the item is invalid.
+   * @returns the error for each user, or null.
    */
   async change<Item>(
     context: RequestContext,
@@ -94,15 +100,17 @@ export class UserApi {
   }
 
   /**
-   * Makes a user, or gives it another password, for all mechanisms. For clients that cannot make verifiers themselves.
+   * Creates a user or changes its password, for all mechanisms. Intended for clients that cannot compute verifiers
+   * themselves.
    *
-   * Errors: CLUSTER_AUTHORIZATION_FAILED; UNACCEPTABLE_CREDENTIAL, also where others could read the password on its way.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED; UNACCEPTABLE_CREDENTIAL, also if the password was sent over an insecure
+   * connection.
    */
   async setPassword(context: RequestContext, user: string, password: string, validateOnly = false): Promise<void> {
     await this.#changes.read(context, 'alter')
     if (!isPrivate(context.connection)) {
-      const text = 'passwords are not taken over a connection without TLS, where others can read them'
-      const hint = 'Use https, or a broker on this host, and another password: this one was sent in the clear.'
+      const text = 'passwords are not accepted over a connection without TLS, where others can read them'
+      const hint = 'Use https or a broker on this host, and choose another password: this one was sent in the clear.'
       throw new StratalogError('UNACCEPTABLE_CREDENTIAL', text, { hint })
     }
     if (password === '') throw new StratalogError('UNACCEPTABLE_CREDENTIAL', 'the password is empty')
@@ -113,7 +121,10 @@ export class UserApi {
     await this.change(context, [{ user, credentials }], (change) => change, { isWhole: true, validateOnly })
   }
 
-  /** Removes a user altogether. @returns the mechanisms that it had. Errors: RESOURCE_NOT_FOUND. */
+  /**
+   * Removes a user with all its credentials. Errors: RESOURCE_NOT_FOUND.
+   * @returns the mechanisms that the user had.
+   */
   async remove(context: RequestContext, user: string, validateOnly = false): Promise<readonly ScramMechanism[]> {
     const { credentials } = await this.#changes.read(context, 'alter')
     const own = [...credentials.values()].filter((credential) => credential.user === user)

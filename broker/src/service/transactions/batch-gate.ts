@@ -1,7 +1,8 @@
 /**
- * Lets batches of transactions through to their partition, once it has joined the transaction and has ended the producer's last one.
+ * Holds a transactional batch until its partition has joined the transaction and has completed the producer's previous
+ * transaction.
  *
- * Invariant: the batches of a connection keep their order, as their sequence numbers demand.
+ * Invariant: the batches of a connection stay in order, as their sequence numbers require.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { baseSequenceOf, patchProducer, producerEpochOf, producerIdOf, verifyBatchCrc } from '@stratalog/proto/records'
@@ -30,21 +31,24 @@ export interface TransactionalBatch {
   readonly topic: string
   readonly partition: number
   readonly batch: Buffer
-  /** Whether its client keeps one epoch for all transactions: the batch is changed to what it is called here. */
+  /**
+   * Whether the client is pre-KIP-890 and keeps one epoch for all transactions. Its batch is rewritten with the
+   * internal transaction id.
+   */
   readonly isOlder: boolean
 }
 
-/** A header that names its producer. */
+/** Size of a batch header that includes the producer fields. */
 const HEADER_BYTES = 61
-/** How long a batch waits for the marker of the last transaction. */
+/** Maximum time that a batch waits for the previous transaction's marker. */
 const HOLD_MS = 1000
 const LOOK_MS = 1
 const SEQUENCES = 2 ** 31
 
-/** Of a connection. */
+/** Per-connection state. */
 interface Gate {
   readonly order: InOrder
-  /** Translations under way, by partition: the first batch of a transaction must be the first that is asked about. */
+  /** Translations in flight, by partition. The first batch of a transaction must be translated first. */
   readonly translations: Map<string, Promise<unknown>>
 }
 
@@ -56,7 +60,7 @@ export class BatchGate {
     this.#options = options
   }
 
-  /** @param take called once, at once or later: null = the batch may be appended now. */
+  /** @param take called once, synchronously or later. Null means that the batch may be appended now. */
   pass(context: RequestContext, batch: TransactionalBatch, take: (refusal: StratalogError | null) => void): void {
     const { connection } = context
     const { produceBudget } = connection
@@ -86,7 +90,7 @@ export class BatchGate {
     const place = findPartition(found, partition)
     if (isStratalogError(place)) return place
     const producerId = batch.length < HEADER_BYTES ? null : producerIdOf(batch, 0)
-    if (producerId === null) return new StratalogError('INVALID_RECORD', 'a batch of a transaction names no producer')
+    if (producerId === null) return new StratalogError('INVALID_RECORD', 'a transactional batch has no producer id')
     const transaction = { producerId, producerEpoch: producerEpochOf(batch, 0)! }
     const participant = { kind: 'partition', topicId: found.topicId, partition } as const
     if (isOlder) {
@@ -111,12 +115,12 @@ export class BatchGate {
     })
   }
 
-  /** @returns what the transaction is called here. */
+  /** @returns the internal id of the transaction. */
   async #translate(request: Translating, batch: Buffer): Promise<TransactionId | StratalogError> {
     const baseSequence = baseSequenceOf(batch, 0)!
-    // Its checksum is made anew, which must not hide that it was damaged.
+    // Verify the checksum first, because recomputing it would hide corruption.
     if (!verifyBatchCrc(batch, 0, batch.length)) {
-      return new StratalogError('CORRUPT_MESSAGE', 'the batch of a transaction is damaged')
+      return new StratalogError('CORRUPT_MESSAGE', 'the transactional batch is corrupt')
     }
     if (baseSequence < 0) return new StratalogError('INVALID_RECORD', `invalid batch: its sequence is ${baseSequence}`)
     const answer = await this.#options.joins.translate({ ...request, baseSequence })
@@ -127,7 +131,7 @@ export class BatchGate {
     return transaction
   }
 
-  /** The partition takes nothing of this transaction while the producer's last one is open there. */
+  /** Waits because the partition rejects this transaction while the producer's previous one is still open there. */
   async #awaitMarker(topic: string, partition: number, transaction: TransactionId): Promise<null> {
     const { registry, clock } = this.#options
     const endMs = clock.monotonicMs() + HOLD_MS

@@ -1,4 +1,4 @@
-/** Sends what is asked of a broker at once in one request, whoever asks. */
+/** Coalesces concurrent requests to the same broker into one peer request. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { PeerRequests, PeerRequestType } from '../../peer/peer-requests.ts'
 import type { Results } from './peer-requests.ts'
@@ -8,7 +8,7 @@ interface Waiting<Item, Answer> {
   readonly answer: (answer: Answer | StratalogError) => void
 }
 
-/** Of one request. */
+/** Maximum items per request. */
 const ITEMS_MAX = 1000
 
 export class GatheredRequests<Item, Answer> {
@@ -22,7 +22,7 @@ export class GatheredRequests<Item, Answer> {
     this.#type = type
   }
 
-  /** Resolves with errors, too. */
+  /** Resolves with an error instead of rejecting. */
   ask(brokerId: number, item: Item): Promise<Answer | StratalogError> {
     return new Promise((answer) => {
       const waiting = this.#waiting.get(brokerId)

@@ -1,4 +1,4 @@
-/** Repeats what is refused for a moment only: clients would wait longer before they do it. */
+/** Retries transient errors in the broker for up to 1 s, which is faster than the client's retry backoff. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
 import { resultOrError } from '../result-or-error.ts'
@@ -7,7 +7,7 @@ const HOLD_MS = 1000
 const RETRY_MS = 1
 const RETRY_MS_MAX = 10
 
-/** @returns the answer, or the error: a momentary one after a second. */
+/** @returns the result or the error. A transient error is returned only after 1 s of retries. */
 export async function hold<Answer>(
   clock: Pick<Clock, 'schedule' | 'monotonicMs'>,
   ask: () => Promise<Answer>,

@@ -1,12 +1,13 @@
 /**
- * Has partitions and groups join the transactions of clients with a `transactional.id`, before they take anything of them.
+ * Adds partitions and groups to the transaction of a client with a `transactional.id` before they accept its writes.
  *
  * ```
  *  first batch ─> joins ─> coordinator: committed to its log ─> the batch is appended
- *  further ones ─> known to have joined
+ *  later batches ─> cached as joined
  * ```
- * That somebody has joined stays true: when the transaction has ended, its epoch keeps out what comes late. Clients that keep one epoch have
- * their participants join themselves, and the names of what they send are asked for each time.
+ * A cached join never needs invalidation: once the transaction has ended, its epoch fences late writes. Pre-KIP-890
+ * clients, which keep one epoch, add participants explicitly, and their transaction id is translated by the coordinator
+ * on every write.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { Joining, Translating, Translation } from '../../coordinator/transactions/transaction-requests.ts'
@@ -29,7 +30,7 @@ export interface JoinsOptions {
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
 }
 
-/** Null = it has joined. */
+/** Null = the participant has joined. */
 type Refusal = StratalogError | null
 
 interface Known extends TransactionId {
@@ -38,7 +39,10 @@ interface Known extends TransactionId {
   readonly joined: Map<string, Promise<Refusal> | null>
 }
 
-/** Producers whose present transaction is known; then the one that began longest ago is forgotten, and its participants join again. */
+/**
+ * Maximum producers whose current transaction is cached. Beyond that the oldest transaction is evicted, and its
+ * participants join again.
+ */
 const PRODUCERS_MAX = 10_000
 
 export class Joins {
@@ -54,7 +58,10 @@ export class Joins {
     this.#translations = new GatheredRequests(options.requests, TRANSLATE_TRANSACTIONS)
   }
 
-  /** Null if the participant has joined before; else resolves with null when it has, or with the reason why it cannot. */
+  /**
+   * Returns null if the participant has already joined. Otherwise resolves with null once it has joined, or with the
+   * error.
+   */
   join(transactionalId: string, transaction: TransactionId, participant: Participant): Promise<Refusal> | null {
     const joined = this.#joinedOf(transactionalId, transaction)
     const key = participantKey(participant)
@@ -71,12 +78,15 @@ export class Joins {
     return answer
   }
 
-  /** For a client that keeps one epoch. Resolves with the reason why the participant may take nothing. */
+  /**
+   * Translates the transaction id of a pre-KIP-890 client. Resolves with an error if the participant must reject the
+   * write.
+   */
   translate(translating: Translating): Promise<Translation | StratalogError> {
     return this.#ask(this.#translations, translating)
   }
 
-  /** Null for an epoch that is over: only the coordinator knows why it is asked for. */
+  /** Returns null for an outdated epoch, because only the coordinator can decide such a request. */
   #joinedOf(transactionalId: string, { producerId, producerEpoch }: TransactionId): Known['joined'] | null {
     const known = this.#known.get(producerId)
     if (known !== undefined && known.producerEpoch > producerEpoch) return null

@@ -1,28 +1,28 @@
 /**
- * Tells requests that a client has given up from those that it waits for, by the connection that they come over.
+ * Detects requests that a client has abandoned, by the connection on which they arrived.
  *
- * A client sends a request again over a new connection when it has given up the former one. What that one had brought, and is processed only
- * now, must not end the next transaction: clients from before KIP-890 do not say which one they mean.
+ * A client that gives up on a connection resends its request on a new one. If the original request is processed late,
+ * it must not end the next transaction: pre-KIP-890 clients do not specify which transaction they mean.
  */
 import { hostOf } from '../../config/host-port.ts'
 import type { ClientConnection, RequestContext } from '../request-context.ts'
 
 interface Latest {
   readonly number: number
-  /** Its client. */
+  /** Identifies the connection's client. */
   readonly name: string
 }
 
-/** Transactional ids that are remembered, those of the last requests. */
+/** Maximum transactional ids to track; the most recently used are kept. */
 const IDS_MAX = 10_000
 
 export class LatestConnections {
-  /** In the order of their first requests. */
+  /** Numbers the connections in the order of their first requests. */
   readonly #numbers = new WeakMap<ClientConnection, number>()
   readonly #latest = new Map<string, Latest>()
   #lastNumber = 0
 
-  /** A request of the transactional id has come over the connection. */
+  /** Records that a request for the transactional id arrived on this connection. */
   note(context: RequestContext, transactionalId: string): void {
     if (this.isGivenUp(context, transactionalId)) return
     this.#latest.delete(transactionalId)
@@ -30,7 +30,10 @@ export class LatestConnections {
     this.#latest.set(transactionalId, { number: this.#numberOf(context.connection), name: nameOf(context) })
   }
 
-  /** Whether the same client has sent requests of the transactional id over a later connection. Other processes may end its transaction. */
+  /**
+   * Whether the same client has since used the transactional id on a newer connection. Other processes may still end
+   * its transaction.
+   */
   isGivenUp(context: RequestContext, transactionalId: string): boolean {
     const latest = this.#latest.get(transactionalId)
     return latest !== undefined && latest.name === nameOf(context) && latest.number > this.#numberOf(context.connection)

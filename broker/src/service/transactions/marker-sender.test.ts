@@ -6,17 +6,17 @@ import type { Marker } from '../../coordinator/transactions/transaction-types.ts
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MarkerSender, type MarkerSource } from './marker-sender.ts'
 
-/** A coordinator that knows as much of a partition as a test says. */
+/** A coordinator whose view of a partition is controlled by the test. */
 class Bench {
   readonly clock = new ManualClock()
   readonly coordinator = new TestCoordinator()
   leaderId: number | null = 2
   isMissing = false
   isAnswering = true
-  /** Brokers that were asked. */
+  /** The brokers that received a request. */
   readonly asked: number[] = []
 
-  /** {@link commit}, while its metadata lack the topic. */
+  /** Runs {@link commit} while the coordinator's metadata lacks the topic. */
   static async withoutTopic(): Promise<Bench> {
     const bench = new Bench()
     bench.leaderId = null
@@ -25,7 +25,7 @@ class Bench {
     return bench
   }
 
-  /** It has committed, and owes the partition the marker. */
+  /** Commits a transaction, whose marker the partition has yet to receive. */
   async commit(): Promise<void> {
     const sender = new MarkerSender({
       clock: this.clock,

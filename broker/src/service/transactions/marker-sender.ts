@@ -1,12 +1,13 @@
 /**
- * Brings the markers of decided transactions to their participants, and tells the coordinator who has them.
+ * Sends the markers of decided transactions to their participants, and reports the written markers to the coordinator.
  *
  * ```
  *  decided ── by broker ──> one request at a time ──> written: confirmed
- *                ^                             └──> anything else: again, a little later, wherever the participant is then
+ *                ^                             └──> any error: retried after a delay, at the participant's current broker
  * ```
- * What gathers during a request travels in the next one. Markers of commits are sent until they are confirmed or the coordinator has lost
- * its term: its successor sends them again. Those of aborts are given up after a while, as participants ask.
+ * Markers that accumulate during a request are sent in the next one. Commit markers are retried until they are
+ * confirmed or the coordinator's term ends, in which case its successor resends them. Abort markers are dropped after a
+ * while, because participants query the outcome themselves.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ActiveTransactions } from '../../coordinator/active-transactions.ts'
@@ -18,7 +19,7 @@ import { resultOrError } from '../result-or-error.ts'
 import { WRITE_MARKERS } from './peer-requests.ts'
 import type { TransactionPlaces } from './transaction-places.ts'
 
-/** The term of a coordinator that has decided. */
+/** The coordinator term that decided the transaction. */
 export type MarkerSource = Pick<ActiveTransactions, 'epoch' | 'isOver' | 'run' | 'together'>
 
 export interface MarkerSenderOptions {
@@ -31,7 +32,7 @@ interface Delivery {
   readonly marker: Marker
   readonly from: MarkerSource
   failureCount: number
-  /** Since when the topic has been missing; null = it is there. */
+  /** The time since which the topic has been missing; null if it exists. */
   missingSinceMs: number | null
 }
 
@@ -40,7 +41,7 @@ interface Line {
   isBusy: boolean
 }
 
-/** Of one request. */
+/** Maximum markers per request. */
 const MARKERS_MAX = 1000
 const RETRY_MS = 50
 const RETRY_MS_MAX = 2000
@@ -70,13 +71,13 @@ export class MarkerSender {
     line.waiting.push(delivery)
     if (line.isBusy) return
     line.isBusy = true
-    // Markers of transactions that were committed together are on their way here.
+    // Defer the send, so that the markers of transactions that were committed together share a request.
     queueMicrotask(() => void this.#empty(brokerId, line))
   }
 
   async #empty(brokerId: number, line: Line): Promise<void> {
     while (line.waiting.length > 0) {
-      // A term's markers travel alone, as the request names it.
+      // A request carries one coordinator epoch, so it can hold markers of only one term.
       const [{ from }] = line.waiting as [Delivery]
       const deliveries = line.waiting.filter((each) => each.from === from).slice(0, MARKERS_MAX)
       const taken = new Set(deliveries)
@@ -100,7 +101,7 @@ export class MarkerSender {
     }
   }
 
-  /** Nobody waits for the commit of what this leads to: a successor would send the markers again. */
+  /** Does not wait for the confirmation to be committed: if it is lost, the next coordinator resends the markers. */
   #confirm(from: MarkerSource, written: readonly Delivery[]): void {
     if (written.length === 0 || from.isOver) return
     from.together(() => {

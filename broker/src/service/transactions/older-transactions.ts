@@ -1,6 +1,6 @@
 /**
- * Requests of clients from before KIP-890, which name the participants of a transaction before they write there, and keep one epoch for all
- * transactions. Answered by the coordinator, as in RegisteredTransactions.
+ * Serves pre-KIP-890 clients, which add participants to a transaction before writing to them and keep one epoch for all
+ * transactions. As in RegisteredTransactions, the coordinator serves these requests.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCommand } from '../../coordinator/active-transactions.ts'
@@ -33,7 +33,7 @@ export interface OlderTransactionsOptions {
 /** A client's request about one of its transactions. */
 export interface OlderRequest {
   readonly transactionalId: string
-  /** As the client calls it. */
+  /** The producer id and epoch as the client knows them. */
   readonly transaction: TransactionId
 }
 
@@ -53,8 +53,9 @@ export class OlderTransactions {
   }
 
   /**
-   * Has partitions join. One result for each, in their order: why it cannot, or null; if there is a reason, none has joined.
-   * Errors of the whole request: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NOT_COORDINATOR, PRODUCER_FENCED, and others.
+   * Adds partitions to the transaction. Returns an error or null for each partition, in order. If any has an error,
+   * none was added.
+   * Request-level errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NOT_COORDINATOR, PRODUCER_FENCED, and others.
    */
   async addPartitions(
     context: RequestContext,
@@ -70,20 +71,23 @@ export class OlderTransactions {
     return found.map((each) => (isStratalogError(each) ? each : null))
   }
 
-  /** Errors: as of {@link addPartitions}, GROUP_AUTHORIZATION_FAILED. */
+  /** Errors: as for {@link addPartitions}, GROUP_AUTHORIZATION_FAILED. */
   async addGroup(context: RequestContext, request: OlderRequest, groupId: string): Promise<void> {
     this.#assertUsable(context, request)
     this.#options.access.assert(context, 'read', 'group', groupId)
     await this.#join(request, [{ kind: 'group', groupId }])
   }
 
-  /** Errors: as of {@link addPartitions}, INVALID_TXN_STATE. */
+  /** Errors: as for {@link addPartitions}, INVALID_TXN_STATE. */
   async end(context: RequestContext, request: OlderRequest, outcome: Outcome): Promise<void> {
     this.#assertUsable(context, request)
     await this.#run(request, (shard, nowMs) => shard.older.end({ ...request, outcome }, nowMs))
   }
 
-  /** What the transaction is called here, for offsets of a group that has joined it. Errors: INVALID_TXN_STATE if it has not, and others. */
+  /**
+   * Returns the internal transaction id for a group's offset commit. Errors: INVALID_TXN_STATE if the group has not
+   * joined, and others.
+   */
   async nameFor(groupId: string, request: OlderRequest): Promise<TransactionId> {
     const translating = { ...request, participant: { kind: 'group', groupId }, baseSequence: 0 } as const
     const answer = await this.#options.joins.translate(translating)

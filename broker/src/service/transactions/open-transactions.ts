@@ -1,8 +1,8 @@
 /**
- * Asks the coordinators about transactions that are open for long at the partitions that this broker leads and the groups that it
- * coordinates, so that none stays open for ever, whatever was lost.
+ * Queries the coordinators about long-open transactions in the partitions that this broker leads and the groups that it
+ * coordinates. This ensures that no transaction stays open indefinitely, even if messages are lost.
  *
- * Costs nothing while there are none: partitions enter the set with their first batch of a transaction.
+ * There is no cost without transactions: a partition is tracked only from its first transactional batch.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
@@ -28,17 +28,17 @@ export interface OpenTransactionsOptions {
   readonly clock: Pick<Clock, 'monotonicMs' | 'every'>
 }
 
-/** When a transaction was first seen here, and when to ask about it. */
+/** The time at which a transaction was first seen here, and the time of the next query. */
 interface Sight {
   readonly sinceMs: number
   askAtMs: number
 }
 
 const LOOK_MS = 500
-/** The marker of one that has ended is here by then, unless it was lost. */
+/** By this time the marker of a completed transaction has arrived, unless it was lost. */
 const ASK_AFTER_MS = 1000
 const ASK_AGAIN_MS_MAX = 10_000
-/** After an answer that did not come. */
+/** Retry delay after a query without a response. */
 const RETRY_MS = 1000
 const QUESTIONS_MAX = 1000
 
@@ -69,7 +69,7 @@ export class OpenTransactions {
     }
   }
 
-  /** By the broker that coordinates the transaction. */
+  /** The queries that are due, by coordinator broker. */
   #dueQuestions(): Map<number, Question[]> {
     const nowMs = this.#options.clock.monotonicMs()
     const seen = new Map<string, Sight>()
@@ -127,7 +127,7 @@ export class OpenTransactions {
 
   #coordinatorOf({ transaction }: Question): number | null {
     const { places, topic } = this.#options
-    // Nobody has got a producer id for it, but somebody has to say so.
+    // This producer id was never issued, but only a coordinator can confirm that.
     if (places.topic === null) void resultOrError(() => topic.ready(() => places.coordinatorIds().length > 0))
     try {
       return places.coordinatorOf(transaction.producerId)
@@ -150,10 +150,10 @@ export class OpenTransactions {
         }
         return []
       })
-      // The coordinator that has decided may be another one by now; its term is for people who read the log.
+      // The coordinator that decided may have changed since. The epoch in a marker is only informational.
       if (markers.length > 0) await participants.end(markers, 0)
     } catch (error) {
-      // It is asked again.
+      // The query is retried.
       if (!isStratalogError(error)) throw error
     }
   }

@@ -1,4 +1,4 @@
-/** Ends transactions at the partitions that this broker leads, and at the groups that it coordinates. */
+/** Ends transactions in the partitions that this broker leads and the groups that it coordinates. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -20,7 +20,10 @@ export class Participants {
     this.#groups = new StagedEnds(options)
   }
 
-  /** One result for each marker, in their order. @param coordinatorEpoch term of the coordinator that has decided. */
+  /**
+   * Returns one result per marker, in order.
+   * @param coordinatorEpoch the term of the coordinator that decided.
+   */
   end(markers: readonly Marker[], coordinatorEpoch: number): Promise<(true | StratalogError)[]> {
     const ended = this.#options.coordinator.together(() => markers.map((marker) => this.#end(marker, coordinatorEpoch)))
     return Promise.all(ended)

@@ -1,6 +1,6 @@
 /**
- * What brokers ask each other about transactions: a client's request is passed on to the coordinator, the coordinator tells partitions and
- * groups how a transaction has ended, and these ask about what nobody ends. Bodies are JSON.
+ * Peer requests for transactions, with JSON bodies. Brokers forward client requests to the coordinator, the coordinator
+ * sends outcomes to partitions and groups, and these query it about transactions that stay open.
  */
 import * as v from '@badrap/valita'
 import { ERRORS, type ErrorName, StratalogError } from '@stratalog/proto'
@@ -31,19 +31,19 @@ const participant: v.Type<Participant> = v.union(
 )
 const marker: v.Type<Marker> = v.object({ producerId: number, producerEpoch: number, outcome, participant })
 
-/** An error whose name this release does not know keeps its text. */
+/** An error code that this release does not know keeps its message. */
 const error: v.Type<StratalogError> = v
   .object({ code: v.string(), message: v.string() })
   .map(
     ({ code, message }) => new StratalogError(code in ERRORS ? (code as ErrorName) : 'UNKNOWN_SERVER_ERROR', message),
   )
 
-/** Errors have no fields of their own that JSON would show. */
+/** Needed because JSON.stringify omits the fields of an error. */
 function toJson(failure: StratalogError): { readonly code: string; readonly message: string } {
   return { code: failure.code, message: failure.message }
 }
 
-/** Answers, or why there is none, in the order of what was asked. */
+/** A result or an error for each item, in request order. */
 export type Results<Answer> = readonly (Answer | StratalogError)[]
 
 function results<Answer>(answer: v.Type<Answer>): PeerRequestType<never, Results<Answer>>['answer'] {
@@ -75,7 +75,7 @@ interface StoredAnswer {
 
 const endAnswer: v.Type<EndAnswer> = v.object({ error: error.nullable(), next: transaction.nullable() })
 
-/** The answers wait for the commit. */
+/** The response is sent after the commit. */
 export const END_TRANSACTIONS: PeerRequestType<readonly Ending[], Results<EndAnswer>> = {
   kind: 'end-transactions',
   timeoutMs: TIMEOUT_MS,
@@ -103,7 +103,9 @@ export const JOIN_TRANSACTIONS: PeerRequestType<readonly Joining[], Results<true
   answer: results<true>(v.literal(true)),
 }
 
-/** What clients that keep one epoch for all transactions send, as it is called here. */
+/**
+ * Translates the transaction ids of pre-KIP-890 clients, which keep one epoch for all transactions, to internal ids.
+ */
 export const TRANSLATE_TRANSACTIONS: PeerRequestType<readonly Translating[], Results<Translation>> = {
   kind: 'translate-transactions',
   timeoutMs: TIMEOUT_MS,
@@ -119,7 +121,7 @@ export interface Markers {
   readonly markers: readonly Marker[]
 }
 
-/** To the broker that leads the partitions, or coordinates the groups. True = written, or there before. */
+/** Sent to the broker that leads the partitions or coordinates the groups. True = written, now or earlier. */
 export const WRITE_MARKERS: PeerRequestType<Markers, Results<true>> = {
   kind: 'write-markers',
   timeoutMs: MARKERS_TIMEOUT_MS,

@@ -1,4 +1,7 @@
-/** Rejects producer ids and epochs that no coordinator gives out, with the errors that a merely wrong one gets. */
+/**
+ * Rejects producer ids and epochs that no coordinator can have issued, with the same errors as for any other wrong id
+ * or epoch.
+ */
 import type { StratalogError } from '@stratalog/proto'
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import { takenOver, unknownTransaction } from '../../coordinator/transactions/refusals.ts'

@@ -1,6 +1,6 @@
 /**
- * Transactions of clients with a `transactional.id`, as those of the Kafka protocol have them. A client's own requests are answered by its
- * coordinator; another broker throws NOT_COORDINATOR, and the client looks for the coordinator again.
+ * Transactions of clients with a `transactional.id`, as in the Kafka protocol. Only the client's coordinator serves
+ * these requests; any other broker throws NOT_COORDINATOR, and the client then finds the coordinator again.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { ActiveTransactions } from '../../coordinator/active-transactions.ts'
@@ -48,7 +48,7 @@ export class RegisteredTransactions {
     )
   }
 
-  /** Whether the cluster's feature level has transactions. */
+  /** Whether the cluster's feature level supports transactions. */
   get isAvailable(): boolean {
     return this.#options.topic.fault === null
   }
@@ -62,10 +62,12 @@ export class RegisteredTransactions {
   }
 
   /**
-   * Begins with a transactional id, or goes on after an error, and aborts what is open.
+   * Initializes a transactional id, or resumes it after an error. Aborts any open transaction.
    *
-   * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NOT_COORDINATOR, INVALID_TRANSACTION_TIMEOUT, PRODUCER_FENCED, and others.
-   * @param known what the client has had; null = it starts, and takes over from whoever has the id.
+   * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NOT_COORDINATOR, INVALID_TRANSACTION_TIMEOUT, PRODUCER_FENCED, and
+   * others.
+   * @param known the client's previous producer id and epoch; null for a new client, which fences the current owner of
+   * the id.
    */
   async register(
     context: RequestContext,
@@ -80,7 +82,10 @@ export class RegisteredTransactions {
     return accepted(await active.run((shard, nowMs) => shard.registered.register(request, nowMs)))
   }
 
-  /** Errors: as {@link register}, INVALID_TXN_STATE, UNKNOWN_PRODUCER_ID, TRANSACTION_ABORTED. @returns what the client goes on with. */
+  /**
+   * Errors: as for {@link register}, INVALID_TXN_STATE, UNKNOWN_PRODUCER_ID, TRANSACTION_ABORTED.
+   * @returns the producer id and epoch for the client's next transaction.
+   */
   async end(
     context: RequestContext,
     transactionalId: string,
@@ -92,7 +97,7 @@ export class RegisteredTransactions {
     const run = (): Promise<EndAnswer> => {
       return active.run((shard, nowMs) => shard.registered.end({ transactionalId, transaction, outcome }, nowMs))
     }
-    // Clients that are told to try again wait longer than markers take.
+    // Retry here, because the client's retry backoff is longer than writing the markers takes.
     const answer = await hold(this.#options.clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
     const { error, next } = accepted(answer)
     if (error !== null) throw error

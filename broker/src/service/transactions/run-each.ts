@@ -1,4 +1,7 @@
-/** Runs commands of several transactions; those of a partition of `__transaction_state` are committed together. */
+/**
+ * Runs commands for several transactions. Commands for the same partition of `__transaction_state` are committed
+ * together.
+ */
 import type { StratalogError } from '@stratalog/proto'
 import type { ActiveTransactions } from '../../coordinator/active-transactions.ts'
 import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
@@ -6,7 +9,7 @@ import type { TransactionId } from '../../coordinator/transactions/transaction-t
 import { resultOrError } from '../result-or-error.ts'
 import type { Results } from './peer-requests.ts'
 
-/** One result for each, in their order. */
+/** Returns one result per item, in order. */
 export function runEach<Asked extends { readonly transaction: TransactionId }, Answer>(
   transactions: TransactionCoordinator,
   all: readonly Asked[],

@@ -1,6 +1,6 @@
 /**
- * What clients may ask about transactions. Any broker takes a request: it checks the client's rights, and passes on what another one
- * coordinates.
+ * The client API for transactions. Any broker accepts a request, authorizes it, and forwards it to the coordinator if
+ * necessary.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
@@ -52,7 +52,7 @@ export interface TransactionApiOptions {
 export interface NamedPartition {
   readonly topic: string
   readonly partition: number
-  /** 16 bytes; empty = the topic of that name. */
+  /** 16 bytes; empty = look up the topic by name. */
   readonly topicId: Uint8Array
 }
 
@@ -69,9 +69,9 @@ export interface NewTransactions {
 }
 
 export interface EndedTransactions {
-  /** In the order of the endings. */
+  /** In request order. */
   readonly ended: readonly EndAnswer[]
-  /** One of those that were asked. */
+  /** One of the coordinators that handled the request. */
   readonly coordinatorId: number
 }
 
@@ -95,8 +95,8 @@ export class TransactionApi {
   }
 
   /**
-   * Identities for new transactions. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, also below the feature level,
-   * INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_NOT_AVAILABLE.
+   * Allocates ids for new transactions. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST (also below the feature
+   * level), INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_NOT_AVAILABLE.
    */
   async init(context: RequestContext, count: number, timeoutMs: number): Promise<NewTransactions> {
     const { access, requests, brokerId, places, topic } = this.#options
@@ -104,7 +104,7 @@ export class TransactionApi {
     if (refusal !== null) throw refusal
     await topic.ready(() => places.coordinatorIds().length > 0)
     const coordinatorIds = places.coordinatorIds()
-    // Its own are the nearest.
+    // Prefer this broker as the coordinator, which avoids forwarding.
     const coordinatorId = coordinatorIds.includes(brokerId)
       ? brokerId
       : coordinatorIds[this.#turn++ % coordinatorIds.length]!
@@ -112,7 +112,7 @@ export class TransactionApi {
     return { transactions: await requests.ask(coordinatorId, INIT_TRANSACTIONS, request), coordinatorId }
   }
 
-  /** Errors of the whole call: INVALID_REQUEST. Those of each ending are in its answer. */
+  /** Request-level errors: INVALID_REQUEST. Errors for a single transaction are returned in its result. */
   async end(context: RequestContext, endings: readonly TransactionEnding[]): Promise<EndedTransactions> {
     if (endings.length === 0 || endings.length > ENDINGS_MAX) {
       throw invalidField('endings', `endings has ${endings.length} entries; it must have 1 to ${ENDINGS_MAX}`)
@@ -141,7 +141,10 @@ export class TransactionApi {
     return { ended, coordinatorId: [...byBroker.keys()][0] ?? this.#options.brokerId }
   }
 
-  /** Of the whole cluster, with the reasons why some may be missing. Errors: CLUSTER_AUTHORIZATION_FAILED. */
+  /**
+   * Lists the transactions of the whole cluster, with an error for each part that is missing. Errors:
+   * CLUSTER_AUTHORIZATION_FAILED.
+   */
   async list(context: RequestContext): Promise<Results<TransactionSummary>> {
     const { access, places, requests } = this.#options
     access.assert(context, 'describe', 'cluster', CLUSTER)
@@ -168,7 +171,7 @@ export class TransactionApi {
     return this.#options.image().topicsById.get(topicId)?.name ?? ''
   }
 
-  /** Whoever ends a transaction must have been allowed to write what is in it. */
+  /** Checks that the caller may write to every participant of the transaction that it ends. */
   async #check(context: RequestContext, ending: TransactionEnding): Promise<Ending> {
     const { access } = this.#options
     const participants: Participant[] = []
@@ -181,7 +184,7 @@ export class TransactionApi {
     return { transaction, outcome, participants, principal: userOf(context) ?? '' }
   }
 
-  /** A topic named by its id may have been deleted, and the rest of the transaction still counts. */
+  /** A topic that is identified by id may have been deleted; the rest of the transaction remains valid. */
   async #partitionOf(context: RequestContext, named: NamedPartition): Promise<Participant> {
     const { access, lookup, image } = this.#options
     const { topic, partition, topicId: idBytes } = named
@@ -220,7 +223,7 @@ export class TransactionApi {
     return await active.run((shard, nowMs) => shard.init(request, nowMs))
   }
 
-  /** Those of a partition are committed together. */
+  /** Ends transactions on this coordinator. Those in the same state partition are committed together. */
   #endHere(endings: readonly Ending[]): Promise<Results<EndAnswer>> {
     return runEach(this.#options.transactions, endings, (ending, active) =>
       active.run((shard, nowMs) => shard.end(ending, nowMs)),
@@ -241,7 +244,7 @@ export class TransactionApi {
   }
 }
 
-/** Throws errors that are defects. */
+/** Converts an expected error to a result, and rethrows any other. */
 function failed(error: unknown): EndAnswer {
   if (!isStratalogError(error)) throw error
   return { error, next: null }

@@ -1,4 +1,4 @@
-/** Transactions of clients with a `transactional.id` as Kafka's tools show them, on their coordinator. */
+/** Describes the transactions of clients with a `transactional.id` for Kafka's admin tools. Runs on the coordinator. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
 import type { RegisteredSummary } from '../../coordinator/transactions/transaction-requests.ts'
@@ -20,7 +20,7 @@ export interface TransactionDescriptionsOptions {
 }
 
 export interface DescribedTransaction extends Omit<RegisteredSummary, 'participants' | 'ageMs'> {
-  /** Null while none is open. */
+  /** Null if no transaction is open. */
   readonly beganAtMs: number | null
   /** Partitions that have joined, of topics that the caller may see. */
   readonly topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
@@ -33,7 +33,7 @@ export class TransactionDescriptions {
     this.#options = options
   }
 
-  /** Those that this broker coordinates and the caller may see. */
+  /** Lists the transactional ids that this broker coordinates and the caller may see. */
   async list(context: RequestContext): Promise<readonly RegisteredSummary[]> {
     const { transactions, access } = this.#options
     const lists = [...transactions.actives()].map((active) => {
@@ -43,7 +43,7 @@ export class TransactionDescriptions {
     return all.filter(({ transactionalId }) => access.allows(context, 'describe', 'transactional-id', transactionalId))
   }
 
-  /** Null for an id that nobody has. Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NOT_COORDINATOR. */
+  /** Returns null for an unknown id. Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NOT_COORDINATOR. */
   async describe(context: RequestContext, transactionalId: string): Promise<DescribedTransaction | null> {
     const { transactions, access, image, clock } = this.#options
     access.assert(context, 'describe', 'transactional-id', transactionalId)
@@ -66,7 +66,10 @@ export class TransactionDescriptions {
     return { ...shown, beganAtMs, topics: Array.from(topics, ([topic, partitions]) => ({ topic, partitions })) }
   }
 
-  /** What is open at a partition that this broker leads, or why that is not known: also TOPIC_AUTHORIZATION_FAILED. */
+  /**
+   * Returns the open transactions of a partition that this broker leads, or an error such as
+   * TOPIC_AUTHORIZATION_FAILED.
+   */
   openAt(context: RequestContext, topic: string, partition: number): readonly OpenTransaction[] | StratalogError {
     const { registry, access } = this.#options
     const refusal = access.refusal(context, 'read', 'topic', topic)

@@ -1,4 +1,4 @@
-/** Where transactions, and those who take part in them, are to be found. */
+/** Locates the coordinators and the participants of transactions. */
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import { partitionOfProducer, partitionOfTransactionalId } from '../../coordinator/transaction-coordinator.ts'
@@ -25,7 +25,7 @@ export class TransactionPlaces {
     return this.#options.image().topicsByName.get(TRANSACTIONS_TOPIC) ?? null
   }
 
-  /** Brokers that coordinate transactions, each once. */
+  /** The distinct brokers that coordinate transactions. */
   coordinatorIds(): readonly number[] {
     const { topic } = this
     if (topic === null) return []
@@ -38,15 +38,15 @@ export class TransactionPlaces {
   /** Errors: UNKNOWN_PRODUCER_ID before the first transaction; COORDINATOR_NOT_AVAILABLE. */
   coordinatorOf(producerId: number): number {
     const { topic } = this
-    if (topic === null) throw new StratalogError('UNKNOWN_PRODUCER_ID', `producer id ${producerId} was never given out`)
+    if (topic === null) throw new StratalogError('UNKNOWN_PRODUCER_ID', `producer id ${producerId} was never issued`)
     const partition = partitionOfProducer(producerId, topic.partitions.length)
     const { leaderId } = this.#options.cluster.leaderOf(topic.topicId, partition)
     if (leaderId !== null) return leaderId
-    const text = `${TRANSACTIONS_TOPIC}-${partition}, which the transaction is kept in, has no leader at the moment`
+    const text = `${TRANSACTIONS_TOPIC}-${partition}, which stores the transaction, currently has no leader`
     throw new StratalogError('COORDINATOR_NOT_AVAILABLE', text, { topic: TRANSACTIONS_TOPIC, partition })
   }
 
-  /** Whose leader coordinates the transactions of the client with that id. Null before the first transaction. */
+  /** The partition whose leader coordinates this transactional id. Null before the first transaction. */
   ofId(transactionalId: string): CoordinatorPlace | null {
     const { topic } = this
     if (topic === null) return null
@@ -61,7 +61,7 @@ export class TransactionPlaces {
     return cluster.leaderOf(participant.topicId, participant.partition).leaderId
   }
 
-  /** Whether the metadata, as far as they are known here, lack the participant's topic. */
+  /** Whether the participant's topic is missing from this broker's metadata. */
   isMissing(participant: Participant): boolean {
     return participant.kind === 'partition' && !this.#options.image().topicsById.has(participant.topicId)
   }

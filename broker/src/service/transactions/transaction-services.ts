@@ -1,4 +1,4 @@
-/** The parts of a broker that serve transactions, put together. */
+/** Assembles the broker's transaction services. */
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'

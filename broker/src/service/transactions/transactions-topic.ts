@@ -1,4 +1,4 @@
-/** The topic that transactions are kept in, which is made for the first one. */
+/** The transaction state topic, which is created for the first transaction. */
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
@@ -16,7 +16,7 @@ export interface TransactionsTopicOptions {
   readonly clock: Pick<Clock, 'schedule'>
 }
 
-/** How long the first transaction waits for the leaders of the topic that was just created. */
+/** Maximum time that the first transaction waits for the new topic's leaders. */
 const LEADERS_TIMEOUT_MS = 5000
 
 export class TransactionsTopic {
@@ -27,13 +27,16 @@ export class TransactionsTopic {
     this.#options = options
   }
 
-  /** Why the cluster has no transactions; null = it has. */
+  /** The reason why transactions are unavailable in this cluster; null if they are available. */
   get fault(): StratalogError | null {
     const features = featureGate(() => this.#options.image().featureLevel)
     return features.allows('transactions') ? null : featureRefusal('transactions')
   }
 
-  /** Creates the topic if need be, and waits for leaders. Errors: {@link fault}, COORDINATOR_NOT_AVAILABLE; those of the controller. */
+  /**
+   * Creates the topic if necessary, and waits for leaders. Errors: {@link fault}, COORDINATOR_NOT_AVAILABLE; those of
+   * the controller.
+   */
   async ready(isReady: () => boolean): Promise<void> {
     const { fault } = this
     if (fault !== null) throw fault
@@ -47,6 +50,6 @@ export class TransactionsTopic {
       await this.#creating
     }
     if (await waitForCluster(cluster, clock, isReady, LEADERS_TIMEOUT_MS)) return
-    throw new StratalogError('COORDINATOR_NOT_AVAILABLE', 'nobody coordinates transactions now')
+    throw new StratalogError('COORDINATOR_NOT_AVAILABLE', 'no transaction coordinator is available')
   }
 }

@@ -1,4 +1,4 @@
-/** What each gRPC method needs. */
+/** The permissions that each gRPC method requires. */
 import {
   ACL_OPERATIONS,
   AdminService,
@@ -78,14 +78,14 @@ const METADATA: readonly GrpcRow[] = [
   row([MetadataService.describeCluster], {}, []),
   row([MetadataService.describeHosts], {}, DESCRIBES_CLUSTER),
   row(
-    [MetadataService.describeCluster, 'processes'],
+    [MetadataService.describeCluster, 'process details'],
     {},
     [need('left out', 'describe cluster')],
     ({ brokers }) => brokers[0]!.pid !== 0,
   ),
   ...[MetadataService.describeTopics, MetadataService.watchTopics].flatMap((method) => [
     row([method], { topics: [TOPIC] }, [need(29, 'describe topic')]),
-    row([method, 'of all topics'], {}, [need('left out', 'describe topic')], ({ topics }) => topics.length > 0),
+    row([method, 'all topics'], {}, [need('left out', 'describe topic')], ({ topics }) => topics.length > 0),
   ]),
 ]
 
@@ -94,7 +94,7 @@ const ADMIN: readonly GrpcRow[] = [
     need(29, 'create cluster', 'create topic'),
   ]),
   row([AdminService.deleteTopic], { name: TOPIC }, [need(29, 'describe topic'), need(29, 'delete topic')]),
-  row([AdminService.deleteTopic, 'that does not exist'], { name: NEW_TOPIC }, [need(29, 'describe topic')]),
+  row([AdminService.deleteTopic, 'unknown topic'], { name: NEW_TOPIC }, [need(29, 'describe topic')]),
   row([AdminService.alterTopicConfig], { name: TOPIC, set: { 'retention.ms': '1000' }, validateOnly: true }, [
     need(29, 'alter-configs topic'),
   ]),
@@ -103,7 +103,7 @@ const ADMIN: readonly GrpcRow[] = [
   row([AdminService.describeTopicConfig], { name: TOPIC }, [need(29, 'describe-configs topic')]),
   row([AdminService.describePartitions], { topics: [TOPIC] }, [need(29, 'describe topic')]),
   row(
-    [AdminService.describePartitions, 'of all topics'],
+    [AdminService.describePartitions, 'all topics'],
     {},
     [need('left out', 'describe topic')],
     ({ partitions }) => partitions.length > 0,
@@ -169,12 +169,12 @@ const GROUPS: readonly GrpcRow[] = [
     need(29, 'read topic'),
   ]),
   row(
-    [GroupsService.resetOffsets, 'of all topics'],
+    [GroupsService.resetOffsets, 'all topics'],
     { groupId: GROUP, earliest: true, dryRun: true },
     [need(30, 'read group'), need('left out', 'describe topic'), need(29, 'read topic')],
     ({ resets }) => resets.length > 0,
   ),
-  row([GroupsService.resetOffsets, 'to those of another group'], { groupId: GROUP, group: 'other', dryRun: true }, [
+  row([GroupsService.resetOffsets, "to another group's offsets"], { groupId: GROUP, group: 'other', dryRun: true }, [
     need(30, 'read group'),
   ]),
   row([GroupsService.fetchOffsets], { groupId: GROUP, partitions: PARTITIONS }, [
@@ -182,7 +182,7 @@ const GROUPS: readonly GrpcRow[] = [
     need(29, 'describe topic'),
   ]),
   row(
-    [GroupsService.fetchOffsets, 'of all topics'],
+    [GroupsService.fetchOffsets, 'all topics'],
     { groupId: GROUP },
     [need(30, 'describe group'), need('left out', 'describe topic')],
     ({ offsets }) => offsets.length > 0,
@@ -206,7 +206,7 @@ const WORKS = [need(29, 'read topic'), need(30, 'read group')]
 
 const QUEUES: readonly GrpcRow[] = [
   row([QueuesService.createQueue], { queue: NEW_TOPIC }, [need(29, 'create cluster', 'create topic')]),
-  row([QueuesService.createQueue, 'that is there'], { queue: TOPIC }, [need(29, 'describe topic')]),
+  row([QueuesService.createQueue, 'existing queue'], { queue: TOPIC }, [need(29, 'describe topic')]),
   row([QueueAdminService.alterQueue], { ...QUEUE, paused: false }, WORKS),
   row([QueueAdminService.listQueues], {}, [need('left out', 'describe topic')], ({ queues }) => queues.length > 0),
   row([QueuesService.work], { start: QUEUE, stop: true }, WORKS),

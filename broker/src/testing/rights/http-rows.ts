@@ -1,15 +1,16 @@
 /**
- * What each operation of the HTTP API needs: as its description says in `x-rights`, where that names one right; else as it stands here.
+ * The permissions that each HTTP operation requires. They come from `x-rights` in the OpenAPI description if it names a single
+ * permission, and are listed here otherwise.
  *
- * A new operation with required fields or parameters needs an entry in {@link REQUESTS}, with what makes its request valid. Changes are tried
- * with `dryRun` where there is one.
+ * A new operation with required fields or parameters needs an entry in {@link REQUESTS} that makes its request valid. Changes use
+ * `dryRun` if the operation supports it.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { GROUP, NEW_TOPIC, type Need, type Refusal, type RightName, type RightsRow, TOPIC } from './right-rows.ts'
 
 export interface HttpTarget {
-  /** @returns the answer's JSON, or `{ code }` with the number of the error. */
+  /** @returns the JSON response, or `{ code }` with the numeric error code. */
   http(method: string, path: string, body: unknown): Promise<unknown>
 }
 
@@ -28,7 +29,7 @@ type Json = Readonly<Record<string, unknown>>
 
 interface Request {
   readonly remark?: string
-  /** In place of {@link GROUP}, which others still need. */
+  /** Replaces {@link GROUP}, which other requests still need. */
   readonly group?: string
   readonly query?: string
   readonly body?: unknown
@@ -38,7 +39,7 @@ interface Request {
 
 export interface HttpRow extends RightsRow<HttpTarget> {
   readonly operationId: string
-  /** Whether nobody has to log in for it. */
+  /** Whether the operation needs no authentication. */
   readonly isOpen: boolean
 }
 
@@ -70,7 +71,7 @@ const isListed =
   (answer: Json): boolean =>
     (answer[name] as readonly unknown[]).length > 0
 
-/** Not there. */
+/** A group that does not exist. */
 const OTHER_GROUP = 'others'
 const SEES_TOPIC = [need('left out', 'describe topic')]
 const SEES_GROUP = [need('left out', 'describe group', 'describe cluster')]
@@ -78,7 +79,7 @@ const SEES_GROUP = [need('left out', 'describe group', 'describe cluster')]
 const WORKERS = 'group=workers'
 const WORKS = [need(29, 'read topic'), need(30, 'read group')]
 
-/** By the id of the operation; others need nothing but their path. */
+/** By operation id. Operations that are not listed need only their path. */
 const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   describeSession: { needs: [] },
   logIn: { needs: [], body: { user: 'nobody', password: 'x' } },
@@ -95,8 +96,8 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   describeCluster: { needs: [] },
   readHistory: [
     {},
-    { remark: 'of a topic', query: `topic=${TOPIC}`, needs: [need(29, 'describe topic')] },
-    { remark: 'of a group', query: `group=${GROUP}`, needs: [need(30, 'describe group')] },
+    { remark: 'for a topic', query: `topic=${TOPIC}`, needs: [need(29, 'describe topic')] },
+    { remark: 'for a group', query: `group=${GROUP}`, needs: [need(30, 'describe group')] },
   ],
   listTrends: { needs: [] },
   watchChanges: { needs: [] },
@@ -132,7 +133,7 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   deleteRecords: { query: 'before=0' },
 }
 
-/** Errors: an operation that {@link REQUESTS} lacks, or whose description names no right that can be read. */
+/** Throws if an operation is missing from {@link REQUESTS}, or if its `x-rights` cannot be parsed. */
 export function httpRows(): HttpRow[] {
   const path = fileURLToPath(import.meta.resolve('@stratalog/proto/schema/openapi.json'))
   const { paths, components } = JSON.parse(readFileSync(path, 'utf8')) as {
@@ -147,7 +148,7 @@ export function httpRows(): HttpRow[] {
   )
 }
 
-/** With an empty body, if it must have one. */
+/** A request without parameters, with an empty body if one is required. */
 function plainRequest({ operationId, parameters, requestBody }: DescribedOperation, schemas: Schemas): Request {
   const name = requestBody?.content['application/json'].schema.$ref.split('/').at(-1)
   const hasAll = parameters.every((each) => '$ref' in each || each.in === 'path' || each.required !== true)
@@ -177,7 +178,7 @@ function rowOf(method: string, address: string, operation: DescribedOperation, r
 function needsOf({ operationId, 'x-rights': text }: DescribedOperation): Need[] {
   const [, operation, type] = RIGHT.exec(text) ?? []
   if (operation === undefined) {
-    throw new Error(`x-rights of ${operationId} is ${JSON.stringify(text)}: say what it needs in http-rows.ts`)
+    throw new Error(`x-rights of ${operationId} is ${JSON.stringify(text)}: list its permissions in http-rows.ts`)
   }
   return [need(REFUSALS[type as keyof typeof REFUSALS], `${operation} ${type}` as RightName)]
 }

@@ -1,4 +1,4 @@
-/** What each request of Kafka's protocol needs. */
+/** The permissions that each Kafka request requires. */
 import {
   AddOffsetsToTxn,
   AddPartitionsToTxn,
@@ -104,11 +104,11 @@ const TIMEOUT_MS = 10_000
 const CRC_POSITION = 17
 const TRANSACTIONAL_BIT = 0x10
 const NAMED = [{ name: TOPIC, partitionIndexes: [0] }]
-/** By the numbers of Kafka's ConfigResource. */
+/** The numbers are Kafka's ConfigResource types. */
 const RESOURCES = [
-  ['a topic', 2, TOPIC, 'topic', 29],
-  ['a group', 32, GROUP, 'group', 30],
-  ['a broker', 4, '1', 'cluster', 31],
+  ['topic', 2, TOPIC, 'topic', 29],
+  ['group', 32, GROUP, 'group', 30],
+  ['broker', 4, '1', 'cluster', 31],
 ] as const
 
 const RECORDS: readonly KafkaRow[] = [
@@ -190,18 +190,18 @@ const TOPICS: readonly KafkaRow[] = [
   row([Metadata, 12], { topics: [{ name: TOPIC }] }, [need(29, 'describe topic')]),
   row([Metadata, 12, 'by id'], ({ topicId }) => ({ topics: [{ name: null, topicId }] }), [need(29, 'describe topic')]),
   row(
-    [Metadata, 12, 'of all topics'],
+    [Metadata, 12, 'all topics'],
     { topics: null },
     [need('left out', 'describe topic')],
     ({ topics }) => topics.length > 0,
   ),
-  row([Metadata, 12, 'that creates'], { topics: [{ name: NEW_TOPIC }], allowAutoTopicCreation: true }, [
+  row([Metadata, 12, 'with auto-creation'], { topics: [{ name: NEW_TOPIC }], allowAutoTopicCreation: true }, [
     need(29, 'describe topic'),
     need(29, 'create cluster', 'create topic'),
   ]),
   row([DescribeCluster, 1], {}, []),
   row(
-    [DescribeCluster, 1, 'its operations'],
+    [DescribeCluster, 1, 'authorized operations'],
     { includeClusterAuthorizedOperations: true },
     [need('left out', 'describe cluster')],
     ({ clusterAuthorizedOperations }) => clusterAuthorizedOperations !== 0,
@@ -210,7 +210,7 @@ const TOPICS: readonly KafkaRow[] = [
     need(29, 'describe topic'),
   ]),
   row(
-    [DescribeTopicPartitions, 0, 'of all topics'],
+    [DescribeTopicPartitions, 0, 'all topics'],
     { topics: [], responsePartitionLimit: 10 },
     [need('left out', 'describe topic')],
     ({ topics }) => topics.length > 0,
@@ -221,7 +221,7 @@ const TOPICS: readonly KafkaRow[] = [
     [need(29, 'create cluster', 'create topic')],
   ),
   row(
-    [CreateTopics, 7, 'the settings in the answer'],
+    [CreateTopics, 7, 'settings in the response'],
     { topics: [{ name: NEW_TOPIC, numPartitions: 1, replicationFactor: 1 }], validateOnly: true },
     [need(29, 'create cluster', 'create topic'), need('left out', 'describe-configs topic')],
     ({ topics }) => (topics[0]!.configs?.length ?? 0) > 0 && topics[0]!.topicConfigErrorCode === 0,
@@ -230,7 +230,7 @@ const TOPICS: readonly KafkaRow[] = [
     need(29, 'describe topic'),
     need(29, 'delete topic'),
   ]),
-  row([DeleteTopics, 6, 'that does not exist'], { topics: [{ name: NEW_TOPIC }], timeoutMs: TIMEOUT_MS }, [
+  row([DeleteTopics, 6, 'unknown topic'], { topics: [{ name: NEW_TOPIC }], timeoutMs: TIMEOUT_MS }, [
     need(29, 'describe topic'),
   ]),
   row([DeleteTopics, 6, 'by id'], ({ topicId }) => ({ topics: [{ name: null, topicId }], timeoutMs: TIMEOUT_MS }), [
@@ -258,7 +258,7 @@ const REPLICAS: readonly KafkaRow[] = [
     need(31, 'alter cluster'),
   ]),
   row([ElectLeaders, 2], { topicPartitions: [{ topic: TOPIC, partitions: [0] }] }, [need(31, 'alter cluster')]),
-  row([ElectLeaders, 2, 'for all partitions'], { topicPartitions: null }, [need(31, 'alter cluster')]),
+  row([ElectLeaders, 2, 'all partitions'], { topicPartitions: null }, [need(31, 'alter cluster')]),
   row([AlterReplicaLogDirs, 2], { dirs: [{ path: '/other', topics: [{ name: TOPIC, partitions: [0] }] }] }, [
     need(31, 'alter cluster'),
   ]),
@@ -269,7 +269,7 @@ const REPLICAS: readonly KafkaRow[] = [
 ]
 
 const ACL = { resourceType: 2, resourceName: NEW_TOPIC, resourcePatternType: 3, principal: 'User:bob', host: '*' }
-/** 1 stands for any, as null does. */
+/** Both 1 and null match any value. */
 const ACLS_OF_BOB = {
   ...{ resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1 },
   ...{ principalFilter: 'User:bob', hostFilter: null, operation: 1, permissionType: 1 },
@@ -288,7 +288,7 @@ const SECURITY: readonly KafkaRow[] = [
 
 const GROUPS: readonly KafkaRow[] = [
   row([FindCoordinator, 4], { keyType: 0, coordinatorKeys: [GROUP] }, [need(30, 'describe group')]),
-  row([FindCoordinator, 4, 'of a transactional id'], { keyType: 1, coordinatorKeys: ['t'] }, [
+  row([FindCoordinator, 4, 'transactional id'], { keyType: 1, coordinatorKeys: ['t'] }, [
     need(53, 'describe transactional-id'),
   ]),
   row([JoinGroup, 9], { groupId: 'joined', sessionTimeoutMs: 10_000, protocolType: 'consumer', protocols: [] }, [
@@ -319,7 +319,7 @@ const GROUPS: readonly KafkaRow[] = [
     need(29, 'describe topic'),
   ]),
   row(
-    [OffsetFetch, 9, 'of all topics'],
+    [OffsetFetch, 9, 'all topics'],
     { groups: [{ groupId: GROUP, topics: null }] },
     [need(30, 'describe group'), need('left out', 'describe topic')],
     ({ groups }) => groups[0]!.topics.length > 0,
@@ -367,7 +367,7 @@ const SHARES: readonly KafkaRow[] = [
   ]),
 ]
 
-/** Answered by the connection, before its client is anybody who could have rights. */
+/** Handled by the connection before the client is authenticated, so no permission applies. */
 const LOGINS = [SaslHandshake, SaslAuthenticate].map(({ name }): KafkaRow => {
   return { request: name, remark: '', needs: [], send: async () => null, isComplete: () => true }
 })

@@ -1,34 +1,36 @@
-/** What requests need, as data: docs and tests of rights compare the handlers with it. */
+/**
+ * Types and helpers for the tables of required permissions, which drive the authorization tests and the ACL reference.
+ */
 import type { RpcMethod } from '@stratalog/proto'
 import type { Operation, ResourceType } from '../../metadata/security-image.ts'
 import type { KafkaCall } from '../kafka-calls.ts'
 
-/** What the requests are about; it is there before each of them. */
+/** The topic and group that the requests refer to. Both exist before each request. */
 export const TOPIC = 'orders'
 export const GROUP = 'readers'
-/** Not there. */
+/** A topic that does not exist. */
 export const NEW_TOPIC = 'payments'
 
-/** Sends requests as the caller whose rights are tried. */
+/** Sends requests as the user whose permissions are being tested. */
 export interface KafkaTarget {
   readonly kafka: KafkaCall
-  /** Of {@link TOPIC}, which other requests may have made anew. */
+  /** The current id of {@link TOPIC}, which earlier requests may have caused to be re-created. */
   readonly topicId: string
 }
 
 export interface GrpcTarget {
-  /** @returns the answer, the first message of a stream, or the error as `{ code }`. */
+  /** @returns the response, the first message of a stream, or the error as `{ code }`. */
   grpc<In>(method: RpcMethod<In, unknown, never, unknown>, request: In): Promise<unknown>
 }
 
-/** For any resource of the type. */
+/** A permission on every resource of a type. */
 export type RightName = `${Operation} ${ResourceType}`
 
-/** What a caller without the right gets: the number of an error, or an answer that lacks something. */
+/** The result for an unauthorized caller: an error code, or a filtered response. */
 export type Refusal = 29 | 30 | 31 | 53 | 'left out'
 
 export interface Need {
-  /** Each of them is enough; none is for what nobody may do. */
+  /** Any one of these is sufficient. An empty list means that the request is always denied. */
   readonly anyOf: readonly RightName[]
   readonly refusal: Refusal
 }
@@ -36,16 +38,16 @@ export interface Need {
 export interface RightsRow<Target = KafkaTarget & GrpcTarget> {
   /** Kafka's name of the request, or the path of the gRPC method. */
   readonly request: string
-  /** Of several rows of a request. */
+  /** Distinguishes several rows for the same request. */
   readonly remark: string
-  /** The first that the caller lacks is the one that is refused. */
+  /** The first permission that the caller lacks determines the error. */
   readonly needs: readonly Need[]
   readonly send: (target: Target) => Promise<unknown>
-  /** Whether the answer lacks nothing. */
+  /** Whether the response is unfiltered. */
   readonly isComplete: (answer: never) => boolean
 }
 
-/** Every right that ACLs can give, one by one. */
+/** Every permission that ACLs can grant. */
 export const RIGHTS: readonly RightName[] = [
   ...rightsOn('topic', ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describe-configs', 'alter-configs']),
   ...rightsOn('group', ['read', 'delete', 'describe', 'describe-configs', 'alter-configs']),
@@ -62,13 +64,13 @@ const IMPLIED: Partial<Record<Operation, Operation>> = {
   'alter-configs': 'describe-configs',
 }
 
-/** What a caller with these rights is refused, or null. */
+/** The expected denial for a caller with these permissions, or null. */
 export function expectedRefusal({ needs }: Pick<RightsRow, 'needs'>, granted: readonly RightName[]): Refusal | null {
   const rights = new Set(granted.flatMap((right) => [right, ...impliedBy(right)]))
   return needs.find(({ anyOf }) => !anyOf.some((right) => rights.has(right)))?.refusal ?? null
 }
 
-/** What the answer to the row's request refuses, or null. */
+/** Sends the row's request and returns the denial in its response, or null. */
 export async function actualRefusal<Target>(row: RightsRow<Target>, target: Target): Promise<Refusal | null> {
   const answer = await row.send(target)
   const isComplete = row.isComplete as (answer: unknown) => boolean
@@ -86,7 +88,7 @@ function impliedBy(right: RightName): RightName[] {
 }
 
 const REFUSALS: ReadonlySet<unknown> = new Set<Refusal>([29, 30, 31, 53])
-/** Fields with the number of an error, in Kafka's answers and in ours. */
+/** The fields that hold an error code in Kafka, gRPC and HTTP responses. */
 const ERROR_FIELDS: ReadonlySet<string> = new Set(['errorCode', 'partitionErrorCode', 'code'])
 
 function refusalIn(answer: unknown): Refusal | null {

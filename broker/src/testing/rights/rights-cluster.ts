@@ -1,4 +1,7 @@
-/** A broker in memory that enforces rights, for tests: requests reach its handlers as a connection hands them over. */
+/**
+ * An in-memory broker that enforces ACLs, for tests. Requests are passed directly to its handlers, as a connection
+ * would pass them.
+ */
 import { randomBytes } from 'node:crypto'
 import { FindCoordinator, InitProducerId, OffsetCommit } from '@stratalog/kafka'
 import { isStratalogError, type RpcMethod } from '@stratalog/proto'
@@ -76,7 +79,7 @@ export class RightsCluster implements KafkaTarget, GrpcTarget {
     const call = this.#grpc.get(method.path)
     if (call === undefined) throw new Error(`${method.path} is not bound`)
     try {
-      // Some encoders return pieces that only copy themselves.
+      // Some encoders return chunks that only support being copied.
       const message = method.requestSerialize(request)
       const bytes = Buffer.alloc(message.length)
       message.copy(bytes)
@@ -87,7 +90,7 @@ export class RightsCluster implements KafkaTarget, GrpcTarget {
     }
   }
 
-  /** Gives alice these rights and takes all others away. */
+  /** Grants alice exactly these permissions. */
   async grant(rights: readonly RightName[]): Promise<void> {
     const removed = this.#aclIds.map((id): SecurityRecord => ({ type: 'acl-removed', id }))
     const ids = rights.map(() => randomBytes(16).toString('hex'))
@@ -100,7 +103,7 @@ export class RightsCluster implements KafkaTarget, GrpcTarget {
     this.#aclIds = ids
   }
 
-  /** Makes topic and group anew where a request has deleted them, and deletes what one has created. */
+  /** Re-creates the topic and group if a request has deleted them, and deletes anything that a request has created. */
   async restore(): Promise<void> {
     const { controller, clients } = this.core
     if (controller.image.topicsByName.has(NEW_TOPIC)) await controller.deleteTopic(NEW_TOPIC)
@@ -124,7 +127,7 @@ export class RightsCluster implements KafkaTarget, GrpcTarget {
     return this.core.stop()
   }
 
-  /** Takes the handlers in place of a server. */
+  /** A fake server that records the handlers. */
   #recordingServer() {
     type Outbound = OutboundStream<unknown>
     return {

@@ -1,30 +1,29 @@
-/** docs/acl-reference.md, made from the table that the handlers are tested with. */
+/** Renders docs/acl-reference.md from the tables that the request handlers are tested against. */
 import { ERRORS, type ErrorName } from '@stratalog/proto'
 import { GRPC_ROWS } from './grpc-rows.ts'
 import { httpRows } from './http-rows.ts'
 import { KAFKA_ROWS } from './kafka-rows.ts'
 import type { Need, Refusal, RightsRow } from './right-rows.ts'
 
-const TEXT = `# Rights
+const TEXT = `# ACL reference
 
-Made from the table in \`broker/src/testing/rights\` that every request is tested with; \`UPDATE=1\` with
-\`broker/src/test/rights.test.ts\` rewrites it.
+This page lists the ACL rules and the permissions that each request requires. They are the same for all protocols. To set up
+authorization, see [Security](security.md).
 
-The setting \`rights\` of the [brokers](config.md#rights) says whether clients may do only what the ACLs of the cluster allow: \`off\`,
-\`on\`, or \`log\`, with which nothing is refused and the log of the brokers names what would be. All protocols have the same rules.
+The broker setting [\`rights\`](config.md#rights) controls authorization: \`off\`, \`on\`, or \`log\`, which allows every request and logs those
+that would be denied.
 
-| Rule | |
+| Subject | Rule |
 |---|---|
-| Who | \`User:NAME\`, exactly as written; \`User:*\` is everybody. Those in \`super.users\` may do everything |
-| What | an ACL names a topic, a group, a transactional id or the cluster: one name, all names that begin with it, or \`*\` for all |
-| Allow and deny | an ACL that denies wins over every one that allows. What none allows is refused |
-| Included | Read, Write, Delete and Alter include Describe, and AlterConfigs includes DescribeConfigs. Denying them includes nothing |
+| Principal | \`User:NAME\` matches exactly; \`User:*\` matches all users. Users in \`super.users\` may do everything. |
+| Resource | A topic, a group, a transactional id or the cluster, matched by literal name, by prefix, or by \`*\` for all names. |
+| Precedence | A deny ACL overrides every allow ACL. Anything that no ACL allows is denied. |
+| Implied operations | Allowing Read, Write, Delete or Alter also allows Describe. Allowing AlterConfigs also allows DescribeConfigs. A deny ACL implies nothing. |
 
-- A topic that a client may not describe is refused in the same way whether it exists or not.
-- A request about several topics or groups is refused for those alone that the client has no right to.
-- A group member that subscribes by a pattern is not told of matching topics that it may not describe. They stay unread if they are
-  assigned to it.
-- Who may describe a topic, but not its settings, sees \`max.message.bytes\` alone, which producers need.
+- Without Describe on a topic, a client gets the same error whether or not the topic exists.
+- A request for several topics or groups fails only for the unauthorized ones.
+- A group member that subscribes by pattern does not see matching topics that it may not describe. If they are assigned to it, they stay unread.
+- A client with Describe but not DescribeConfigs on a topic sees only the setting \`max.message.bytes\`, which producers need.
 
 ## Revocation
 
@@ -58,11 +57,21 @@ a proxy do not extend each other's calls; a proxy that sends the health check ov
 extend nothing, and a call that has expired or was revoked stays ended. HTTP requests and calls to 0.2.0 brokers are not extended.
 The health check counts against \`limits.connection.streams.max\`: on a connection at that limit, it waits for another call to end.
 
-## What each request needs
+## Permissions by request
 
-Rights with "or" between them are enough by themselves. "Left out" means an answer without what the client may not see. Kafka's requests need
-what they need at Apache Kafka 4.4.0, with [three exceptions](kafka.md#differences-from-kafka).
+A request needs all permissions that are separated by semicolons; "or" separates alternatives. The first missing permission determines the error:
+\`TOPIC_AUTHORIZATION_FAILED\`, \`GROUP_AUTHORIZATION_FAILED\`, \`TRANSACTIONAL_ID_AUTHORIZATION_FAILED\` or \`CLUSTER_AUTHORIZATION_FAILED\`,
+according to its resource type, unless the table names the error. "Filtered" means that the request succeeds, but the response omits what the
+client may not see.
+
+Kafka requests need the same permissions as in Apache Kafka 4.4.0, with [three exceptions](kafka.md#differences-from-kafka).
+
+This page is generated from the tables in \`broker/src/testing/rights\`, which every request is tested against. To update it, run
+\`broker/src/test/rights.test.ts\` with \`UPDATE=1\`.
 `
+
+/** The authorization error code of each resource type. */
+const TYPE_ERRORS: Readonly<Record<string, Refusal>> = { topic: 29, group: 30, cluster: 31, 'transactional-id': 53 }
 
 export function rightsPage(): string {
   return [
@@ -81,18 +90,20 @@ function tableOf(
   nameOf: (request: string) => string,
 ): string {
   const lines = rows.map(({ request, remark, needs }) => {
-    const rights = needs.map(rightText).join('; ')
-    const refusals = [...new Set(needs.map(({ refusal }) => refusalText(refusal)))].join('; ')
-    return `| ${nameOf(request)}${remark === '' ? '' : `, ${remark}`} | ${rights || 'none'} | ${refusals} |`
+    const permissions = needs.map(needText).join('; ')
+    return `| ${nameOf(request)}${remark === '' ? '' : ` (${remark})`} | ${permissions || 'none'} |`
   })
-  return ['| Request | Rights | Without them |', '|---|---|---|', ...lines, ''].join('\n')
+  return ['| Request | Permissions |', '|---|---|', ...lines, ''].join('\n')
 }
 
-function rightText({ anyOf }: Need): string {
-  return anyOf.map(inWords).join(' or ') || 'nobody may'
+/** Names the result of a denial only if the resource type does not imply it. */
+function needText({ anyOf, refusal }: Need): string {
+  const text = anyOf.map(inWords).join(' or ') || 'always denied'
+  const isImplied = anyOf.length > 0 && anyOf.every((right) => TYPE_ERRORS[right.split(' ')[1]!] === refusal)
+  return isImplied ? text : `${text} (${refusalText(refusal)})`
 }
 
-/** `describe-configs topic` is DescribeConfigs on Topic, as Kafka writes it. */
+/** Converts `describe-configs topic` to Kafka's notation, DescribeConfigs on Topic. */
 function inWords(right: string): string {
   const [operation, type] = right.split(' ').map((word) => {
     return word.replace(/(^|-)([a-z])/g, (_, _hyphen, letter: string) => letter.toUpperCase())
@@ -101,7 +112,7 @@ function inWords(right: string): string {
 }
 
 function refusalText(refusal: Refusal): string {
-  if (refusal === 'left out') return refusal
+  if (refusal === 'left out') return 'filtered'
   const name = (Object.keys(ERRORS) as ErrorName[]).find((each) => ERRORS[each].code === refusal)
   return `\`${name}\``
 }

@@ -30,11 +30,11 @@ interface SimJob {
   readonly dueMs: number
   /** 0 = once. */
   readonly everyMs: number
-  /** Of jobs with the same id, of which one is put; null = it has its own. */
+  /** The id shared by duplicates, of which only one is enqueued; null if the job has its own id. */
   readonly sharedId: string | null
-  /** Null until the answer comes, and when none does. */
+  /** Null until a response arrives. */
   id: string | null
-  /** Whether it was taken back, or replaced. */
+  /** Whether it was cancelled or replaced. */
   isGone: boolean | 'maybe'
   isCancelled: boolean
   /** Whether it must follow the earlier jobs with its due time. */
@@ -49,12 +49,12 @@ export class DelayedSimulation {
   readonly #random: Random
   readonly #jobs: SimJob[] = []
   readonly #later: LaterJobs
-  /** Whoever appends would take an exception for a fault. */
+  /** Collected instead of thrown, because the appending code would treat an exception as an injected fault. */
   readonly #violations: string[] = []
   #isFaulty = true
-  /** Of the last job that was put several times. */
+  /** The id of the last job that was put several times. */
   #sharedId: string | null = null
-  /** The index of the schedule that is declared again and again. */
+  /** The index of the schedule that is redeclared repeatedly. */
   #declared: number | null = null
   #generation = 0
   /** The index of the last ordered job that was put, by due time. */
@@ -169,7 +169,7 @@ export class DelayedSimulation {
     })
   }
 
-  /** As by a service at each start. */
+  /** Redeclares a schedule, as a service does at each start. */
   #declare(): void {
     const nowMs = this.#later.clock.nowMs()
     if (this.#declared === null) {
@@ -247,7 +247,7 @@ export class DelayedSimulation {
     }, expected)
   }
 
-  /** A job that is known to be there, unless it was put. */
+  /** Picks a job that is known to be stored, unless it was already enqueued. */
   #pick(): SimJob | undefined {
     const job = this.#jobs[this.#random.below(Math.max(1, this.#jobs.length))]
     const isKnown = job !== undefined && job.id !== null && job.sharedId === null && job.isGone === false
@@ -304,7 +304,7 @@ export class DelayedSimulation {
   }
 }
 
-/** The coordinator has changed: whether it was done is not known. */
+/** Accepts the errors of a coordinator change, after which the outcome is unknown. */
 function expected(error: unknown): void {
   if (!isStratalogError(error) && (error as Error).message !== BROKEN) throw error
 }

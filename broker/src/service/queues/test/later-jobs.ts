@@ -1,7 +1,7 @@
 /**
- * Jobs that are put later by three brokers in virtual time, and the queue that they go to.
+ * A test fixture for delayed jobs: three brokers in virtual time, and the target queue.
  *
- * The brokers share a log in memory. The queue's partition knows the sequences of producers, as real ones do.
+ * The brokers share an in-memory log. The queue's partition checks producer sequences, as a real one does.
  */
 import { StratalogError } from '@stratalog/proto'
 import { decodeBatchSync, readBatchHeader } from '@stratalog/proto/records'
@@ -15,7 +15,7 @@ import { DelayedJobs, type DelayedJobsOptions } from '../delayed-jobs.ts'
 
 export const QUEUE = 'emails'
 
-/** What happens to a batch: it may be written although the answer is an error. */
+/** An injected append failure. The batch may be written although the response is an error. */
 export interface Fault {
   readonly error: Error
   readonly isWritten: boolean
@@ -32,9 +32,9 @@ export class LaterJobs {
   readonly cluster: MemoryLogCluster = new MemoryLogCluster()
   /** In the order of the queue. */
   readonly put: PutJob[] = []
-  /** Of the next batch; null = none. */
+  /** The fault for the next batch; null = none. */
   fault: () => Fault | null = () => null
-  /** Is called before a job is in the queue. */
+  /** Called before a job is enqueued. */
   onPut: (job: PutJob) => void = () => undefined
   featureLevel: number = FEATURE_LEVEL_MAX
   /** Null while the queue does not exist. */
@@ -56,7 +56,7 @@ export class LaterJobs {
     return jobs
   }
 
-  /** Of the broker that leads, or did last. */
+  /** The service of the current or most recent leader. */
   get delayed(): DelayedJobs {
     return this.#brokers[(this.cluster.leaderId ?? 1) - 1]!.delayed
   }

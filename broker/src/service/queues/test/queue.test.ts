@@ -1,4 +1,4 @@
-/** What a queue answers and keeps, while the groups' log is slow or the dead letters have no room. */
+/** Tests a queue's responses and stored state while the group log is slow or the dead-letter topic is full. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError, withResolvers } from '@stratalog/proto'
@@ -33,7 +33,7 @@ interface OpenQueue {
   readonly worker: Worker
 }
 
-/** With two jobs, and a worker that has room for none. */
+/** Opens a queue with two jobs and a worker that has no credit. */
 async function openQueue(options: Partial<QueueOptions> = {}): Promise<OpenQueue> {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()

@@ -1,4 +1,4 @@
-/** Jobs that are put later, under faults: see {@link testSeeds} for longer runs. */
+/** Simulates delayed jobs under faults. See {@link testSeeds} for longer runs. */
 import { testSeeds } from 'raft-ts/testing'
 import { simulateDelayed } from './delayed-simulation.ts'
 

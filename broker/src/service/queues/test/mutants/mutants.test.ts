@@ -1,4 +1,4 @@
-/** The planted bugs of jobs that are put later: `MUTANTS=all` hunts for each of them. */
+/** Mutation tests for delayed jobs. `MUTANTS=all` runs every mutant. */
 import { testPlantedBugs } from 'raft-ts/testing'
 import { DELAYED_MUTANTS, QUICK_DELAYED_MUTANTS } from './catalogue.ts'
 
