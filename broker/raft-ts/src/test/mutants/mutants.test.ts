@@ -1,4 +1,4 @@
-/** Mutation testing in CI: see {@link testPlantedBugs}. `pnpm mutants` runs all mutants. */
+/** Mutation testing in CI: see {@link testPlantedBugs}. `npm run mutants` runs all mutants. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { applyEdit, testPlantedBugs } from '../../testing/index.ts'

@@ -58,6 +58,6 @@ test('the command line says what to run, or how to call it', () => {
   assert.deepEqual(parse('--seed', '7', '--trace'), { ...plain, trace: true, seeds: [7] })
   assert.deepEqual(parse('--minutes', '2', '--from', '77'), { ...plain, minutes: 2, seeds: [77, 78, 79] })
   assert.deepEqual(parse('--regressions').seeds, raftSimulator.regressionSeeds.slice(0, 3))
-  assert.throws(() => parse('--seed', 'x'), /not a whole number: x[\s\S]*pnpm sim --seed N/)
-  assert.throws(() => parse('--what'), /Unknown option '--what'[\s\S]*pnpm sim --seed N/)
+  assert.throws(() => parse('--seed', 'x'), /not a whole number: x[\s\S]*npm run sim -- --seed N/)
+  assert.throws(() => parse('--what'), /Unknown option '--what'[\s\S]*npm run sim -- --seed N/)
 })

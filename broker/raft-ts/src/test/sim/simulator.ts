@@ -4,7 +4,7 @@ import { drawOptions, simulate, traceLines } from '../../testing/sim/index.ts'
 import { REGRESSION_SEEDS } from './regression-seeds.ts'
 
 export const raftSimulator: Simulator<SeedReport> = {
-  command: 'pnpm sim',
+  command: 'npm run sim --',
   run: (seed, log) => {
     const report = simulate(seed, log === null ? null : traceLines(log))
     return { ...report, read: report.reads }

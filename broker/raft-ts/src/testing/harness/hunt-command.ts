@@ -2,25 +2,15 @@
  * The command that runs every mutant of a catalogue and prints which invariant catches it. Exits with 1 if one
  * survives.
  *
- * Arguments: mutant names (default: all), `--minutes M` for each, `--jobs N` at a time (default 2), `--write` to write
- * the table to the page.
+ * Arguments: mutant names (default: all), `--minutes M` for each, `--jobs N` at a time (default 2).
  */
-import { readFile, writeFile } from 'node:fs/promises'
 import { parseArgs } from 'node:util'
 import { type BugHunt, checkBug, type HuntResult, huntBug } from './bug-hunt.ts'
 
 export interface HuntCommand<Focus> extends BugHunt<Focus> {
-  /** The command line that starts it, such as `pnpm mutants`. */
-  readonly command: string
   /** Default time limit per mutant. */
   readonly minutes: number
-  /** Markdown page that ends with the table. */
-  readonly page: URL
-  /** Directory of the catalogue, as the page names it. */
-  readonly catalogue: string
 }
-
-const HEADING = '## Planted bugs'
 
 /** Runs the command and sets the exit status of this process. */
 export async function runHuntCommand<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[]): Promise<void> {
@@ -38,7 +28,7 @@ async function huntAll<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[])
   const flag = { type: 'boolean', default: false } as const
   const { values, positionals: names } = parseArgs({
     args: argv.filter((each) => each !== '--'),
-    options: { minutes: text, jobs: text, write: flag, broker: flag },
+    options: { minutes: text, jobs: text, broker: flag },
     allowPositionals: true,
   })
   const minutes = above0('--minutes', values.minutes ?? String(hunt.minutes))
@@ -57,9 +47,8 @@ async function huntAll<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[])
     }
   }
   await Promise.all(Array.from({ length: above0('--jobs', values.jobs ?? '2') }, work))
-  const report = reportOf(hunt, results, minutes)
-  console.log(report)
-  if (values.write) await writeFile(hunt.page, replaceReport(await readFile(hunt.page, 'utf8'), report))
+  const caughtCount = results.filter(({ invariant }) => invariant !== null).length
+  console.log(`${caughtCount} of ${results.length} mutants were caught, each within ${minutes} minutes`)
   return results
 }
 
@@ -67,33 +56,4 @@ function above0(name: string, text: string): number {
   const value = Number(text)
   if (!(value > 0)) throw new Error(`${name} takes a number above 0`)
   return value
-}
-
-/** The page with this report in place of the one that ends it. */
-function replaceReport(page: string, report: string): string {
-  const at = page.indexOf(`${HEADING}\n`)
-  if (at === -1) throw new Error(`the page has no "${HEADING}"`)
-  return page.slice(0, at) + report
-}
-
-function reportOf<Focus>(hunt: HuntCommand<Focus>, results: readonly HuntResult[], minutes: number): string {
-  const caught = results.filter(({ invariant }) => invariant !== null)
-  const seconds = results.map((result) => result.seconds).sort((a, b) => a - b)
-  return [
-    HEADING,
-    '',
-    `${caught.length} of ${results.length} planted bugs are caught by the simulation, each within ${minutes} minutes; ` +
-      `half of them within ${Math.round(seconds[seconds.length >> 1] ?? 0)} s, the slowest in ` +
-      `${Math.round(seconds[seconds.length - 1] ?? 0)} s. Seeds are tried from 1 on: the seed says how many runs it took.`,
-    '',
-    `Written by \`${hunt.command} --write\`; the edits are in \`${hunt.catalogue}\`.`,
-    '',
-    '| Planted bug | Met in | Caught by | Seed | Seconds |',
-    '| --- | --- | --- | ---: | ---: |',
-    ...results.map(
-      ({ bug, invariant, seed, seconds: took }) =>
-        `| ${bug.name} | ${bug.source} | ${invariant ?? '**not caught**'} | ${seed} | ${took.toFixed(1)} |`,
-    ),
-    '',
-  ].join('\n')
 }

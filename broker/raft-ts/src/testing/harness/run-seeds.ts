@@ -9,7 +9,7 @@ import { type SeedReport, SimTotals } from './sim-totals.ts'
 export type SimLog = (line: string) => void
 
 export interface Simulator<Report extends SeedReport> {
-  /** The command line that starts it, such as `pnpm sim`. */
+  /** The command line that starts it, such as `npm run sim`. */
   readonly command: string
   readonly run: (seed: number, log: SimLog | null) => Report | Promise<Report>
   /** Returns the options that a seed selects, for display. */
