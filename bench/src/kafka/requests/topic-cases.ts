@@ -75,7 +75,7 @@ const metadata: readonly RequestCase[] = [
         return [first, topic.partitions.length]
       })
     },
-    'a topic is made before the answer, not after it',
+    'the topic is created before the response is sent',
   ),
 ]
 

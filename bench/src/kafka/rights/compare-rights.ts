@@ -11,7 +11,7 @@ import { RightsBroker } from './rights-broker.ts'
 
 /** The page that has a row for each deliberate difference. */
 const PAGE = fileURLToPath(new URL('../../../../docs/kafka.md', import.meta.url))
-const NOT_BEGUN = 'the coordinator is asked at once, and does not know the producer'
+const NOT_BEGUN = 'the coordinator is queried immediately, and does not know the producer'
 const NO_FOLLOWERS = 'ClusterAction allows neither'
 const TOPIC_FIRST = 'topics are authorized before the group is looked up'
 /** Texts of the page, by the names of the requests. */
@@ -25,7 +25,7 @@ const DIFFERENCES: Readonly<Record<string, string>> = {
   'rights: AlterShareGroupOffsets': TOPIC_FIRST,
   'rights: DeleteShareGroupOffsets': TOPIC_FIRST,
   'rights: OffsetForLeaderEpoch': NO_FOLLOWERS,
-  'rights: Metadata, that creates': 'a topic is made before the answer, not after it',
+  'rights: Metadata, that creates': 'the topic is created before the response is sent',
 }
 
 type Row = (typeof KAFKA_ROWS)[number]
