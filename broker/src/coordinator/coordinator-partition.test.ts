@@ -118,7 +118,7 @@ test('a batch that is refused takes the groups back to what is committed, and th
   await settled()
   log.refusal = new StratalogError('DISK_FULL')
   const refused = codeOf(commit(partition, 7))
-  // It waits for the commit under way, but not for long.
+  // It waits briefly for the commit in flight.
   await clock.advance(100)
   assert.equal(await refused, 'DISK_FULL')
   assert.equal(await underWay, 'DISK_FULL')

@@ -7,9 +7,9 @@
  *      ^                                                     |
  *      +------ lost the leadership, or a batch failed -------+
  * ```
- * Every replica applies committed records to rows of the store (group-log-state.ts). A new leader builds the groups in memory
- * from the rows when these hold all that its log held when it became the leader, and then answers. Records that cannot be applied
- * end it for good: clients get STORAGE_ERROR.
+ * Every replica applies committed records to rows of the store (group-log-state.ts). A new leader waits until the rows
+ * cover the log that it had when elected, loads the groups from them, and then serves requests. A record that cannot be
+ * applied stops the partition permanently: clients get STORAGE_ERROR.
  */
 import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../config/feature-levels.ts'
@@ -35,7 +35,7 @@ export interface CoordinatorPartitionOptions {
   /** See CheckpointWriter. */
   readonly checkpointBytesMin: number
   readonly clock: Clock
-  /** Records of so many ms are applied to the rows together, unless somebody waits for these. Default 500. */
+  /** How long records are batched before they are applied to the rows, unless a caller waits for them. Default 500. */
   readonly applyMs?: number
   readonly topics: () => TopicCatalog
   /** See ActiveCoordinator. */
@@ -120,7 +120,7 @@ export class CoordinatorPartition {
     return state.kind === 'loading' || this.#options.log.isLeader ? this.#loadInProgress() : this.#notCoordinator()
   }
 
-  /** Null while another broker coordinates the groups, or nobody does. */
+  /** Null unless this broker is the active coordinator. */
   get activeOrNull(): ActiveCoordinator | null {
     return this.#state.kind === 'leading' ? this.#state.active : null
   }

@@ -1,4 +1,4 @@
-/** What this broker coordinates: consumer groups and transactions, each in the partitions of a topic of their own. */
+/** This broker's group and transaction coordinators, each backed by the partitions of an internal topic. */
 
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import type { ControllerClient } from '../controller/controller-client.ts'

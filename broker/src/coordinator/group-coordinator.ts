@@ -39,7 +39,7 @@ export interface Hosting {
   readonly topic: string
   /** 32 hexadecimal digits. */
   readonly topicId: string
-  /** Of the topic, on all brokers. */
+  /** The partition count of the whole offsets topic. */
   readonly partitionCount: number
   /** The open replicas of this broker. */
   readonly open: ReadonlyMap<number, Partition>
@@ -62,7 +62,7 @@ export class GroupCoordinator {
   readonly #changes = new SerialQueue()
   /** Partitions that this broker does not hold, whose rows were removed. */
   readonly #cleared = new Set<number>()
-  /** How often partitions of groups were assigned anew since the start. */
+  /** The number of group rebalances since the broker started. */
   rebalanceCount = 0
   #hosting: Hosting | null = null
   #topics: TopicCatalog = NO_TOPICS
@@ -156,7 +156,7 @@ export class GroupCoordinator {
     return [...this.actives()].flatMap((active) => active.positions())
   }
 
-  /** Of the groups that this broker coordinates: see GroupShard. */
+  /** The queue start offsets of the groups that this broker coordinates: see GroupShard. */
   queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
     return [...this.actives()].flatMap((active) => active.queueStarts(topicId, partitionCount))
   }

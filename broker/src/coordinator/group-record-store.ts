@@ -66,7 +66,7 @@ export interface DueQuery {
   readonly groupId: string
   readonly untilMs: number
   readonly countMax: number
-  /** Where a former query ended: what was removed before it takes long to pass. */
+  /** The key at which an earlier query ended. Starting there avoids a slow scan over deleted rows. */
   readonly from: string | null
   /** Whether the job is about to be removed. */
   readonly isOver: (job: DelayedJobTime) => boolean
@@ -76,7 +76,7 @@ export interface DueJobs {
   readonly jobs: readonly DueJob[]
   /** For the next query, if none comes that is to be put earlier. */
   readonly from: string
-  /** Of the next one that is not among them. */
+  /** The due time of the next job that was not returned. */
   readonly nextDueMs: number | null
 }
 

@@ -55,7 +55,7 @@ export function delayedPrefix(prefix: string): string {
   return `${prefix}s/`
 }
 
-/** Of a queue's jobs that are to be put at a time or later. */
+/** The first row key of a queue's delayed jobs that are due at or after `dueMs`. */
 export function delayedFrom(prefix: string, groupId: string, dueMs: number): string {
   return `${delayedPrefix(prefix)}${hex(groupId)}/${String(Math.max(0, dueMs)).padStart(DUE_DIGITS, '0')}`
 }
@@ -70,7 +70,7 @@ export function delayedKey(prefix: string, { groupId, jobId, dueMs, sequence }: 
   return `${delayedFrom(prefix, groupId, dueMs)}/${order}${hex(jobId)}`
 }
 
-/** Of the rows with the times of a queue's jobs. */
+/** The key prefix of the rows with the due times of a queue's jobs. */
 export function dueTimesPrefix(prefix: string, groupId: string): string {
   return `${prefix}i/${hex(groupId)}/`
 }
@@ -95,7 +95,7 @@ export interface DelayedJobTime extends DelayedJobName {
   readonly sequence?: number
 }
 
-/** What is known of a delayed job without reading its contents. */
+/** The index entry of a delayed job, which is available without reading its contents. */
 export interface DelayedJobEntry extends DelayedJobTime {
   /** Only its id is still stored. */
   readonly isPut: boolean

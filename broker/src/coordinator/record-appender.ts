@@ -1,12 +1,12 @@
 /**
  * Appends records to the log of a coordinator partition and reports when they are committed, for one term.
  *
- * A batch costs every replica the same whatever is in it, so requests gather while one is being committed, for {@link GATHER_MS_MAX} at most.
- * After its commit those that it has answered are likely to send their next ones: these are waited for, for half of the time that the
- * commit took. A single caller never waits.
+ * A batch has a fixed cost on every replica, so requests accumulate while one is being committed, for {@link
+ * GATHER_MS_MAX} at most. The clients that a commit has answered are likely to send again, so the next batch waits for
+ * them for half of the commit's duration. A single caller never waits.
  *
- * After a failed batch nothing more is appended, and all waiting requests get the error. Bound: {@link pendingBytes}, which the owner
- * limits.
+ * After a failed batch nothing more is appended, and all waiting requests get the error. The owner limits {@link
+ * pendingBytes}.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { estimateRecordBytes, RecordBatchBuilder } from '@stratalog/proto/records'
@@ -84,7 +84,7 @@ export class RecordAppender<Record> {
     return commit
   }
 
-  /** What is appended until the returned function is called is committed together, unless it is larger than a batch. */
+  /** Groups the records appended until the returned function is called into one commit, unless they exceed a batch. */
   gather(): () => void {
     this.#isGathering = true
     return () => {

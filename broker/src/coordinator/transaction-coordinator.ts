@@ -17,7 +17,7 @@ import type { TransactionConfig } from './transactions/transaction-requests.ts'
 export interface TransactionCoordinatorOptions extends Pick<ActiveTransactionsOptions, 'logBytesMin'> {
   readonly config: TransactionConfig
   readonly clock: Clock
-  /** A producer id that nobody has had. */
+  /** Allocates an unused producer id. */
   readonly newProducerId: () => Promise<{ readonly producerId: number }>
   readonly logger: EventLog
   readonly onFatal: (error: unknown) => void
@@ -28,7 +28,7 @@ interface Hosted {
   readonly coordinator: TransactionPartition
 }
 
-/** Of ids that belong to partitions which need none now. */
+/** Limit on spare ids kept for partitions that do not need them yet. */
 const SPARE_ID_COUNT_MAX = 1000
 
 export function partitionOfProducer(producerId: number, partitionCount: number): number {

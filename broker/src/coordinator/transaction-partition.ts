@@ -7,7 +7,8 @@
  *      ^                                        |
  *      +--- lost the leadership, or a batch failed
  * ```
- * Nothing is kept beside the log: followers only store it, and a new leader reads it from its start. Leaders keep it short.
+ * The log is the only stored state: followers just replicate it, and a new leader replays it from the start. Leaders
+ * keep it short.
  */
 
 import { InvariantError, StratalogError } from '@stratalog/proto'
@@ -64,7 +65,7 @@ export class TransactionPartition {
     return state.kind === 'loading' || this.#options.log.isLeader ? this.#loadInProgress() : this.#notCoordinator()
   }
 
-  /** Null while another broker coordinates its transactions, or nobody does. */
+  /** Null unless this broker is the active coordinator. */
   get activeOrNull(): ActiveTransactions | null {
     return this.#state.kind === 'leading' ? this.#state.active : null
   }

@@ -18,7 +18,7 @@ export class WaitingRequests {
   answer(requestId: number, answer: Promise<Answer>): void {
     const resolve = this.#waiting.get(requestId)
     this.#waiting.delete(requestId)
-    // Nobody may wait any more.
+    // Waiting is no longer allowed.
     if (resolve === undefined) answer.catch(() => undefined)
     else resolve(answer)
   }

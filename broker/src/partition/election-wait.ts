@@ -1,9 +1,9 @@
 /**
- * Lets the batches of clients wait for the election of their partition's leader.
+ * Holds produced batches while their partition elects a leader.
  *
- * A broker with very many partitions elects the leader of an idle one only when it is asked (dormant-groups.ts). To refuse the batch that
- * asks would cost a look-up of the leader and a second message, for each of thousands of partitions.
- * Invariant: batches leave in their order of arrival. Bound: what waits still counts against the limits of its connection.
+ * A broker with very many partitions elects the leader of an idle one only on demand (dormant-groups.ts). Rejecting the
+ * batch that triggers the election would cost a leader lookup and a retry, for each of thousands of partitions.
+ * Invariant: batches leave in arrival order. Bound: waiting batches still count against the limits of their connection.
  */
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'

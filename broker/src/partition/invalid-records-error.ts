@@ -11,7 +11,7 @@ export interface InvalidRecord {
 
 /** Invalid records that are named for one batch. */
 export const INVALID_RECORDS_MAX = 100_000
-/** Of those, the number in the metadata, which is sent as text. */
+/** Maximum number of invalid records listed in the error's metadata, which is sent as text. */
 const LISTED_MAX = 100
 
 /**

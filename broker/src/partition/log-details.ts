@@ -1,4 +1,4 @@
-/** What operators see of one replica: its state, and what its log consists of: its leaders so far, and its newest segments. */
+/** Inspects one replica for operators: its state, leader history and newest segments. */
 import type { Offset } from '@stratalog/proto'
 import { decodeBatchSync, decodeControlRecord, isControl } from '@stratalog/proto/records'
 import type { PartitionConfig } from '../config/partition-config.ts'
@@ -14,7 +14,7 @@ export interface Leadership {
   /** Null where the log does not say. */
   readonly leaderId: number | null
   readonly leaderEpoch: number
-  /** Of its first batch. */
+  /** The offset of its first batch. */
   readonly startOffset: number
 }
 
@@ -57,7 +57,7 @@ export function describeReplica({ topicId, generation }: PartitionSpec, parts: R
   }
 }
 
-/** What operators ask of one replica, on leader and followers alike. */
+/** Operator queries about one replica, on leaders and followers alike. */
 export class ReplicaInspection {
   readonly #parts: ReplicaParts
   #leaderEpoch = 0

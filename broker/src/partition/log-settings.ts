@@ -28,7 +28,7 @@ export class LogSettings {
     const onStored = (): void => {
       if (this.#latest === config) this.#log.updateConfig(logConfigOf(config))
     }
-    // Without it the log goes on syncing before it acknowledges; a store that fails ends the replica elsewhere.
+    // Until this is stored, the log keeps syncing before it acknowledges. A store failure stops the replica elsewhere.
     this.#state.allowForgetting().then(onStored, () => undefined)
   }
 }

@@ -16,7 +16,7 @@ export type ProduceCallback = (outcome: ProduceOutcome) => void
 interface Waiter {
   /** Exclusive. Infinite while held, see {@link OffsetWaiters.hold}. */
   endOffset: number
-  /** Of the monotonic clock. */
+  /** A time of the monotonic clock. */
   readonly startMs: number
   /** At most {@link NO_TIMEOUT}: a small integer, which costs no memory of its own. */
   readonly timeoutMs: number

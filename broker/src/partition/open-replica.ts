@@ -129,7 +129,8 @@ class LogEvents implements LogListener {
     invariant(this.#state !== null, 'a log is written before its group is open')
     const { fileSystem } = this.#context
     await claimFolder(fileSystem, this.#spec, true)
-    // Not awaited, as the store may refuse writes for a while: until it has this, only a folder that somebody removes is not missed.
+    // Not awaited, because the store may reject writes for a while. Until then, only the removal of the directory would
+    // go undetected.
     this.#state.folderMade().catch(() => undefined)
   }
 }

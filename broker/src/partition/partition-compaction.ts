@@ -41,7 +41,7 @@ export interface PartitionRound
 export class PartitionCompaction {
   readonly #parts: ReplicaParts
   readonly #reads: ReadPath
-  /** Told when this replica may have missed tombstones and must be rebuilt. */
+  /** Notified when this replica may have missed tombstones and must be rebuilt. */
   readonly #listener: Pick<RaftGroupListener, 'onReplicaLost'>
   #config: PartitionConfig
   /** Offset of the log's first batch, if this process appended or will append it; else null. */

@@ -92,7 +92,7 @@ export class ServingErrors {
   readonly #brokerId: BrokerId
   readonly #log: PartitionLog
   readonly #group: RaftGroup
-  /** Why this replica has stopped for good; null while it works. Set by the partition. */
+  /** The error that stopped this replica permanently; null while it works. Set by the partition. */
   final: StratalogError | null = null
 
   constructor(name: PartitionName, brokerId: BrokerId, log: PartitionLog, group: RaftGroup) {

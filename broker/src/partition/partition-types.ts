@@ -18,7 +18,7 @@ import type { PartitionName, ServingErrors } from './partition-errors.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { BrokerTraffic, PartitionTraffic } from './traffic.ts'
 
-/** What all partitions of a broker share. */
+/** The dependencies shared by all partitions of a broker. */
 export interface PartitionContext extends RaftGroupContext {
   readonly brokerId: BrokerId
   readonly fileSystem: FileSystem
@@ -40,9 +40,9 @@ export interface PartitionContext extends RaftGroupContext {
   /** Replicas enter it with a batch of a transaction. */
   readonly withTransactions?: { add(replica: LedPartition): unknown }
   readonly limits: PartitionLimits
-  /** Of the partitions of all topics that clients write themselves. */
+  /** Traffic of all non-internal topics. */
   readonly traffic: BrokerTraffic
-  /** Of internal topics. */
+  /** Traffic of internal topics. */
   readonly internalTraffic: BrokerTraffic
   /** Consulted before anything is written or sent that an older release could not read. */
   readonly features: FeatureGate
@@ -93,7 +93,7 @@ export interface PartitionSpec {
   /** The same, shared by the partitions of a topic. */
   readonly topicIdBytes: Buffer
   readonly partition: number
-  /** Of this broker's replica: 0 for the first, increased each time it is lost. */
+  /** The generation of this broker's replica: 0 for the first, incremented each time it is lost. */
   readonly generation: number
   /** Voters of a new group, the preferred leader first; null for a replica that joins an existing one. */
   readonly initialVoters: readonly ReplicaId[] | null
@@ -118,7 +118,7 @@ export type Isolation = 'committed' | 'uncommitted'
 export interface PartitionBounds {
   readonly logStartOffset: number
   readonly highWatermark: number
-  /** What the reader may get now ends here: at the high watermark, or where an undecided transaction begins. */
+  /** The end of the readable range: the high watermark, or the start of the first undecided transaction. */
   readonly readableEnd: number
   /** End of the records below {@link readableEnd}: what lag and "latest" refer to. */
   readonly visibleEnd: number
@@ -143,7 +143,7 @@ export interface PartitionDescription {
   readonly replicas: readonly number[]
   /** Node ids, see raft-ids.ts. No voters while this replica does not know them yet. */
   readonly members: ConfState
-  /** Of this broker's replica. */
+  /** The generation of this broker's replica. */
   readonly generation: number
   /** True on a leader of which a voter lags or does not answer; false elsewhere. */
   readonly underReplicated: boolean
@@ -161,7 +161,7 @@ export interface PartitionDescription {
   readonly hasRoom: boolean
 }
 
-/** What the parts of an open replica share. */
+/** The state shared by the parts of an open replica. */
 export interface ReplicaParts extends PartitionName {
   readonly log: PartitionLog
   readonly group: RaftGroup

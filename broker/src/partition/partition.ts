@@ -231,7 +231,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /**
    * Calls `listener`, synchronously, when the high watermark or the log start moves, leadership changes, or the replica
-   * stops serving for good. It must be cheap and must not throw. @returns a function that removes it.
+   * stops serving permanently. It must be cheap and must not throw. @returns a function that removes it.
    */
   onAdvance(listener: () => void): () => void {
     return this.#listeners.add(listener)
@@ -254,7 +254,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return error === null ? SERVING : { kind: 'unavailable', error }
   }
 
-  /** What is wrong with this replica, for operators, on leader and followers alike; else null. */
+  /** This replica's current problem, for operators, on leaders and followers alike; else null. */
   problem(): StratalogError | null {
     if (this.#errors.final !== null) return this.#errors.final
     if (this.#group.isServing) return null

@@ -4,7 +4,7 @@ import type { StratalogError } from '@stratalog/proto'
 /** How many replicas must have a batch before its producer is answered; see `Acks` in common.proto. */
 export type Acks = 'all' | 'leader' | 'none'
 
-/** What an acknowledgement promises, weakest first; see `Durability` in common.proto. */
+/** The guarantee of an acknowledgement, weakest first; see `Durability` in common.proto. */
 export type Durability = 'memory' | 'replicated' | 'fsynced'
 
 export interface ProduceOptions {

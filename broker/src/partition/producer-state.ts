@@ -85,7 +85,7 @@ const NEW_BATCH: SequenceCheck = { kind: 'new' }
 const UNDECIDED: SequenceCheck = { kind: 'undecided' }
 
 export class ProducerState {
-  /** The log is being truncated: until that is done, batches may be missing here, and nobody can tell what follows what. */
+  /** Set during a truncation, when batches may be missing from the state and sequences cannot be checked. */
   isBeingRebuilt = false
   /** In the order of last use: the first one is forgotten first. */
   #producers: Map<number, ProducerEntry> = NO_PRODUCERS
@@ -180,7 +180,7 @@ export class ProducerState {
   ): void {
     const last = this.#producers.get(marker.producerId)?.batches.at(-1)
     const producerEpoch = Math.max(marker.producerEpoch, last?.producerEpoch ?? 0)
-    // Kafka's older protocol keeps the epoch, and its sequences go on.
+    // Kafka's older protocol keeps the epoch and continues the sequence.
     const lastSequence = last?.producerEpoch === producerEpoch ? last.lastSequence : -1
     this.#add(marker, nowMs, {
       producerEpoch,

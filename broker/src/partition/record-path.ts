@@ -28,7 +28,7 @@ import type { Isolation, ReplicaParts } from './partition-types.ts'
 import { PartitionRead, piecesOf, withoutDeleted } from './read-path.ts'
 
 export interface RecordRange {
-  /** Of the first record; the end if there is none. */
+  /** The offset of the first record; the end if there is none. */
   readonly start: number
   /** Exclusive: after the last committed record. */
   readonly end: number
@@ -117,8 +117,8 @@ export class RecordPath {
   }
 
   /**
-   * Why nobody can read from `offset` on, or null. OFFSET_OUT_OF_RANGE makes clients start anew elsewhere, so it is said only
-   * when it is certain: a leader that was replaced without noticing does not have its successor's records.
+   * The error for a read from `offset`, or null. OFFSET_OUT_OF_RANGE makes clients reset their position, so it is
+   * returned only when certain: a deposed leader that has not noticed lacks its successor's records.
    */
   async positionFault(offset: number): Promise<StratalogError | null> {
     const { log, group } = this.#parts
@@ -170,8 +170,8 @@ export class RecordPath {
   }
 
   /**
-   * The largest known epoch up to `epoch`, and the offset of the first record after it, or the high watermark: whoever has read
-   * all of an epoch may stand anywhere before the next record. Null for -1 and for an epoch from the future.
+   * The largest known epoch up to `epoch`, and the offset of the first record after it or the high watermark, because a
+   * reader that finished an epoch may be anywhere before the next record. Null for -1 and for a future epoch.
    */
   async endOfEpoch(epoch: number): Promise<EpochEnd | null> {
     const { log, group } = this.#parts

@@ -1,25 +1,25 @@
 /**
- * Counts what clients write and read, by partition and for all partitions of a broker, since the replica was opened.
+ * Counts client reads and writes, per partition and per broker, since the replica was opened.
  *
- * Plain numbers that only grow: whoever wants a rate remembers an earlier value. What other brokers copy is not counted, nor what this
- * broker reads for itself. A batch counts when its leader has appended it, also if its producer has to send it again after an election.
+ * The counters only increase; callers derive rates from earlier values. Replication and the broker's own reads are not
+ * counted. A batch counts when its leader appends it, even if its producer must resend it after an election.
  */
 import { Histogram } from '../runtime/histogram.ts'
 
 export interface TrafficCounts {
   readonly recordsIn: number
-  /** Of batches, as they were sent: compressed. */
+  /** Batch bytes as sent, that is, compressed. */
   readonly bytesIn: number
   readonly bytesOut: number
 }
 
-/** Counts as they were at some moments, for whoever computes rates: see service/statistics/traffic-rates.ts. */
+/** Counters with earlier samples, for computing rates: see service/statistics/traffic-rates.ts. */
 export interface MarkedCounts extends TrafficCounts {
   /** Null while nothing was counted. */
   marks: number[] | null
 }
 
-/** Of all partitions of a broker together. */
+/** The total traffic of all partitions of a broker. */
 export class BrokerTraffic implements MarkedCounts {
   recordsIn = 0
   bytesIn = 0
@@ -27,7 +27,7 @@ export class BrokerTraffic implements MarkedCounts {
   marks: number[] | null = null
   /** From the append of a batch to the answer that it was written, or that this took too long. */
   readonly acknowledgements: Histogram = new Histogram()
-  /** Of batches, from memory or disk; without the time that a reader waits for new ones. */
+  /** Latency of batch reads from memory or disk, excluding time spent waiting for new batches. */
   readonly reads: Histogram = new Histogram()
 }
 

@@ -1,8 +1,8 @@
 /**
- * Ends the transactions of producers in this partition, on the leader: appends the marker that their coordinator has decided on.
+ * Ends transactions in this partition, on the leader, by appending the marker that their coordinator has decided on.
  *
- * A marker names the transaction by its epoch, and carries the producer's next one. So it may come late, or again: it ends that
- * transaction and no other, and whoever still writes to it is refused.
+ * A marker identifies the transaction by its epoch and carries the producer's next epoch. A late or duplicate marker
+ * therefore ends only that transaction, and further writes to it are rejected.
  */
 import { StratalogError } from '@stratalog/proto'
 import { encodeTransactionMarker, isTransactional } from '@stratalog/proto/records'
@@ -15,9 +15,9 @@ import { awaitProposal } from './proposal-wait.ts'
 
 export interface TransactionEnd {
   readonly producerId: number
-  /** Of the transaction. */
+  /** The transaction's epoch. */
   readonly producerEpoch: number
-  /** Of the producer from now on: higher, or the same in Kafka's older protocol. */
+  /** The producer's epoch from now on: higher, or the same in Kafka's older protocol. */
   readonly nextEpoch: number
   readonly isCommit: boolean
   /** Term of the coordinator that has decided. */
@@ -84,7 +84,7 @@ export class TransactionPath {
     const batch = encodeTransactionMarker({
       producerId,
       producerEpoch: nextEpoch,
-      // Nobody has committed what an earlier transaction of the producer has left behind.
+      // Records left open by an earlier transaction of the producer were never committed.
       isCommit: ending.isCommit && (open === null || open.producerEpoch === producerEpoch),
       coordinatorEpoch,
       firstOffset: open?.openFrom ?? null,

@@ -1,4 +1,4 @@
-/** Which replica of a partition a broker has, and with whom it begins. Pure. */
+/** Determines a broker's own replica of a partition, and the initial members of its Raft group. Pure. */
 import type { ReplicaId } from '../replication/raft-ids.ts'
 
 /** The newest replica that the broker has or will have; null if none. */

@@ -34,7 +34,9 @@ import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts
 /** Partitions opened at once, of all topics: enough to keep a disk busy, few enough for the thread pool. */
 const OPENING_COUNT_MAX = 16
 
-/** Of these for one topic, so that a topic with few partitions need not wait for one with thousands. */
+/**
+ * Limit on concurrent opens for one topic, so that a small topic need not wait for one with thousands of partitions.
+ */
 const OPENING_COUNT_OF_CHANGE_MAX = 12
 
 /** The same for partitions that were never written, which need no disk. */

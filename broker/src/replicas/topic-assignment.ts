@@ -10,7 +10,7 @@ export interface TopicAssignment {
   readonly config: PartitionConfig
   /** Whether it takes records when the disk is nearly full, see disk-room.ts. Default false. */
   readonly usesReserve?: boolean
-  /** Of the whole topic. */
+  /** The partition count of the whole topic. */
   readonly partitionCount: number
   /** Those without a replica on this broker are ignored. */
   readonly partitions: readonly PartitionAssignment[]

@@ -1,7 +1,8 @@
 /**
- * Large buffers that are used again and again: a fresh one costs a page fault for every 4 KiB of it.
+ * A pool of large reusable buffers, because a fresh buffer costs a page fault for every 4 KiB.
  *
- * Bound: at most {@link BufferPoolOptions.keptBytesMax} lie here unused, and none once nobody has needed one for a while.
+ * Bound: at most {@link BufferPoolOptions.keptBytesMax} are kept unused, and none after the pool has been idle for a
+ * while.
  */
 import type { Clock } from './clock.ts'
 
@@ -43,7 +44,7 @@ export class BufferPool {
     return buffer
   }
 
-  /** @param buffer of {@link take}, whole, which nobody reads any more. */
+  /** @param buffer a whole buffer from {@link take} that is no longer in use. */
   give(buffer: Buffer): void {
     if (this.#keptBytes + buffer.length > this.#keptBytesMax) return
     const size = sizeClassOf(buffer.length)

@@ -1,4 +1,4 @@
-/** Counts what clients ask for, by protocol and operation: how long the answers took, and which errors were among them. */
+/** Measures client requests by protocol and operation: latency and errors. */
 import { Histogram } from './histogram.ts'
 
 /** Seconds. Fewer than elsewhere, as each operation has its own. */

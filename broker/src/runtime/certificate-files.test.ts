@@ -33,7 +33,7 @@ test('files that were replaced are used within ten seconds', async (t) => {
   let changes = 0
   files.onChange(() => changes++)
   await clock.advance(30_000)
-  // While it reads the files it does not begin again, and this clock stands still then.
+  // No new reload starts while one is reading the files, and the manual clock does not advance meanwhile.
   await files.reload()
   assert.equal(changes, 0)
   folder.write({ cert: other.certificate, key: other.key })

@@ -1,8 +1,8 @@
 /**
- * The certificate, key and authorities of a TLS endpoint, in files that may be replaced while it serves.
+ * Loads the certificate, key and CAs of a TLS endpoint from files that may be replaced at runtime.
  *
- * The files are read again every ten seconds, and when {@link CertificateFiles.reload} is called. What does not fit together or is not
- * valid now changes nothing: the endpoint goes on with what it has, and {@link CertificateFiles.problems} says why.
+ * The files are reloaded every ten seconds, and by {@link CertificateFiles.reload}. If the new files are inconsistent
+ * or not currently valid, the endpoint keeps the old ones and {@link CertificateFiles.problems} reports why.
  */
 import type { X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
@@ -29,7 +29,7 @@ export interface FileSetting {
 
 export interface CertificateFilesOptions {
   readonly paths: CertificatePaths
-  /** DNS names and addresses that others are told to connect to: they refuse a certificate without them. */
+  /** The advertised DNS names and addresses. Clients reject a certificate that lacks them. */
   readonly hosts?: readonly string[]
   /** Why a certificate that is sound in itself is of no use here, in a clause that follows its name; else null. */
   readonly defectOf?: (certificate: X509Certificate) => string | null
@@ -88,7 +88,7 @@ export class CertificateFiles {
     return this.#current
   }
 
-  /** Of the certificate in use. */
+  /** The expiry of the certificate in use. */
   get expiry(): CertificateExpiry {
     return { setting: this.#options.paths.cert.setting, expiresAtMs: this.#current.expiresAtMs }
   }

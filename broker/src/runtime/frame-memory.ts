@@ -38,7 +38,7 @@ export function holdMemory({ buffer, length }: Buffer): void {
   if (bytes !== undefined) heldBytes.set(buffer, bytes + length)
 }
 
-/** Somebody may use the batch for an unknown time. */
+/** Marks a batch as in use indefinitely, so that its memory is left to the garbage collector. */
 export function keepMemory(batch: Buffer): void {
   heldBytes.delete(batch.buffer)
 }

@@ -1,4 +1,4 @@
-/** Work that takes in all that was asked for before it began: some runs are under way at most, and one waits. */
+/** Coalesces calls to an async task. A limited number of runs are in flight; further callers share one queued run. */
 export class GatheredRuns {
   readonly #work: () => Promise<void>
   readonly #underWayMax: number

@@ -16,7 +16,7 @@ export class Histogram {
   readonly bounds: readonly number[]
   /** By bucket, not added up. */
   readonly counts: Float64Array
-  /** Of all that was observed; seconds. */
+  /** The sum of all observations, in seconds. */
   sum = 0
 
   constructor(bounds: readonly number[] = REQUEST_SECONDS) {
@@ -49,7 +49,7 @@ export class Histogram {
     return copy
   }
 
-  /** What was observed after `earlier`, a copy of this one. */
+  /** Returns the observations made since `earlier`, a copy of this histogram. */
   since(earlier: Histogram): Histogram {
     const difference = this.copy()
     for (const [bucket, count] of earlier.counts.entries()) difference.counts[bucket]! -= count

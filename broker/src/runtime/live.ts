@@ -1,7 +1,7 @@
 /**
- * Values that may change while they are in use, as settings do.
+ * Values that may change at runtime, such as dynamic settings.
  *
- * Whoever uses one reads it each time with {@link current}; what never changes is given as a plain value.
+ * Read one with {@link current} on every use. A constant is passed as a plain value.
  */
 export type Live<Value extends number | boolean | readonly object[]> = Value | (() => Value)
 

@@ -71,7 +71,7 @@ test('lines without room are lost and counted, and the log says so once there is
   const kept = before.lines.length
   assert.ok(kept > 0 && kept < 100)
   assert.ok(before.tornCount <= 1)
-  // Nothing is logged any more: it is told all the same.
+  // The loss is reported even though nothing more is logged.
   const deadlineMs = performance.now() + DEADLINE_MS
   let text = ''
   while (!text.endsWith('}\n')) {

@@ -1,13 +1,13 @@
 /**
- * Writes log lines to a file descriptor that may be full, closed, or read by nobody.
+ * Writes log lines to a file descriptor that may be full, closed or unread.
  *
- * The broker neither ends nor waits because of its log. A line is written at once or lost; a later line says how many
- * were lost.
+ * Logging never stops or blocks the broker. A line is written immediately or dropped; a later line reports how many
+ * were dropped.
  *
- * The system answers with ENOSPC on a full disk, perhaps after a part of the line; EPIPE when the reader of a pipe is
- * gone; EIO when a terminal is gone. A pipe or socket that nobody reads takes about 64 KiB; after that a blocking write
- * waits for ever and a non-blocking one fails with EAGAIN. (pino's own destination throws the former errors into the
- * caller and sleeps on EAGAIN.)
+ * Writes fail with ENOSPC on a full disk, possibly after part of the line; with EPIPE when a pipe's reader is gone; and
+ * with EIO when a terminal is gone. An unread pipe or socket buffers about 64 KiB, after which a blocking write hangs
+ * and a non-blocking one fails with EAGAIN. (pino's own destination throws the former errors at the caller and sleeps
+ * on EAGAIN.)
  */
 import { constants, openSync, writeSync } from 'node:fs'
 import { isatty } from 'node:tty'

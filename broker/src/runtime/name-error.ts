@@ -1,4 +1,4 @@
-/** Turns whatever a call may fail with into an error that clients know. */
+/** Converts any error of a request into an error for clients. */
 import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { EventLog } from './event-log.ts'
 

@@ -1,4 +1,7 @@
-/** Warnings that strangers can cause as often as they like: each is logged once a minute, with how many were left out. */
+/**
+ * Rate-limits warnings that unauthenticated clients can trigger: each is logged once a minute, with the number
+ * suppressed.
+ */
 import type { Clock } from './clock.ts'
 import type { EventLog } from './event-log.ts'
 

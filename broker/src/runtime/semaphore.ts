@@ -21,7 +21,7 @@ export class Semaphore {
     this.#timed = timed
   }
 
-  /** Of the tasks; null if nobody measures them. */
+  /** Task durations; null if they are not measured. */
   get times(): Histogram | null {
     return this.#timed?.times ?? null
   }

@@ -1,8 +1,8 @@
 /**
- * Errors that keep a broker from starting, for operators only.
+ * Errors that prevent a broker from starting, for operators only.
  *
- * The command prints code, message and hint and exits with the status of the table. The data folder is unchanged when
- * one is thrown.
+ * The CLI prints the code, message and hint, and exits with the status in the table. The data directory is unchanged
+ * when one is thrown.
  */
 
 /** Exit statuses are BSD sysexits where one fits. */

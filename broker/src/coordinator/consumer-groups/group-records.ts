@@ -20,7 +20,7 @@ export interface GroupValue {
   readonly topicsVersion: number
   /** Since when the group has had no members, ms since 1970; null while it has some, or never had any. */
   readonly emptySinceMs: number | null
-  /** Of a group whose members assign the partitions themselves. Older releases see a group without members. */
+  /** Set for a group with client-side assignment. Older releases see a group without members. */
   readonly classic?: ClassicValue
 }
 
@@ -41,23 +41,23 @@ export interface MemberValue {
   readonly sessionTimeoutMs: number
   /** The assignor that the member asks for; null = the broker's default. */
   readonly assignor: string | null
-  /** Of a member that joins with JoinGroup, and would assign partitions itself if all did. */
+  /** Set for a member that joined with the classic protocol. */
   readonly classic?: ClassicMembership
 }
 
 export interface ClassicMembership {
   /** Names, in the member's order of preference. */
   readonly protocols: readonly string[]
-  /** Of its subscriptions, and of the assignments that it can read. */
+  /** Format version of its subscriptions and of the assignments that it can read. */
   readonly version: number
 }
 
-/** What a member will own once all members have released what others should own. */
+/** The target assignment of a member. */
 export interface TargetValue {
   readonly partitions: Assignment
 }
 
-/** What a member may read now, and what it must still release. */
+/** The partitions that a member may read now, and those that it must still release. */
 export interface CurrentValue {
   /** Changes with `assigned`, so that a heartbeat shows which change the member knows. */
   readonly memberEpoch: number
@@ -85,7 +85,7 @@ export interface OffsetValue {
   readonly offset: number
   /** A Kafka client committed the largest or smallest int64, and `offset` is the nearest safe integer. */
   readonly isClamped?: true
-  /** Of the last record read; -1 = unknown. */
+  /** Leader epoch of the last record read; -1 = unknown. */
   readonly leaderEpoch: number
   readonly metadata: string
   /** ms since 1970. */
@@ -99,7 +99,7 @@ export interface StagedValue {
   readonly offsets: readonly StagedOffset[]
   /** The member that staged them last; empty = from outside the group. */
   readonly memberId: string
-  /** Of a group that works on queues: each partition at most once. The queue's pages have them as open. */
+  /** Queue groups only; each partition at most once. The queue's pages list these jobs as open. */
   readonly jobs?: readonly StagedJobs[]
 }
 
@@ -131,7 +131,7 @@ export interface SettingsValue {
 /** A job that is not done, although later ones were handed out. */
 export interface OpenJob {
   readonly offset: number
-  /** How often it was handed out, without the delivery under way. */
+  /** The delivery count, excluding the delivery in flight. */
   readonly attempts: number
   /** When it may be handed out again, ms since 1970; 0 = at once. */
   readonly notBeforeMs: number
@@ -260,8 +260,8 @@ export interface JobDispatch {
 }
 
 /**
- * Of a group that works on a queue, for one partition of it. Jobs below `endOffset` are done, unless a page names them, so pages come before
- * the end that they belong to.
+ * A queue group's progress in one partition. Jobs below `endOffset` are done unless a page lists them, so pages are
+ * written before their end offset.
  */
 export type QueueRecord =
   /** Null removes the partition; its pages must be gone. */

@@ -238,18 +238,18 @@ export class GroupShard {
     return group instanceof StratalogError ? group : descriptionOf(group, this.#table.context.topics, nowMs)
   }
 
-  /** All groups that somebody has used, by id. */
+  /** Lists all groups that have been used, by id. */
   list(): GroupSummary[] {
     const all = [...this.#table.groups.values()].filter(({ isUsed }) => isUsed).map(summaryOf)
     return all.sort((left, right) => (left.groupId < right.groupId ? -1 : 1))
   }
 
-  /** Of all groups that read topics. Leader only. */
+  /** The positions of all groups that read topics. Leader only. */
   positions(): GroupPosition[] {
     return [...this.#table.groups.values()].flatMap((group) => positionOf(group) ?? [])
   }
 
-  /** Of the groups that work on queues. Leader only. @param groupId null = of all. */
+  /** The positions of queue groups. Leader only. @param groupId null = all groups. */
   queuePositions(groupId: string | null, nowMs: number): QueuePosition[] {
     const { groups, context } = this.#table
     const chosen = groupId === null ? [...groups.values()] : [groups.get(groupId) ?? []].flat()
@@ -268,7 +268,9 @@ export class GroupShard {
     return this.#table.groups.get(groupId)?.queues.hasTopic(topicId) ?? false
   }
 
-  /** Where each group that works on a topic has its first job that is not done, by partition; null where it has not begun. Leader only. */
+  /**
+   * The first unfinished job of each group on a topic, by partition; null where the group has not started. Leader only.
+   */
   queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
     return [...this.#table.groups.values()].flatMap(({ queues }) => {
       if (!queues.hasTopic(topicId)) return []

@@ -29,7 +29,7 @@ export interface GroupConfig {
   readonly initialRebalanceDelayMs: number
 }
 
-/** What a request leads to. The records are applied to the groups already. */
+/** The outcome of a request. Its records are already applied to the groups. */
 export interface Outcome<Response> {
   /** To be appended to the log in this order. The response must wait until they are committed. */
   readonly records: readonly GroupRecord[]
@@ -45,17 +45,17 @@ export interface Outcome<Response> {
 /** With an error nothing has changed. */
 export type Result<Response> = Outcome<Response> | StratalogError
 
-/** What a deadline or a change of topics leads to in one group. */
+/** The effect of a deadline or topic change on one group. */
 export interface GroupChange extends Omit<Outcome<null>, 'response'> {
   readonly groupId: string
 }
 
-/** Epochs of heartbeats by which a member joins, leaves for good, and leaves for a while (static members). */
+/** Special heartbeat epochs: join, leave permanently, and leave temporarily (static members). */
 export const JOIN_EPOCH = 0
 export const LEAVE_EPOCH = -1
 export const LEAVE_FOR_A_WHILE_EPOCH = -2
 
-/** What a member subscribes to and says of itself. */
+/** A member's subscription and metadata. */
 export interface Subscription {
   readonly topics: readonly string[]
   /** Empty = none. */
@@ -91,7 +91,7 @@ export interface HeartbeatRequest {
   readonly subscription: Subscription | null
   /** Or only what has changed of it since the last heartbeat; not when joining. */
   readonly changes?: Partial<Subscription>
-  /** What it may be reading; null = as in its last heartbeat. */
+  /** The partitions that it may be reading; null = unchanged since its last heartbeat. */
   readonly owned: Assignment | null
   readonly stalls: readonly Stall[]
   /** Address and port. */
@@ -135,7 +135,9 @@ export interface StagedListing extends TransactionId {
   readonly groupId: string
   /** Since it staged the first of them. */
   readonly ageMs: number
-  /** Whether the member that staged them is gone: nobody will end the transaction, and the next owner of its partitions waits. */
+  /**
+   * Whether the member that staged them is gone, so no client will end the transaction and the next owner is blocked.
+   */
   readonly isAbandoned: boolean
 }
 
@@ -181,7 +183,7 @@ export interface MemberDescription {
 export interface GroupDescription {
   readonly groupId: string
   readonly state: GroupStateName
-  /** Of a classic group its generation. */
+  /** For a classic group, its generation. */
   readonly groupEpoch: number
   readonly assignor: string
   /** See {@link GroupSummary}. */

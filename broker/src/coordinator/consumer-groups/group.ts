@@ -26,7 +26,7 @@ export class Group {
   /** Static members: instance id to member id. */
   readonly instances: Map<string, string> = new Map()
   readonly offsets: PartitionMap<OffsetValue> = new PartitionMap()
-  /** Of a group that works on queues: it has neither members nor offsets then. */
+  /** Queue state. A group that works on queues has neither members nor offsets. */
   readonly queues: GroupQueues
   /** Offsets that transactions have staged; null while there are none. */
   staged: StagedOffsets | null = null
@@ -34,7 +34,7 @@ export class Group {
   readonly silenced: Map<string, readonly Interrupted[]> = new Map()
   /** Members that have partitions to take or to release. */
   readonly unsettled: Set<Member> = new Set()
-  /** Who may be reading a partition; null while another broker leads. */
+  /** The member that may be reading each partition; null while another broker leads. */
   owners: PartitionMap<Member> | null = null
   /** Leader only. Not null when the members, if there are any, assign the partitions themselves; `members` is empty then. */
   classic: ClassicGroup | null = null

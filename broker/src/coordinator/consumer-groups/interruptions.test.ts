@@ -7,7 +7,7 @@ import { at, ok, parts, refused, ShardFixture, subscribe, topic } from './test/s
 
 const ORDERS = topic('orders', 1, 2)
 const SESSION_MS = 45_000
-/** Nobody has said which records they were. */
+/** An interruption whose records are unknown. */
 const ONCE: Interruption = { count: 1, endOffset: 0, underWay: false }
 
 function interruptions(fixture: ShardFixture): (Interruption | undefined)[] {

@@ -6,7 +6,7 @@ import { type Assignment, EMPTY_ASSIGNMENT, hasPartition, sameAssignment } from 
 import type { CurrentValue, MemberValue } from './group-records.ts'
 import type { Stall, Subscription } from './group-types.ts'
 
-/** Of a member that has got no answer yet. */
+/** The state of a member that has not received a response yet. */
 const NO_ASSIGNMENT: CurrentValue = {
   memberEpoch: 0,
   previousEpoch: -1,

@@ -10,12 +10,12 @@ import type { GroupConfig } from './group-types.ts'
 import type { TopicCatalog } from './topic-catalog.ts'
 import type { TopicPatterns } from './topic-patterns.ts'
 
-/** What requests about groups depend on, apart from the group. */
+/** The dependencies of group requests, apart from the group itself. */
 export interface GroupContext {
   readonly topics: TopicCatalog
   readonly patterns: TopicPatterns
   readonly config: GroupConfig
-  /** What may be written to the log. */
+  /** Decides which record types may be written. */
   readonly features: FeatureGate
 }
 
@@ -28,7 +28,7 @@ export class PendingRecords {
   readonly events: string[] = []
   /** To requests of classic members. */
   readonly answers: ClassicAnswer[] = []
-  /** Of the group before. */
+  /** The group's state size before this change. */
   readonly stateBytes: number
 
   constructor(group: Group, context: GroupContext, nowMs: number) {

@@ -34,7 +34,7 @@ interface OpenJobState {
   readonly deadlineMs: number
 }
 
-/** Of a partition that a group has not begun with. */
+/** The position in a partition that a group has not started. */
 export const START_POSITION: PartitionPosition = {
   nextOffset: 0,
   firstOpenOffset: null,

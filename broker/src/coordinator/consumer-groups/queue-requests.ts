@@ -44,7 +44,7 @@ export class QueueRequests {
     return new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} reads topics as a consumer group does`)
   }
 
-  /** What was set for a group, which need not exist. Errors: INVALID_GROUP_ID. */
+  /** Returns the settings of a group, which need not exist. Errors: INVALID_GROUP_ID. */
   settings(groupId: string): Readonly<Record<string, string>> | StratalogError {
     return this.#table.groups.get(groupId)?.settings ?? checkGroupId(groupId) ?? {}
   }

@@ -1,21 +1,20 @@
 /**
- * Moves a member from the partitions that it has to those that it should have, one heartbeat at a time.
+ * Moves a member from its current assignment to its target, one heartbeat at a time.
  *
  * ```
  *         release q, take p if p is free          owns all but q
  *   epoch 5 ------------------------> epoch 6 ------------------> q is free
  *   {q}                               {p}, revoking {q}           {p}
  * ```
- * Only the member's own heartbeat changes what it is assigned, so at most one change is under way between the two. Each has a new
- * epoch, which the member sends from then on: `owned` counts as an answer only together with it. A late or repeated heartbeat has
+ * Only the member's own heartbeat changes its assignment, so at most one change is in flight per member. Each change
+ * has a new epoch, and `owned` acknowledges the change only when sent with that epoch. A late or repeated heartbeat has
  * an older epoch and releases nothing.
  *
- * Invariant: a partition is given to a member only when no other may be reading it (Group.owners).
- * Partitions are released in rounds, so that each round has the whole rebalance timeout; taking partitions is not delayed by
- * that.
+ * Invariant: a partition is assigned to a member only when no other may be reading it (Group.owners).
+ * Partitions are released in rounds, each with the full rebalance timeout; this does not delay taking partitions.
  *
- * Unlike in Kafka's CurrentAssignmentBuilder, members whose partitions stay keep their epoch: a rebalance affects only members
- * that gain or lose partitions.
+ * Unlike in Kafka's CurrentAssignmentBuilder, members whose partitions are unchanged keep their epoch: a rebalance
+ * affects only members that gain or lose partitions.
  */
 import {
   type Assignment,

@@ -3,7 +3,7 @@
 export type GroupRecordErrorCode =
   /** Not what any release wrote. */
   | 'GROUP_RECORD_CORRUPT'
-  /** Of a kind that this release does not know. */
+  /** A record kind that this release does not support. */
   | 'GROUP_RECORD_TOO_NEW'
 
 const HINTS: Readonly<Record<GroupRecordErrorCode, string>> = {

@@ -1,6 +1,6 @@
 /**
- * Jobs that are done once a transaction is committed, as the log of their group has them. The queue keeps others from them meanwhile, and knows
- * first how the transaction has ended: see JobDispatch.endStaged.
+ * Records job acknowledgements that are staged in a transaction in the group's log. The queue withholds those jobs from
+ * other workers, and learns the outcome first: see JobDispatch.endStaged.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from '../transactions/transaction-types.ts'
@@ -35,7 +35,7 @@ export class StagedJobRequests {
     return checkStaging(this.#table, group, transaction) ?? checkRoom(group, transaction, present)
   }
 
-  /** What is staged of a topic, by transaction. */
+  /** The staged jobs of a topic, by transaction. */
   ofTopic(groupId: string, topicId: string): readonly JobStaging[] {
     return Array.from(this.#table.groups.get(groupId)?.staged ?? [], ({ producerId, producerEpoch, jobs = [] }) => {
       return { transaction: { producerId, producerEpoch }, jobs: jobs.filter((each) => each.topicId === topicId) }
@@ -49,7 +49,10 @@ export class StagedJobRequests {
     return [...new Set(ended.flatMap(({ jobs = [] }) => jobs.map(({ topicId }) => topicId)))]
   }
 
-  /** A worker has given up a job of the transaction: nobody will commit that, and others wait for the job. */
+  /**
+   * Marks a transaction as abandoned because a worker gave up one of its jobs. It will never commit, and it blocks the
+   * job.
+   */
   abandon(groupId: string, transaction: TransactionId): void {
     const staged = this.#table.groups.get(groupId)?.staged ?? null
     if (staged?.get(transaction.producerId, transaction.producerEpoch) === undefined) return

@@ -1,10 +1,10 @@
-/** What transactions have staged in a group, offsets or jobs, as its records have it: see {@link StagedRecord}. */
+/** The offsets and jobs that transactions have staged in a group: see {@link StagedRecord}. */
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { StagedOffset, StagedRecord, StagedValue } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
 import { bytesOf } from './record-bytes.ts'
 
-/** What one transaction has staged. */
+/** The offsets or jobs staged by one transaction. */
 export interface StagedTransaction extends StagedValue, TransactionId {}
 
 export class StagedOffsets {
@@ -13,7 +13,7 @@ export class StagedOffsets {
   readonly #producers = new Map<number, readonly StagedTransaction[]>()
   /** How many transactions have staged something of the partition. */
   readonly #counts = new PartitionMap<number>()
-  /** Not durable. Those that nobody will commit: their coordinators are asked at once. */
+  /** Transactions that will never commit, whose coordinators are queried immediately. Not durable. */
   readonly abandoned: Set<string> = new Set()
   readonly #changeListeners = new Set<() => void>()
   #size = 0
@@ -81,7 +81,7 @@ export class StagedOffsets {
     for (const { producerId, producerEpoch, ...value } of this) yield this.#recordOf(producerId, producerEpoch, value)
   }
 
-  /** What removes all that is staged of these partitions from all transactions. */
+  /** The records that unstage these partitions from all transactions. */
   removals(isRemoved: (topicId: string, partition: number) => boolean): StagedRecord[] {
     const removals: StagedRecord[] = []
     const isKept = ({ topicId, partition }: { readonly topicId: string; readonly partition: number }): boolean => {

@@ -1,17 +1,19 @@
 /**
- * Offsets that are committed with a transaction: a member stages them, and the transaction's coordinator says how it has ended.
+ * Transactional offset commits: a member stages offsets, and the transaction coordinator reports the outcome.
  *
  * ```
- *   commit with a transaction -> staged, seen by nobody -> committed: offsets like those of any commit
- *                                                       -> aborted: gone
+ *   commit with a transaction -> staged, invisible -> committed: ordinary committed offsets
+ *                                                  -> aborted: discarded
  * ```
- * A transaction is named by its producer id and epoch. Its end names the next epoch, and ends whatever the producer staged before
- * that one: only its last transaction can have been committed. As an end names its epoch, it may come late or again.
+ * A transaction is identified by producer id and epoch. Its end marker carries the next epoch and ends everything that
+ * the producer staged before that epoch; only the last of those transactions can have committed. The epoch makes late
+ * and duplicate markers safe.
  *
- * Invariant: like other commits, a transaction never moves an offset back. So of two commits the higher one stands, whichever came
- * first, and staging the same offsets again after the transaction has ended does no harm: the coordinator has them aborted.
- * The exception is a Kafka client's transaction, which replaces any offset that was committed before it staged its own (`mayRewind`).
- * What sets or deletes an offset from outside (a reset, a deletion) takes the place of what is staged there.
+ * Invariant: like other commits, a transaction never moves an offset back. The higher of two commits wins in either
+ * order, and staging the same offsets again after the transaction has ended is harmless, because the coordinator aborts
+ * them. The exception is a Kafka client's transaction, which replaces any offset committed before it staged its own
+ * (`mayRewind`).
+ * An offset reset or deletion overrides the staged offsets of that partition.
  */
 import { StratalogError } from '@stratalog/proto'
 import { featureRefusal } from '../../config/feature-levels.ts'
@@ -153,7 +155,10 @@ export function checkStaging(
   return checkTransaction(transaction) ?? checkNewest(group, transaction)
 }
 
-/** A producer begins a transaction when the one before is decided: this request has been under way for long. */
+/**
+ * Rejects a delayed request of an older transaction. A producer starts a transaction only after the previous one is
+ * decided.
+ */
 function checkNewest({ staged }: Group, { producerId, producerEpoch }: TransactionId): StratalogError | null {
   const newest = staged?.ofProducer(producerId).at(-1)?.producerEpoch ?? producerEpoch
   if (newest <= producerEpoch) return null

@@ -1,7 +1,7 @@
 /**
- * Who should own what: computed again whenever members, their subscriptions or topics change. Members learn of it with their next
- * heartbeats (reconciliation.ts). Nothing is written when the result is the same, so it may be computed too often: after a
- * failover it is.
+ * Computes the target assignment whenever members, subscriptions or topics change. Members receive it with their next
+ * heartbeats (reconciliation.ts). An unchanged result writes nothing, so recomputing it, as after a failover, is
+ * harmless.
  */
 import { sameAssignment } from './assignment.ts'
 import type { AssignorMember } from './assignors/assignor.ts'

@@ -1,7 +1,7 @@
-/** What has to wait until the log knows why: steps that are taken after the save that comes next. */
+/** Defers actions until the next save has committed the state change that justifies them. */
 export class AfterSave {
   #next: Array<() => void> = []
-  /** Of each save that is under way. */
+  /** The actions of each save in flight. */
   readonly #underWay: Array<Array<() => void>> = []
 
   add(step: () => void): void {

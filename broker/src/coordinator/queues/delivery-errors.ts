@@ -1,4 +1,4 @@
-/** Why a queue refuses what a worker says of a job. */
+/** Errors for job results that a queue rejects. */
 import { StratalogError } from '@stratalog/proto'
 import type { DeliveryId, JobPlace } from './queue-types.ts'
 import type { Job } from './stored-job.ts'

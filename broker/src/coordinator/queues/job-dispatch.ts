@@ -51,7 +51,7 @@ export interface JobDispatchOptions {
   readonly groupId: string
   /** By partition. */
   readonly ledgers: readonly JobLedger[]
-  /** Of the coordinator's term. */
+  /** The coordinator's leader epoch. */
   readonly epoch: number
   readonly rules: QueueRules
   /** From 0 to 1, exclusive. */
@@ -60,7 +60,7 @@ export interface JobDispatchOptions {
   readonly isBehind: (partition: number) => boolean
   /** See BacklogOptions. */
   readonly mayExpire: () => boolean
-  /** What the log has of {@link JobDispatch.staged}; default: nothing. */
+  /** The stored part of {@link JobDispatch.staged}; default: none. */
   readonly staged?: readonly JobStaging[]
   /** Then the options in the headers of jobs do not apply. Default: false. */
   readonly holdsDeadLetters?: boolean

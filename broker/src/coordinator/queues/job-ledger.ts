@@ -1,15 +1,17 @@
 /**
- * Which jobs of a partition a group has done, which are under way, and which come again.
+ * Tracks which jobs of a partition a group has finished, has in flight, or must redeliver.
  *
  * ```
- *  done . . .  open  done  open  open  done . .  | new: nobody has had them yet
+ *  done . . .  open  done  open  open  done . .  | new: never delivered
  *              ^ firstOpenOffset                 ^ nextOffset
  * ```
- * Only open jobs have an entry, so one that takes long costs no more than itself, however many later ones are done.
+ * Only open jobs have an entry, so a slow job costs one entry however many later jobs are done.
  *
- * A new job that is removed or expires while earlier ones are still new is finished early: it has a marker until the end passes it.
+ * A new job that is removed or expires while earlier ones are still new is finished early: it has a marker until the
+ * end passes it.
  *
- * Nothing is written when a job is handed out, unless {@link storeDelivery} is called. What a new coordinator does not know of comes again: {@link takeChanges}.
+ * A delivery writes nothing unless {@link storeDelivery} is called. A new coordinator redelivers jobs with no stored
+ * outcome: {@link takeChanges}.
  * Invariant: open jobs lie below `nextOffset`.
  */
 import { invariant } from '@stratalog/proto'
@@ -30,7 +32,7 @@ type Entry = { -readonly [Field in keyof Job]: Job[Field] }
 export interface DueJobs {
   /** Their locks are over; they are still taken. */
   readonly lapsed: readonly Job[]
-  /** They may be handed out again, in the order in which they were put. Each is told once. */
+  /** Jobs that became ready for redelivery, in enqueue order. Each is reported once. */
   readonly ready: readonly Job[]
 }
 
@@ -47,10 +49,10 @@ export class JobLedger {
   #earlyCount = 0
   #nextOffset: number
   #takenCount = 0
-  /** What the log has of {@link takeChanges}: the end, and the pages that are there. */
+  /** The end offset and pages last returned by {@link takeChanges}. */
   #storedEnd: number
   readonly #storedPages: Set<number>
-  /** What it is to have. */
+  /** The end offset to store next. */
   #end: number
   readonly #changedPages = new Set<number>()
 
@@ -64,7 +66,7 @@ export class JobLedger {
     for (const jobs of progress?.pages.values() ?? []) for (const job of jobs) this.#restore(job)
   }
 
-  /** The first offset that nobody has had. */
+  /** The first offset that was never delivered. */
   get nextOffset(): number {
     return this.#nextOffset
   }
@@ -89,7 +91,7 @@ export class JobLedger {
     return this.#takenCount
   }
 
-  /** Of open jobs; null when there are none. */
+  /** The earliest deadline of any open job; null if there is none. */
   get nextDeadlineMs(): number | null {
     return this.#deadlines.nextMs
   }
@@ -119,7 +121,7 @@ export class JobLedger {
     return this.#add(newEntry(offset, Number.POSITIVE_INFINITY))
   }
 
-  /** Sets when a job that nobody has may be handed out; Infinity = when it is set again. */
+  /** Sets when a job that no worker holds may be delivered; Infinity = not until this is called again. */
   wait(job: Job, notBeforeMs: number): void {
     const entry = this.#entryOf(job)
     invariant(!entry.isTaken, () => `the job at ${job.offset} is taken`)
@@ -250,10 +252,11 @@ export class JobLedger {
   }
 
   /**
-   * The records that bring the log to the present state. Any beginning of them is safe: a job that is not done there comes again.
+   * Returns the records that bring the log up to date. Any prefix of them is safe: a job not stored as done is
+   * redelivered.
    *
-   * The end is that of the last job that was done or released: later ones that are under way are left out, as they are new to whoever
-   * reads this.
+   * The stored end follows the last job that was done or released. Later jobs in flight are omitted, so the next
+   * coordinator sees them as new.
    */
   takeChanges(): QueueRecord[] {
     const records = this.#takePages()
@@ -289,7 +292,7 @@ export class JobLedger {
 
   #takePages(): QueueRecord[] {
     const records: QueueRecord[] = []
-    // Of jobs with the same key the first is done first.
+    // Ascending order, because the earliest job of a key is done first.
     for (const page of [...this.#changedPages].sort((a, b) => a - b)) {
       const jobs = [...(this.#pages.get(page) ?? [])].filter(({ offset }) => offset < this.#end).map(storedJob)
       for (const offset of this.#early.get(page) ?? []) jobs.push(finishedEarly(offset))

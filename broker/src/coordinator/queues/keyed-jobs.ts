@@ -34,7 +34,7 @@ export class KeyedJobs {
     this.#hasPriorities = hasPriorities
   }
 
-  /** Of the job that was admitted last. */
+  /** The sequence number of the last admitted job. */
   get sequence(): number {
     return this.#sequence
   }

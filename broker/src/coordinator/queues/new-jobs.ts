@@ -9,9 +9,9 @@ export interface NewJob extends LoadedJob {
   readonly options: JobOptions | null
 }
 
-/** Of a partition: with fewer, more of its jobs are read. */
+/** A partition with fewer jobs in memory is read further. */
 const COUNT_MIN = 250
-/** Of all partitions: beyond it, only partitions without any are read. */
+/** Above this total size, only partitions with no jobs in memory are read. */
 const BYTES_MAX = 8 * 1024 * 1024
 
 export class NewJobs {

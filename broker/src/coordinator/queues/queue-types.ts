@@ -1,4 +1,4 @@
-/** Jobs as their workers see them, and what workers say of them. */
+/** Types for job deliveries and the results that workers report. */
 
 import type { StratalogError } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
@@ -28,7 +28,7 @@ export interface DeliveryId {
   readonly offset: number
   /** 1 for the first. */
   readonly attempt: number
-  /** Of the coordinator that handed it out. */
+  /** The epoch of the coordinator that delivered it. */
   readonly epoch: number
 }
 
@@ -55,7 +55,7 @@ export type Outcome =
   | { readonly kind: 'fail'; readonly reason: string; readonly error?: JobError }
   /** Progress as JSON. Also extends the lock. */
   | { readonly kind: 'progress'; readonly progress: string }
-  /** The worker needs it for longer: its lock begins anew. */
+  /** Renews the job's lock. */
   | { readonly kind: 'extend' }
   /** The worker has not begun with it: this time does not count as an attempt. */
   | { readonly kind: 'give-back' }
@@ -69,7 +69,7 @@ export interface JobResult {
   readonly outcome: Outcome
 }
 
-/** A job that nobody is to have any more; it stays taken until it is with the dead letters. */
+/** A job that must not be delivered again. It stays taken until its dead letter is written. */
 export interface DeadJob {
   /** `attempt` is the number of counted attempts. */
   readonly delivery: DeliveryId
@@ -81,7 +81,7 @@ export interface DeadJob {
   readonly error?: JobError
 }
 
-/** What the owner of a queue has to do. */
+/** The side effects that the owner of a queue must carry out. */
 export interface DispatchEffects {
   readonly dead: readonly DeadJob[]
   /** Failed jobs that were finished without a dead letter: see {@link WorkerOptions.mayDeadLetter}. */

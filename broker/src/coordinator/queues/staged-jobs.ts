@@ -1,11 +1,11 @@
 /**
- * Jobs of a queue that are done once a transaction is committed.
+ * Jobs whose acknowledgement is staged in a transaction.
  *
  * ```
  *  taken ── staged ─┬─ committed ─► done
- *                   └─ aborted ───► taken as before; or what its worker has said meanwhile, or its lock, takes effect now
+ *                   └─ aborted ───► taken as before; a result or lock expiry from the meantime takes effect now
  * ```
- * Invariant: until the end of the transaction is known nobody else gets the job, whoever coordinates the queue. So it has one outcome.
+ * Invariant: no coordinator redelivers the job until the transaction's outcome is known, so the job has one outcome.
  * Invariant: a job is staged by one transaction at a time.
  */
 import type { StratalogError } from '@stratalog/proto'
@@ -63,12 +63,14 @@ export class StagedJobs {
     if (this.isIn(transaction, taken)) return null
     if (this.#stageOf.has(taken)) return stagedElsewhere(placeOf(taken))
     this.#add(taken, transaction).unsaved.push(taken)
-    // Whoever coordinates the queue next has to know of the job to keep others from it.
+    // The next coordinator must know the job in order to withhold it.
     this.#save(taken)
     return null
   }
 
-  /** What the log has of a former coordinator: who had the jobs is not known any more. @param open by partition and offset. */
+  /**
+   * Restores jobs staged under a previous coordinator; their workers are unknown. @param open by partition and offset.
+   */
   restore({ transaction, jobs }: JobStaging, open: ReadonlyArray<ReadonlyMap<number, KnownJob>>): void {
     for (const { partition, offsets } of jobs) {
       for (const offset of offsets) {
@@ -97,7 +99,7 @@ export class StagedJobs {
     return true
   }
 
-  /** Transactions of jobs that others wait for, and that nobody will commit, since the last call. */
+  /** Returns the transactions abandoned since the last call that block jobs. */
   takeAbandoned(): readonly TransactionId[] {
     return this.#abandoned.splice(0)
   }

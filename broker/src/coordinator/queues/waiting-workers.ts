@@ -1,4 +1,4 @@
-/** Workers of a queue, and the line in which they wait for jobs. */
+/** The workers of a queue, and the order in which they wait for jobs. */
 import type { JobOptions } from './job-options.ts'
 import type { Delivery, JobContent, JobPlace, WorkerOptions } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
@@ -13,13 +13,13 @@ export interface KnownJob {
   /** Null when it was not kept. */
   content: JobContent | null
   worker: Worker | null
-  /** Of the delivery under way. */
+  /** The lock duration of the current delivery. */
   lockMs: number
   /** That of the worker which took or failed it last. It outlives the worker, whose lock may expire later. */
   mayDeadLetter: WorkerOptions['mayDeadLetter']
-  /** Whether the log knows how often it was handed out. Before, nobody gets it again. */
+  /** Whether its delivery count is stored. It is not redelivered before that. */
   isSaved: boolean
-  /** Whether somebody could have it now if it were saved. */
+  /** Whether it would be ready for delivery if it were saved. */
   isDue: boolean
   /** Whether its content is being read. */
   isLoading: boolean
@@ -51,7 +51,7 @@ export class Worker {
   readonly options: WorkerOptions
   /** For as many jobs as it has room for, one after the other. */
   readonly claim: Claim
-  /** For jobs that it will have room for soon: they come when nobody else waits. */
+  /** The claim for prefetched jobs, which is served only when no other claim waits. */
   readonly aheadClaim: Claim
   /** Jobs that it has. */
   readonly taken: Set<KnownJob> = new Set()
@@ -66,7 +66,7 @@ export class Worker {
 
 export class WaitingWorkers {
   readonly #line: Claim[] = []
-  /** Of those that want to be the only one. */
+  /** The active one among the exclusive workers. */
   #onlyWorker: Worker | null = null
 
   get count(): number {

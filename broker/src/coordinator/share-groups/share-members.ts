@@ -1,9 +1,9 @@
 /**
- * Who reads the topics of a share group (KIP-932), on the group's coordinator.
+ * Tracks the members of a share group (KIP-932) on the group's coordinator.
  *
- * Each member may take records of every partition of its topics, as the queues give each record to one of them and share them out
- * evenly. So there is nothing to agree on, and nothing to store: a new coordinator does not know the members, and they join again with
- * their next heartbeats, while they go on with their records.
+ * Each member may take records from every partition of its topics, because the queues deliver each record to one member
+ * and spread records evenly. So there is no assignment to agree on or store. Members rejoin a new coordinator with
+ * their next heartbeats and keep processing meanwhile.
  */
 import { StratalogError } from '@stratalog/proto'
 import { checkMemberIds, checkSubscription, TOPIC_NAME_CHARS_MAX } from '../consumer-groups/group-limits.ts'

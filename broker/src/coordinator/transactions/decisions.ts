@@ -1,4 +1,7 @@
-/** How transactions end: what becomes of their producer, what its client goes on with, and who has to be told. */
+/**
+ * Decides the end of a transaction: the producer's new state, the client's next transaction id, and the participants to
+ * notify.
+ */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
@@ -7,7 +10,7 @@ import type { ProducerValue, Registration, TransactionRecord } from './transacti
 import type { Change, EndAnswer, Ending, Result, TransactionConfig } from './transaction-requests.ts'
 import { distinctParticipants, markersOf, type Participant, type TransactionId } from './transaction-types.ts'
 
-/** A change that nobody is answered for. */
+/** A change without a response. */
 type Decision = Omit<Change<null>, 'response'>
 
 export class Decisions {
@@ -29,7 +32,7 @@ export class Decisions {
     return producerEpoch > Math.min(value.producerEpoch, this.#config.producerEpochMax)
   }
 
-  /** Ends the open transaction, and answers with what the producer goes on with. Errors: as of {@link decide}. */
+  /** Ends the open transaction and responds with the producer's next transaction id. Errors: as for {@link decide}. */
   end(producer: Producer, ending: Omit<Ending, 'principal'>, nowMs: number): Result<EndAnswer> {
     const decision = this.decide(producer, ending, nowMs)
     return isStratalogError(decision) ? decision : this.answer(producer, { ...decision, error: null }, nowMs)
@@ -69,7 +72,10 @@ export class Decisions {
     return { records: [record], markers: producer.abortMarkers(producerEpoch, participants) }
   }
 
-  /** Of a transaction that has ended. The cluster may have aborted it without knowing the participants, so they are told now. */
+  /**
+   * Repeats the response for an ended transaction. The cluster may have aborted it without knowing the participants, so
+   * they are notified now.
+   */
   answerAgain(
     producer: Producer,
     { transaction, outcome, participants }: Omit<Ending, 'principal'>,
@@ -84,12 +90,12 @@ export class Decisions {
     if (!isKnown) return fenced(transaction, nextEpoch)
     const error = outcome === 'commit' && isAbandoned ? new StratalogError('TRANSACTION_ABORTED') : null
     const markers = isCommitted ? [] : producer.abortMarkers(producerEpoch, distinctParticipants(participants))
-    // Whoever has a later epoch got it from an earlier answer.
+    // A client with a later epoch received it in an earlier response.
     if (!isLast) return { records: [], response: { error, next: null }, markers }
     return this.answer(producer, { records: [], markers, error }, nowMs)
   }
 
-  /** Adds what the producer goes on with. */
+  /** Adds the producer's next transaction id to the response. */
   answer(
     producer: Producer,
     { records, markers, error }: Decision & Pick<EndAnswer, 'error'>,

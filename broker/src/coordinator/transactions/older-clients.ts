@@ -1,13 +1,13 @@
 /**
- * Clients with a `transactional.id` from before KIP-890, which keep producer id and epoch from one transaction to the next.
+ * Supports pre-KIP-890 clients with a `transactional.id`, which keep their producer id and epoch across transactions.
  *
  * ```
  *  client:  producer 7, epoch 2 │ sequences 0, 1, 2 │ end │ sequences 3, 4 │ end
  *  here:    producer 7          │ epoch 2: 0, 1, 2  │     │ epoch 3: 0, 1  │
  * ```
- * Here each of their transactions has an epoch of its own all the same, so that nothing late falls into the next one: what they send is
- * translated. They name their participants before they write. Their requests name no transaction: only a broker that leads for certain knows which
- * one they mean, and the caller has to keep out ends that come late.
+ * The broker translates their requests so that each transaction still has its own epoch, and a late request cannot join
+ * the next one. These clients add participants before they write. Their requests do not identify a transaction, so only
+ * a confirmed leader can resolve them, and the caller must filter out late end requests.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'

@@ -11,10 +11,10 @@ export interface NewProducer extends Pick<ProducerValue, 'principal' | 'timeoutM
   readonly registration?: Registration | null
 }
 
-/** Of a record without commits and principal: frame, key and value. */
+/** Estimated size of a record's frame, key and value, without commits and principal. */
 const RECORD_BYTES = 190
 const REGISTRATION_BYTES = 85
-/** Of a client's own names for producers and first sequences. */
+/** Estimated size of a client's producer alias and first sequences. */
 const ALIAS_BYTES = 70
 const SEQUENCE_BYTES = 60
 const COMMIT_BYTES = 75

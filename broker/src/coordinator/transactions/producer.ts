@@ -12,7 +12,7 @@ import { type Marker, markersOf, type Participant, participantKey, type Transact
 /** A commit that a participant has not confirmed. */
 interface Unconfirmed {
   readonly producerEpoch: number
-  /** Of a later transaction. */
+  /** The marker of a later transaction. */
   nextMarker: Marker | null
 }
 
@@ -26,9 +26,9 @@ export interface Reports {
 export class Producer implements Timed {
   readonly producerId: number
   value: ProducerValue
-  /** When it is forgotten, if nobody uses it until then. Leader only. */
+  /** When the producer expires unless it is used again. Leader only. */
   expiresAtMs: number = Number.POSITIVE_INFINITY
-  /** Null while nobody has asked or joined. Leader only. */
+  /** Null until a participant has queried or joined. Leader only. */
   reports: Reports | null = null
   /** Its process is known to have exited. Leader only. */
   isDead = false

@@ -1,4 +1,4 @@
-/** Errors about transactions that are not in a state for what is asked. */
+/** Errors for requests that are invalid in the transaction's current state. */
 import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from './transaction-types.ts'
 

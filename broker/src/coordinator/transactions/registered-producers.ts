@@ -42,9 +42,10 @@ export class RegisteredProducers {
   }
 
   /**
-   * Begins or goes on, and aborts what is open. May be repeated.
+   * Registers or re-registers a producer, and aborts its open transaction. Safe to retry.
    *
-   * Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_LOAD_IN_PROGRESS; in the response PRODUCER_FENCED.
+   * Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_LOAD_IN_PROGRESS; in the response
+   * PRODUCER_FENCED.
    */
   register(request: Registering, nowMs: number): Result<TransactionId | Refusal> {
     const { transactionalId, principal, timeoutMs, known } = request
@@ -121,7 +122,7 @@ export class RegisteredProducers {
     })
   }
 
-  /** Null for an id that nobody has. */
+  /** Null for an unknown transactional id. */
   describe(transactionalId: string, nowMs: number): RegisteredSummary | null {
     const producer = this.#table.registered(transactionalId)
     return producer === undefined ? null : summaryOf(producer as RegisteredProducer, nowMs)
@@ -139,8 +140,8 @@ export class RegisteredProducers {
   }
 
   /**
-   * Where a client stands that names what it has had: `behind` if it has not heard what it goes on with, as its last transaction was
-   * aborted for it, or this request comes again.
+   * Classifies the id and epoch that a client reports. It is `behind` if it has not received its next id, because its
+   * last transaction was aborted for it or this request is a retry.
    */
   #standOf(known: TransactionId, producer: Producer, transactionalId: string): 'current' | 'behind' | 'fenced' {
     const { alias, renewedFrom } = producer.value.registration!
@@ -166,7 +167,7 @@ export class RegisteredProducers {
     const firstEpoch = isTakenOver ? nextEpoch : value.registration!.firstEpoch
     const renewedFrom = known !== null && isSame(known, value.registration!.alias) ? known : null
     const registration = { transactionalId, firstEpoch, joined: [], alias: null, renewedFrom }
-    // Nobody is going to ask about what ends here, and the next transaction is not aborted.
+    // No participant will query the transaction that ends here, and the next transaction is not aborted.
     const change = { principal, timeoutMs, registration, abandonedEpoch: null }
     if (!isUsedUp) return this.#decisions.abandon(producer, change)
     return { records: [this.#table.set(producerId, { ...value, ...change })], markers: [] }

@@ -7,37 +7,38 @@
 import type { Participant, TransactionId } from './transaction-types.ts'
 
 /**
- * Aborts are presumed: a transaction that has ended and is not known to be committed is aborted. So only commits have a list of
- * participants, which are told until each has confirmed. One that misses an abort asks.
+ * The stored state of a producer. Aborts are presumed: an ended transaction that is not known to be committed is
+ * aborted. So only commits list their participants, which are notified until each confirms. A participant that misses
+ * an abort queries the coordinator.
  */
 export interface ProducerValue {
-  /** Who got the producer id and may end its transactions; empty = a client that did not log in. */
+  /** The principal that owns the producer id and may end its transactions; empty = an unauthenticated client. */
   readonly principal: string
   /** How long a transaction may stay open after its first batch. */
   readonly timeoutMs: number
-  /** Of the next transaction; those with lower ones have ended. */
+  /** The epoch of the next transaction; those with lower epochs have ended. */
   readonly producerEpoch: number
-  /** Of the last transaction that was committed. */
+  /** The epoch of the last committed transaction. */
   readonly committedEpoch: number | null
-  /** Of the last one that was aborted although its producer had not asked for it. */
+  /** The epoch of the last transaction that was aborted without its producer's request. */
   readonly abandonedEpoch: number | null
   /** Those that some participants may not know of, oldest first. Invariant: a participant is in one of them at most. */
   readonly commits: readonly Commit[]
-  /** The producer id that its client goes on with, once all epochs are used up. */
+  /** The producer id that the client continues with once all epochs are used up. */
   readonly successorId: number | null
-  /** Null for a producer that nobody can name. */
+  /** Null for a producer without a transactional id. */
   readonly registration: Registration | null
 }
 
 /**
- * Of a producer with a `transactional.id`, as clients of the Kafka protocol have them. Who starts with the same id takes over from whoever
- * has it. Participants join before they get anything, as the end of a transaction does not name them.
+ * The state of a Kafka producer with a `transactional.id`. A client that starts with the same id fences the previous
+ * one. Participants join before they receive data, because the end request does not list them.
  */
 export interface Registration {
   readonly transactionalId: string
   /** The first one of the present client: lower ones belong to those from whom it took over. */
   readonly firstEpoch: number
-  /** Of the open transaction. Invariant: none of them is in a commit that it has not confirmed. */
+  /** Participants of the open transaction. Invariant: none of them has an unconfirmed commit. */
   readonly joined: readonly Participant[]
   /** Null for a client that gets an epoch with each transaction. */
   readonly alias: Alias | null
@@ -45,14 +46,14 @@ export interface Registration {
   readonly renewedFrom: TransactionId | null
 }
 
-/** What a client calls its producer that keeps id and epoch from one transaction to the next, as before KIP-890. */
+/** The producer id and epoch as seen by a pre-KIP-890 client, which keeps both across transactions. */
 export interface Alias extends TransactionId {
   /** The client's sequence number of the first record of the open transaction, by key of the partition: here it has sequence 0. */
   readonly sequences: Readonly<Record<string, number>>
 }
 
 export interface Commit {
-  /** Of the transaction. */
+  /** The transaction's epoch. */
   readonly producerEpoch: number
   /** ms since 1970. */
   readonly decidedAtMs: number

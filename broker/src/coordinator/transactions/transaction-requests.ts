@@ -20,7 +20,7 @@ export interface TransactionConfig {
   readonly producerEpochMax: number
 }
 
-/** What a request leads to. The records are applied already. */
+/** The outcome of a request. Its records are already applied. */
 export interface Change<Response> {
   /** To be appended to the log in this order. */
   readonly records: readonly TransactionRecord[]
@@ -46,12 +46,14 @@ export interface InitRequest {
   readonly timeoutMs: number
 }
 
-/** From a client that starts with a `transactional.id`, or that goes on after an error. */
+/** The request of a client that starts with a `transactional.id`, or that recovers from an error. */
 export interface Registering {
   readonly transactionalId: string
   readonly principal: string
   readonly timeoutMs: number
-  /** What the client has had. Null = it starts, and takes over from whoever has the id. */
+  /**
+   * The client's previous id and epoch. Null = it is starting, and fences any current holder of the transactional id.
+   */
   readonly known: TransactionId | null
 }
 
@@ -70,7 +72,7 @@ export interface RegisteredEnding extends Omit<Joining, 'participants'> {
 /** A participant is about to get something of a client that keeps one epoch for all of its transactions. */
 export interface Translating extends Omit<Joining, 'participants'> {
   readonly participant: Participant
-  /** Of the batch; 0 for a group. */
+  /** The batch's first sequence number; 0 for a group. */
   readonly baseSequence: number
 }
 
@@ -94,7 +96,7 @@ export interface EndAnswer {
    * that was done before the producer was forgotten.
    */
   readonly error: StratalogError | null
-  /** What the producer goes on with. Null = it needs a new producer id. */
+  /** The producer's next transaction id. Null = it needs a new producer id. */
   readonly next: TransactionId | null
 }
 
@@ -111,10 +113,13 @@ export interface Question {
 export type Verdict =
   /** The participant asks again after that time, or earlier. */
   | { readonly kind: 'open'; readonly timeLeftMs: number }
-  /** Of an earlier transaction of the producer, if its commit has to come first: the participant asks again. */
+  /**
+   * May concern an earlier transaction of the producer whose commit must come first; the participant then queries
+   * again.
+   */
   | { readonly kind: 'ended'; readonly marker: Marker }
 
-/** A transaction that somebody may be waiting for. */
+/** A transaction that may be blocking readers. */
 export interface TransactionSummary {
   readonly transaction: TransactionId
   readonly state: 'open' | 'committing'
@@ -124,7 +129,7 @@ export interface TransactionSummary {
   readonly participants: readonly Participant[]
 }
 
-/** Of a producer with a transactional id: what it has open, or how its last transaction ended. */
+/** The open transaction of a producer with a transactional id, or the outcome of its last one. */
 export interface RegisteredSummary {
   readonly transactionalId: string
   readonly transaction: TransactionId
@@ -132,6 +137,6 @@ export interface RegisteredSummary {
   readonly timeoutMs: number
   /** Since the open transaction began; null while there is none. */
   readonly ageMs: number | null
-  /** Of the open transaction, or those that have not confirmed the commit. */
+  /** Participants of the open transaction, or those that have not confirmed the commit. */
   readonly participants: readonly Participant[]
 }

@@ -1,15 +1,17 @@
 /**
- * All producers of one partition of `__transaction_state`: who may begin transactions, and how they ended.
+ * The producers of one `__transaction_state` partition and the outcomes of their transactions.
  *
- * This is two-phase commit with presumed abort. The coordinator does not know when a transaction begins: its producer names the
- * participants at the end, once each of them has all of its part. What it does not end is aborted when a participant asks.
+ * This is two-phase commit with presumed abort. The coordinator does not know when a transaction begins: the producer
+ * lists the participants at the end, once each has received all its data. A transaction that the producer does not end
+ * is aborted when a participant queries it.
  *
- * While another broker leads the partition, only committed records are applied. The leader answers requests: each checks, makes
- * records, applies them at once, and returns them with the response and the markers, which are sent when the records are committed.
- * If that fails, or the leadership is lost, the owner drops the shard and builds a new one from what is committed.
+ * On a follower, only committed records are applied. The leader validates each request, applies its records
+ * immediately, and returns them with the response and the markers, which are sent once the records commit. If the
+ * commit fails or leadership is lost, the owner discards the shard and rebuilds it from the committed log.
  *
- * A broker may have lost the leadership without knowing it. What its log has about a transaction stays true, so it may still say that.
- * But its successor may know more: an answer that rests on what is not in the log comes with a record, which only the leader can commit.
+ * A broker may have lost leadership without knowing it. What its log records about a transaction stays true, so it may
+ * still report that. But its successor may know more, so a response that depends on something being absent from the log
+ * also writes a record, which only the real leader can commit.
  */
 import { invariant } from '@stratalog/proto'
 import { Decisions } from './decisions.ts'
@@ -42,7 +44,7 @@ import {
 export class TransactionShard {
   /** Those with a `transactional.id`. */
   readonly registered: RegisteredProducers
-  /** Of these, the ones whose clients keep one epoch for all transactions. */
+  /** The registered producers whose clients keep one epoch for all transactions. */
   readonly older: OlderClients
   readonly #config: TransactionConfig
   readonly #table: ProducerTable
@@ -84,7 +86,7 @@ export class TransactionShard {
     const markers: Marker[] = []
     for (const producer of this.#table.values()) {
       const { producerId, value } = producer
-      // Their time begins anew, as clocks differ.
+      // Restart their timeouts, because clocks differ between brokers.
       for (const participant of value.registration?.joined ?? []) producer.report(participant, nowMs)
       this.#table.startExpiry(producer, nowMs)
       producer.expect(value.commits)
@@ -105,7 +107,7 @@ export class TransactionShard {
     return this.#table.freshIdCount
   }
 
-  /** Producer ids of this partition that nobody has had, for `init`, and for producers that have used up their epochs. */
+  /** Adds unused producer ids of this partition, for `init` and for producers that have used up their epochs. */
   addFreshIds(producerIds: readonly number[]): void {
     this.#table.addFreshIds(producerIds)
   }
@@ -154,8 +156,8 @@ export class TransactionShard {
   }
 
   /**
-   * A participant asks what has become of a transaction. If nobody can be waited for, the transaction is aborted. The answer may be about an
-   * earlier one of the producer, whose commit the participant has not confirmed.
+   * Answers a participant's query about a transaction, and aborts it if there is no producer to wait for. The response
+   * may concern an earlier transaction of the producer whose commit the participant has not confirmed.
    */
   ask({ transaction, participant, ageMs, isAbandoned }: Question, nowMs: number): Change<Verdict> {
     const { producerId, producerEpoch } = transaction
@@ -211,7 +213,7 @@ export class TransactionShard {
     return notOpen(transaction, `has ended long ago: the next epoch is ${producerEpoch}`)
   }
 
-  /** Open transactions that somebody has asked about, and committed ones that some participants may not know of. Leader only. */
+  /** Lists open transactions that a participant has queried, and commits that are not fully confirmed. Leader only. */
   list(nowMs: number): readonly TransactionSummary[] {
     return Array.from(this.#table.values()).flatMap((producer) => producer.summaries(nowMs))
   }

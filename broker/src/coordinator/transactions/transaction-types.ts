@@ -1,8 +1,8 @@
-/** What transactions are made of, for their coordinator and for all that take part. */
+/** Transaction types shared by the coordinator and the participants. */
 
 export type Outcome = 'commit' | 'abort'
 
-/** Who takes part in a transaction: a partition that got records, or a group that got offsets or has done jobs. */
+/** A participant of a transaction: a partition that received records, or a group with staged offsets or jobs. */
 export type Participant =
   /** `topicId`: 32 hexadecimal digits. */
   | { readonly kind: 'partition'; readonly topicId: string; readonly partition: number }
