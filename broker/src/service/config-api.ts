@@ -328,7 +328,7 @@ function newValue({ key, operation, value }: ConfigChange, present: PresentValue
   if (value === null) throw missingValue(key)
   if (operation === 'set' || present === undefined) return value
   if (present.type !== 'list') {
-    const text = `${key} is not a list, so values cannot be appended or subtracted`
+    const text = `${key} is not a list: values cannot be appended or subtracted`
     throw new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
   }
   const items = parseList(present.value ?? '')

@@ -61,7 +61,7 @@ test('a wrong header fails, whatever else the connection has', async () => {
 
 test('without a header: refused where a login is required, ANONYMOUS where it is not', async () => {
   const strict = await start()
-  await assert.rejects(async () => await strict.sessionOf(null), refused(/needs a login/))
+  await assert.rejects(async () => await strict.sessionOf(null), refused(/requires authentication/))
   for (const auth of ['optional', 'off'] as const) {
     assert.equal((await (await start({ auth })).sessionOf(null)).principal.name, 'ANONYMOUS')
   }

@@ -11,7 +11,7 @@ test('a replay is sent in small pieces, and no faster than the limit', async () 
     first.every(({ recordBatches }) => (recordBatches?.length ?? 0) <= 256 * 1024),
     'no read is large',
   )
-  // What is saved up for 100 ms, overdrawn by one read.
+  // The allowance of 100 ms, exceeded by at most one read.
   assert.ok(bytesOf(first) <= 100_000 + 256 * 1024, `${bytesOf(first)} bytes at once`)
   assert.equal(bytesOf(await settle()), 0)
   let sent = bytesOf(first)
@@ -68,7 +68,7 @@ test('while the broker writes, a replay keeps to the lower limit; alone it does 
   assert.equal(await sentIn(1_000, false), 8_000_000, 'all of the credit')
   const beside = await sentIn(2_000, true)
   assert.ok(beside > 1_800_000 && beside < 2_600_000, `${beside} bytes in 2 seconds`)
-  // What was written last is noticed by the next read only.
+  // The last write is noticed only by the next read.
   await sentIn(10, false)
   request({ stops: [{ handle }] })
   passTime(1_000)

@@ -1,31 +1,32 @@
 /**
- * Decides when history may be read in bulk: after live reads, a few reads at a time over all clients of the broker, and no faster
- * than a limit; than a lower one while the broker has live work, that is, while it writes or live readers get something.
+ * Throttles replay (bulk historical) reads across all clients of the broker. They yield to live reads, run a few at a
+ * time, and obey a rate limit. A lower limit applies while the broker has live work, meaning writes or live reads that
+ * return data.
  *
  * ```
  *  client ─ tryBegin ─> true: reads, then `ended`
- *                   └─> false: waits; is woken when a read ended, the limit allows one, or no live read is under way
+ *                   └─> false: waits; is woken when a read ends, the limit allows one, or no live read is in flight
  * ```
- * Live reads go first while they read from files, which is when they are behind themselves; but not for ever: after
- * {@link LIVE_FIRST_MS} one read of history begins anyway, so that a replay does not starve.
+ * Live reads have priority while they read from files, which happens when they lag. After {@link LIVE_FIRST_MS}, one
+ * replay read starts anyway, so that a replay does not starve.
  */
 import type { Clock } from '../runtime/clock.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
 
-/** Reads of history at once: one on its way from the disk, one to the network. */
+/** Concurrent replay reads: one reading from disk, one being sent. */
 const READS_MAX = 2
-/** Of one read. The limit during live work is lower, so that one read hardly delays the event loop. */
+/** Maximum bytes per read. The limit during live work is lower, so that one read barely delays the event loop. */
 const READ_BYTES_MAX = 256 * 1024
 const READ_BYTES_BESIDE_LIVE_MAX = 64 * 1024
 const LIVE_FIRST_MS = 50
-/** How long live work counts as going on after its last sign. */
+/** The time for which the broker counts as busy after its last live work. */
 const LIVE_WORK_MS = 1000
 
 export interface ReplayThrottleOptions {
   readonly rate: TokenBucket
   /** The limit while there is live work. */
   readonly rateBesideLive: TokenBucket
-  /** Grows whenever the broker has written something, for clients or as a replica. */
+  /** A counter that increases with every write, for clients or as a replica. */
   readonly writeCount: () => number
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
@@ -36,7 +37,7 @@ export class ReplayThrottle {
   #waiting = new Set<() => void>()
   #liveCount = 0
   #replayCount = 0
-  /** Since when live reads keep history waiting; null while they do not. */
+  /** The time since which live reads have blocked replay reads; null if they do not. */
   #waitingSinceMs: number | null = null
   #cancelTimer: (() => void) | null = null
   #liveWorkMs = Number.NEGATIVE_INFINITY
@@ -65,7 +66,7 @@ export class ReplayThrottle {
     if (this.#liveCount === 0) this.#wakeAll()
   }
 
-  /** Begins a read of history if it may begin now; else `wake` is called once, when it is worth another try. */
+  /** Starts a replay read if it is allowed now. Otherwise `wake` is called once, when it is time to retry. */
   tryBegin(wake: () => void): boolean {
     const delayMs = this.#delayMs()
     if (delayMs === 0) {
@@ -83,7 +84,7 @@ export class ReplayThrottle {
     return false
   }
 
-  /** A read of history ended. */
+  /** Records the end of a replay read. */
   ended(bytes: number): void {
     const { rate, rateBesideLive } = this.#options
     this.#replayCount--
@@ -92,7 +93,7 @@ export class ReplayThrottle {
     this.#wakeAll()
   }
 
-  /** How long to wait at least; null until another read ends. */
+  /** The minimum time to wait; null = until another read ends. */
   #delayMs(): number | null {
     const { rate, rateBesideLive, clock } = this.#options
     if (this.#replayCount >= READS_MAX) return null

@@ -1,4 +1,7 @@
-/** Replicas as administrators move them, choose leaders among them, and see what they take. Any broker answers, except for its disk. */
+/**
+ * The admin API for replicas: reassignments, leader elections and disk usage. Any broker serves it for the whole
+ * cluster, but reports only its own disk.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { QuorumStatus, ReplicaStatus } from '../cluster/cluster-types.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -12,22 +15,22 @@ import type { TopicLookup } from './topic-lookup.ts'
 
 export interface ReplicaApiOptions {
   readonly access: AccessControl
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly cluster: ClusterView
   readonly registry: ReplicaRegistry
   readonly lookup: TopicLookup
   readonly clock: Clock
-  /** The broker's data folder; null where there is none. */
+  /** The broker's data directory; null if it has none. */
   readonly dataDirectory: string | null
 }
 
 export interface MovingPartition extends PartitionName, PlacedReplicas {}
 
 export interface StoredPartition extends PartitionName {
-  /** Of segment files. */
+  /** Total size of the segment files. */
   readonly logBytes: number
-  /** Offsets that the replica lacks of what is committed. */
+  /** The number of committed offsets that the replica lacks. */
   readonly lagOffsets: number
 }
 
@@ -39,18 +42,18 @@ export interface LogDirectory {
 }
 
 export interface QuorumMember extends ReplicaStatus {
-  /** Names the broker's data folder. */
+  /** Identifies the broker's data directory. */
   readonly directoryId: string
-  /** When it last had all of the log, ms since 1970; null when that is not known. */
+  /** The time at which it was last caught up, ms since 1970; null if unknown. */
   readonly caughtUpAtMs: number | null
-  /** When it last answered the leader, ms since 1970; null when that is not known. */
+  /** The time of its last response to the leader, ms since 1970; null if unknown. */
   readonly heardAtMs: number | null
 }
 
 export interface QuorumDescription extends Omit<QuorumStatus, 'voters' | 'learners'> {
   readonly voters: readonly QuorumMember[]
   readonly learners: readonly QuorumMember[]
-  /** Where the voters reach each other. */
+  /** The voters' peer addresses. */
   readonly endpoints: readonly { readonly brokerId: number; readonly host: string; readonly port: number }[]
 }
 
@@ -86,7 +89,10 @@ export class ReplicaApi {
     return topics.flatMap(({ name, partitions }) => partitions.map(({ partition }) => ({ topic: name, partition })))
   }
 
-  /** Replicas that are alive and have all of their partition's log, as its leader says. @returns by topic, then partition. */
+  /**
+   * The live, caught-up replicas, according to each partition's leader.
+   * @returns by topic, then partition.
+   */
   async inSyncReplicas(topics: ReadonlySet<string>): Promise<ReadonlyMap<string, readonly (readonly number[])[]>> {
     const found = new Map<string, number[][]>()
     for (const { topic, replicas } of await this.#options.cluster.partitionStatuses({ topics })) {
@@ -114,7 +120,7 @@ export class ReplicaApi {
   }
 
   /**
-   * For clients that would have a partition led by any replica, whatever it lacks: that is never done. Returns while it has a leader.
+   * Serves an unclean leader election, which is never performed. Succeeds if the partition has a leader.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, ELIGIBLE_LEADERS_NOT_AVAILABLE.
    */
   async assertLed(context: RequestContext, { topic, partition }: PartitionName): Promise<void> {
@@ -125,7 +131,7 @@ export class ReplicaApi {
     throw new StratalogError('ELIGIBLE_LEADERS_NOT_AVAILABLE', text, { topic, partition })
   }
 
-  /** What this broker keeps. */
+  /** Describes this broker's log directory. */
   logDirectory(context: RequestContext): LogDirectory {
     const { registry, cluster, dataDirectory, access } = this.#options
     access.assertOnCluster(context, 'describe')

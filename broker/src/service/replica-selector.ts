@@ -9,7 +9,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { Clock } from '../runtime/clock.ts'
 
 export interface ReplicaSelectorOptions {
-  /** Of this broker; empty for none. */
+  /** This broker's rack; empty for none. */
   readonly rack: string
   /** False if leaders serve all clients. */
   readonly selectsReplicas: boolean

@@ -1,4 +1,4 @@
-/** Who asks, from where, and for how long. */
+/** The context of a client request: its principal, connection and deadline. */
 import type { HostPort } from '../config/host-port.ts'
 import type { ByteBudget } from '../runtime/byte-budget.ts'
 import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
@@ -23,17 +23,23 @@ export interface RequestContext {
   readonly principal: Principal
   /** Empty when the client gave none. */
   readonly clientId: string
-  /** On the broker's clock; null = the client waits for ever. */
+  /** On the broker's clock; null = no deadline. */
   readonly deadlineMs: number | null
-  /** Aborted when nobody waits for the answer any more. */
+  /** Aborted when the client no longer waits for the response. */
   readonly signal: AbortSignal
-  /** Tells streams and waits that the caller has lost its session or a permission. Null or absent: the call is not watched. */
+  /**
+   * Notifies streams and waits when the caller loses its session or a permission. Null or absent = the call is not
+   * watched.
+   */
   readonly authorization?: CallAuthorization | null
   /** Calls `listener` if the call ends without its complete, successful response having been handed to the connection. */
   onResponseLost?(listener: () => void): void
-  /** Makes the client wait after the answer, as it is over a quota; absent where calls wait themselves. 0 = it need not wait. */
+  /**
+   * Throttles an over-quota client after the response; 0 = no throttling. Absent if the protocol delays the call
+   * itself.
+   */
   throttle?(waitMs: number): void
-  /** Whether a change over the quota is refused; else it is made, and the client waits afterwards. */
+  /** Whether a change over the quota is rejected. Otherwise it is applied, and the client is throttled afterwards. */
   readonly takesQuotaErrors?: boolean
 }
 
@@ -42,7 +48,7 @@ export interface Listener {
   readonly name: string
   /** Null: each client is given the address at which it reached this broker. */
   readonly advertised: HostPort | null
-  /** Where clients of this listener reach another broker; null: at the address that it has registered. */
+  /** Another broker's address for clients of this listener; null = its registered address. */
   addressOf(brokerId: number): HostPort | null
 }
 
@@ -51,11 +57,14 @@ export function defaultListener(advertised: HostPort | null): Listener {
   return { name: 'CLIENT', advertised, addressOf: () => null }
 }
 
-/** A connection over which somebody must log in. */
+/** A connection that must authenticate and has not yet done so. */
 export interface Newcomer {
-  /** Somebody has. */
+  /** Records that the client has authenticated. */
   loggedIn(): void
-  /** It asks for what is open to all, such as the broker's health: it may last without a login, while there is room. */
+  /**
+   * Records a request that needs no authentication, such as a health check. The connection may then stay open while
+   * there is capacity.
+   */
   mayStay(): void
   /** @param listener is called once. */
   onLogin(listener: () => void): void
@@ -70,17 +79,23 @@ export interface ClientConnection {
   readonly isEncrypted: boolean
   /** Whether the current HTTP request came through a trusted proxy that received it over TLS. */
   isTlsProxied?: boolean
-  /** Whether its client is served without a login, though it could log in; the health of the cluster names such clients. */
+  /**
+   * Whether the client is served without credentials although it could authenticate. The cluster health report lists
+   * such clients.
+   */
   hasNoLogin?: boolean
-  /** Whom the client's TLS certificate names; null when it has none. */
+  /** The principal of the client's TLS certificate; null if it has none. */
   readonly certificatePrincipal: Principal | null
   /** When that certificate expires, in ms since 1970. */
   readonly certificateExpiresAtMs: number | null
   /** What a revocation of that certificate would match. */
   readonly certificate?: CertificateIdentity | null
-  /** Null once somebody has logged in, and where nobody must: the client is then given memory as it needs. */
+  /**
+   * Null once the client has authenticated, or if authentication is not required. The client is then given memory as
+   * needed.
+   */
   readonly newcomer: Newcomer | null
-  /** For batches received over it and not yet answered. It counts against the broker's budget, too. */
+  /** Limits the connection's unacknowledged batches, which also count against the broker's budget. */
   readonly produceBudget: ByteBudget
   /** Flow control: record bytes that its fetch streams and plain-record reads have not sent yet. */
   readonly fetchBudget: ByteBudget

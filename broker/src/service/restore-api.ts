@@ -1,8 +1,8 @@
 /**
- * Writes the batches of a backup at the offsets that they had.
+ * Writes the batches of a backup at their original offsets.
  *
- * Only for those who may alter the cluster, whatever they may do with topics: such batches have timestamps of any time, and can use up a
- * partition's offsets.
+ * Requires Alter on the cluster, regardless of topic permissions, because such batches can have arbitrary timestamps
+ * and can exhaust a partition's offsets.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { internalTopic, isInternalTopic } from '../metadata/topic-name.ts'

@@ -1,4 +1,4 @@
-/** Errors as values, for what is answered one by one. */
+/** Converts errors to values, for responses with per-item results. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 
 /** The result, or the StratalogError that came in its place. Other errors are thrown. */

@@ -1,4 +1,6 @@
-/** Who may log in, what they may do and how much, as operators manage it. To have any of it switches nothing on. */
+/**
+ * The admin API for users, ACLs and quotas. Creating them does not by itself enable authentication or authorization.
+ */
 import type { EventLog } from '../runtime/event-log.ts'
 import { AclApi } from './security/acl-api.ts'
 import { QuotaApi } from './security/quota-api.ts'

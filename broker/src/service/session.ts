@@ -1,4 +1,4 @@
-/** For whom a connection, call or stream acts, and until when. */
+/** The authenticated identity of a connection, call or stream, and its expiry. */
 import type { Credential } from '../metadata/security-image.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Mechanism } from '../security/login-exchange.ts'
@@ -7,11 +7,11 @@ import type { Principal } from './request-context.ts'
 
 export interface SessionFacts {
   readonly principal: Principal
-  /** Null: nobody has logged in. */
+  /** Null = not authenticated. */
   readonly mechanism: Mechanism | 'certificate' | null
   /** ms since 1970; null = as long as the connection. */
   readonly endsAtMs: number | null
-  /** The password that let the user in; the session ends when it is changed. */
+  /** The credential that authenticated the user. The session ends when it changes. */
   readonly credential: Credential | null
   /** Only console sessions have a logout. */
   readonly isLoggedOut?: () => boolean
@@ -28,7 +28,7 @@ export class Session {
   readonly #facts: SessionFacts
   readonly #passwords: UserPasswords
   readonly #clock: Pick<Clock, 'nowMs'>
-  /** The passwords among which that of the user was found last. */
+  /** The version of the credentials against which the user's credential was last checked. */
   #checkedVersion: object | null = null
 
   constructor(facts: SessionFacts, passwords: UserPasswords, clock: Pick<Clock, 'nowMs'>) {
@@ -52,12 +52,12 @@ export class Session {
     return new Session({ ...this.#facts, endsAtMs: renewedEndMs() }, this.#passwords, this.#clock)
   }
 
-  /** How long it lasts at most; null for no limit. */
+  /** The time until the session expires; null for no limit. */
   get remainingMs(): number | null {
     return this.endsAtMs === null ? null : Math.max(0, this.endsAtMs - this.#clock.nowMs())
   }
 
-  /** To be asked for each request: it costs next to nothing. */
+  /** Cheap enough to check on every request. */
   get isOver(): boolean {
     return (this.endsAtMs !== null && this.#clock.nowMs() >= this.endsAtMs) || this.isRevoked
   }

@@ -41,7 +41,7 @@ function end(partition: CoordinatorPartition, producerId: number, outcome: Outco
   return active(partition).run('h', (shard, nowMs) => shard.offsets.endStaged('h', producerId, 1, outcome, nowMs))
 }
 
-/** What has been answered so far: the offset or its error. */
+/** Tracks the result so far: the offset or its error. */
 function watch(offsets: Promise<readonly CommittedOffset[]>): { answer: number | string | null } {
   const watched: { answer: number | string | null } = { answer: null }
   void offsets.then(

@@ -1,6 +1,6 @@
 /**
- * Reads offsets of a group for clients that continue there. While a transaction may still change some of them the answer waits for its
- * end, as records that the transaction has processed would be processed again.
+ * Reads a group's offsets for clients that resume from them. If an open transaction may still change an offset, the
+ * response waits for its outcome; otherwise the records that it processed would be processed again.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import type { ShardCommand } from '../coordinator/active-coordinator.ts'
@@ -10,10 +10,10 @@ import type { RequestContext } from './request-context.ts'
 
 type Offsets = readonly CommittedOffset[]
 
-/** Part of the client's time for which the answer may wait: the rest is for its way. */
+/** The fraction of the client's deadline that the response may wait. The rest is left for sending it. */
 const WAIT_SHARE = 0.9
 const WAIT_MS_MAX = 60_000
-/** Nobody says when the coordinator has lost its term: it is asked again after this time. */
+/** Polling interval, because there is no notification when the coordinator loses its term. */
 const ASK_AGAIN_MS = 1000
 
 export class StableOffsets {
@@ -26,9 +26,10 @@ export class StableOffsets {
   }
 
   /**
-   * Offsets that are not stable in time have the error UNSTABLE_OFFSET_COMMIT. Errors: those of `run`.
+   * Offsets that do not become stable in time get the error UNSTABLE_OFFSET_COMMIT. Errors: those of `run`.
    *
-   * @param fetch gives unstable offsets this error. @param run has the coordinator execute it.
+   * @param fetch the command, which marks unstable offsets with that error.
+   * @param run executes it on the coordinator.
    */
   async fetch(
     context: Pick<RequestContext, 'deadlineMs' | 'signal'>,
@@ -57,7 +58,7 @@ export class StableOffsets {
     }
   }
 
-  /** The broker is about to stop: what waits is answered, and nothing waits from now on. */
+  /** Called before the broker stops. Completes waiting requests, and lets no new ones wait. */
   endWaits(): void {
     this.#isEnding = true
     for (const end of [...this.#waiting]) end()

@@ -1,4 +1,4 @@
-/** Topics as clients create, change and see them. Any broker answers for all of them. */
+/** Creates, alters, deletes and describes topics. Any broker serves these requests for all topics. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../cluster/cluster-types.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -37,14 +37,14 @@ export interface CreateTopic {
   /** Without it the controller places the replicas. */
   readonly assignments?: Assignments
   readonly validateOnly: boolean
-  /** Given by clients that may ask again; empty = none. */
+  /** An idempotency key from clients that may retry; empty = none. */
   readonly commandId: string
 }
 
 export interface AddPartitions extends Pick<CreateTopic, 'name' | 'validateOnly' | 'commandId'> {
   /** The new total. */
   readonly partitionCount: number
-  /** Of the new partitions. */
+  /** Replica assignments for the new partitions. */
   readonly assignments?: Assignments
 }
 
@@ -55,7 +55,7 @@ export interface AlterTopicConfig extends Pick<CreateTopic, 'name' | 'validateOn
 }
 
 export interface DeleteTopic extends Pick<CreateTopic, 'name' | 'validateOnly' | 'commandId'> {
-  /** 16 bytes that the topic's id must equal, or none: one that was created again under the name stays. */
+  /** The expected topic id (16 bytes), or empty. Protects a topic that was re-created with the same name. */
   readonly topicId: Uint8Array
 }
 
@@ -64,7 +64,7 @@ export interface TopicFilter {
   readonly topics: readonly string[]
   /** Whether "all" includes the system's own topics. */
   readonly includeInternal: boolean
-  /** Of these topics; empty = all. */
+  /** The partitions to describe; empty = all. */
   readonly partitions?: readonly number[]
 }
 
@@ -74,7 +74,7 @@ export interface TopicDescription {
   /** Why the topic cannot be described; the other fields are empty then. */
   readonly error: StratalogError | null
   readonly partitions: readonly PartitionDescription[]
-  /** What was set on the topic itself; without the right to describe its settings only what producers need. */
+  /** The topic's own overrides. Without DescribeConfigs, only the setting that producers need. */
   readonly configs: Record<string, string>
   readonly replicationFactor: number
   readonly internal: boolean
@@ -87,7 +87,7 @@ export interface PartitionDescription {
   /** Brokers that hold it, the preferred leader first. */
   readonly replicas: number[]
   readonly liveReplicas: number[]
-  /** Brokers that will hold it after the move under way; empty when there is none. */
+  /** The target replicas of the move in progress; empty if there is none. */
   readonly targetReplicas: number[]
   /** Why no broker serves it. */
   readonly error: StratalogError | null
@@ -108,7 +108,7 @@ export interface TopicsDescription {
 export interface TopicApiOptions {
   readonly access: AccessControl
   readonly brokerId: number
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly cluster: ClusterView
   readonly registry: ReplicaRegistry
@@ -121,15 +121,15 @@ export interface TopicApiOptions {
   readonly defaultPartitionCount: Live<number>
   /** 0 = by the number of brokers. */
   readonly defaultReplicationFactor: Live<number>
-  /** Topic configuration that the broker's settings replace. */
+  /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
 }
 
-/** How large batches may be. */
+/** The setting that is visible without DescribeConfigs, because producers need the batch size limit. */
 const OPEN_CONFIG = 'max.message.bytes'
 /** With three replicas a partition keeps its majority when any one broker is lost. */
 const DEFAULT_REPLICATION_FACTOR_MAX = 3
-/** How long the answer to a change waits for the leaders of new partitions: longer than an election takes. */
+/** Maximum time that a response waits for the leaders of new partitions; longer than an election takes. */
 const LEADERS_TIMEOUT_MS = 5000
 const LEADERSHIP_CHECK_MS = 1000
 /** Describing them for one watcher then takes a tenth of the time at most. */
@@ -148,7 +148,7 @@ export class TopicApi {
     this.#options = options
   }
 
-  /** Answers when the new partitions have leaders, so that the client can write through any broker at once. */
+  /** Responds once the new partitions have leaders, so that the client can immediately write through any broker. */
   async create(context: RequestContext, request: CreateTopic): Promise<TopicDescription> {
     const { controller, access, defaultPartitionCount, quotas } = this.#options
     const { name, assignments, validateOnly, commandId } = request
@@ -171,7 +171,7 @@ export class TopicApi {
     return this.#describeTopic(context, topic)
   }
 
-  /** For the broker itself: a topic that nobody may have asked for yet. Errors: those of the controller. */
+  /** Creates a topic for the broker's own use, unless it exists. Errors: those of the controller. */
   async ensure(name: string, partitionCount: number, configs: ReadonlyMap<string, string>): Promise<void> {
     const replicationFactor = this.defaultReplicationFactor()
     const command = { name, partitionCount, replicationFactor, configs }
@@ -213,7 +213,10 @@ export class TopicApi {
     return { topicId: Buffer.from(topicId, 'hex') }
   }
 
-  /** Errors: UNKNOWN_TOPIC_ID; TOPIC_AUTHORIZATION_FAILED, with the name for who may describe it. @param topicId 32 hexadecimal digits. */
+  /**
+   * Errors: UNKNOWN_TOPIC_ID; TOPIC_AUTHORIZATION_FAILED, which includes the name if the caller may describe the topic.
+   * @param topicId 32 hexadecimal digits.
+   */
   async deleteById(context: RequestContext, topicId: string): Promise<{ readonly name: string }> {
     const { access, lookup, controller, quotas } = this.#options
     const { name, partitions } = await lookup.topicOfId(topicId)
@@ -259,8 +262,9 @@ export class TopicApi {
   }
 
   /**
-   * For who asks again and again, see {@link watch}.
-   * @returns what describes the topics as this broker knows them then: those of the filter in its order, or all by name.
+   * For repeated descriptions; see {@link watch}.
+   * @returns a function that describes the topics from this broker's current metadata: those of the filter in order, or
+   * all by name.
    */
   describer(context: RequestContext, filter: TopicFilter): () => TopicsDescription {
     const rights = new TopicRights(this.#options.access, context, 'describe')
@@ -359,7 +363,7 @@ export class TopicApi {
   async #waitForLeaders({ topicId, partitions }: TopicImage): Promise<void> {
     const { cluster, clock } = this.#options
     let ledCount = 0
-    // Asked at each piece of news: it goes on where it was.
+    // Called on every change, and resumes at the partition where it stopped.
     const haveLeaders = (): boolean => {
       const isLed = ({ partition }: PartitionImage): boolean => cluster.leaderOf(topicId, partition).leaderId !== null
       while (ledCount < partitions.length && isLed(partitions[ledCount]!)) ledCount++
@@ -368,7 +372,7 @@ export class TopicApi {
     await waitForCluster(cluster, clock, haveLeaders, LEADERS_TIMEOUT_MS)
   }
 
-  /** Copies of each partition of a topic whose creator names no number. */
+  /** The replication factor of a topic that is created without one. */
   defaultReplicationFactor(): number {
     const { defaultReplicationFactor, cluster } = this.#options
     const configured = current(defaultReplicationFactor)
@@ -377,7 +381,7 @@ export class TopicApi {
     return Math.max(1, Math.min(DEFAULT_REPLICATION_FACTOR_MAX, eligible.length))
   }
 
-  /** With Describe, a name that does not exist is told; without, nobody learns whether it does. */
+  /** Reveals that a topic does not exist only to a caller with Describe on it. */
   async #assertDeletable(context: RequestContext, name: string): Promise<void> {
     const { access, lookup } = this.#options
     const refusal = access.refusal(context, 'delete', 'topic', name)

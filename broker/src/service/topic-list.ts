@@ -1,8 +1,9 @@
 /**
- * Topics as operators look for them: by words, in any order, a page at a time, each with its rate, size and consumer groups.
+ * Lists topics for operators, with search, sorting and paging. Each topic comes with its rate, size and consumer
+ * groups.
  *
- * One question to each broker and one to each coordinator serve all topics, and both are remembered for some seconds, so that ten thousand
- * topics take no longer than a few.
+ * One request to each broker and one to each coordinator cover all topics, and both are cached for a few seconds, so
+ * that 10,000 topics take no longer than a few.
  */
 import { resolveTopicConfig, type TopicDefaults } from '../config/topic-config.ts'
 import type { TopicImage } from '../metadata/metadata-image.ts'
@@ -41,9 +42,9 @@ export interface ListedTopic extends TopicFigures {
   readonly isInternal: boolean
   readonly partitionCount: number
   readonly replicationFactor: number
-  /** Null for ever. */
+  /** Null = unlimited. */
   readonly retentionMs: number | null
-  /** Empty without the right to describe its settings, and then `retentionMs` is null. */
+  /** Empty if the caller lacks DescribeConfigs, in which case `retentionMs` is null. */
   readonly cleanupPolicy: string
   /** By name. */
   readonly groups: readonly TopicReader[]
@@ -52,7 +53,7 @@ export interface ListedTopic extends TopicFigures {
 export interface TopicPage {
   /** Topics that the caller may see. */
   readonly total: number
-  /** Of them those with the words. */
+  /** The number of those that match the search. */
   readonly matching: number
   readonly topics: readonly ListedTopic[]
 }
@@ -64,7 +65,7 @@ export interface TopicListOptions {
   readonly groups: Pick<GroupApi, 'listProgress'>
   readonly image: () => { readonly topicsByName: ReadonlyMap<string, TopicImage> }
   readonly clock: { nowMs(): number }
-  /** Topic configuration that the broker's settings replace. */
+  /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
 }
 

@@ -1,7 +1,7 @@
 /**
- * Where partitions are, for clients that are about to read or write, and which brokers there are.
+ * Locates partitions and brokers for clients that are about to read or write.
  *
- * A topic that is not there is created at its first use if the client wishes so and the broker's settings allow it.
+ * A missing topic is auto-created on first use if the client requests that and the broker's settings allow it.
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../cluster/cluster-types.ts'
@@ -48,7 +48,7 @@ export interface LeaderWait {
 
 export interface ClusterMembers {
   readonly clusterId: string
-  /** A broker that takes changes of the cluster: all of them pass them on. */
+  /** A broker that accepts admin requests. Any broker does, because it forwards them to the controller. */
   readonly controllerId: number
   readonly brokers: readonly ClusterMember[]
 }
@@ -60,7 +60,7 @@ export interface ClusterMember extends BrokerEndpoint {
 export interface TopicLocatorOptions {
   readonly access: AccessControl
   readonly brokerId: number
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly cluster: ClusterView
   readonly lookup: TopicLookup
@@ -72,9 +72,9 @@ export interface TopicLocatorOptions {
   readonly createsTopics: Live<boolean>
 }
 
-/** How long an answer waits for new topics. What takes longer is there when the client asks again. */
+/** Maximum time that a response waits for new topics. Slower ones appear when the client retries. */
 const CREATION_WAIT_MS = 2000
-/** How long an answer waits for a leader. */
+/** Maximum time that a response waits for a leader. */
 const LEADER_WAIT_MS_MAX = 1000
 
 export class TopicLocator {
@@ -216,7 +216,7 @@ export class TopicLocator {
     return failures
   }
 
-  /** One creation for all who wait for it. */
+  /** Creates a topic. Concurrent callers share one request. */
   #create(context: RequestContext, name: string): Promise<void> {
     const present = this.#creating.get(name)
     if (present !== undefined) return present

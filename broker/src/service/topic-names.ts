@@ -6,7 +6,7 @@ import { principalText } from '../security/principal.ts'
 import type { RequestContext } from './request-context.ts'
 import { unknownTopicId } from './topic-lookup.ts'
 
-/** What can be asked of a topic by its id. */
+/** The operations that can refer to a topic by id. */
 export type TopicOperation = 'read' | 'write' | 'describe' | 'delete'
 
 export class TopicNames {
@@ -19,8 +19,8 @@ export class TopicNames {
   }
 
   /**
-   * The name, or why there is none: UNKNOWN_TOPIC_ID, as this broker may not have heard of the topic yet; TOPIC_AUTHORIZATION_FAILED
-   * for a caller without the right, who does not get to know the name.
+   * Returns the name or an error: UNKNOWN_TOPIC_ID, because this broker may not know the topic yet;
+   * TOPIC_AUTHORIZATION_FAILED, which does not reveal the name.
    * @param topicId 32 hexadecimal digits.
    */
   of(context: RequestContext, operation: TopicOperation, topicId: string): string | StratalogError {
@@ -35,14 +35,14 @@ export class TopicNames {
   }
 }
 
-/** Why the caller may not do it with a topic whose id it has named, or null. */
+/** Returns an error if the caller may not perform the operation on a topic that it identified by id; otherwise null. */
 export function refusalById(
   access: AccessControl,
   context: RequestContext,
   operation: TopicOperation,
   { name, topicId }: { readonly name: string; readonly topicId: string },
 ): StratalogError | null {
-  // Whoever is allowed asks by name next, which is when the mode `log` writes it down.
+  // An allowed request is authorized again by name, and the mode `log` records it then.
   if (access.allows(context, operation, 'topic', name)) return null
   access.refusal(context, operation, 'topic', name)
   const text = `${principalText(context.principal)} has no right to ${operation} the topic with id ${topicId}`

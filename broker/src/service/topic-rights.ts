@@ -1,6 +1,6 @@
 /**
- * What one caller may do with topics, for streams that last and requests that name a topic often: a topic is asked for when it
- * first comes up, and again only when an ACL has changed.
+ * Caches one caller's topic permissions, for long-lived streams and for requests that repeat a topic. A topic is
+ * authorized on first use, and again only after an ACL change.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { AccessControl } from '../security/access-control.ts'
@@ -11,14 +11,14 @@ interface TopicQuery {
   readonly topic: string
 }
 
-/** Topics that are remembered; beyond them all are asked for again. */
+/** Maximum cached topics. Beyond that the cache is cleared. */
 const TOPICS_MAX = 1000
 
 export class TopicRights {
   readonly #access: AccessControl
   readonly #context: RequestContext
   readonly #operation: 'read' | 'write' | 'describe'
-  /** Null before the first question: most requests ask none, as rights are off. */
+  /** Allocated on first use, because most requests never need it when authorization is off. */
   #refusals: Map<string, StratalogError | null> | null = null
   #version: object | null = null
   #lastTopic: string | null = null
@@ -30,7 +30,7 @@ export class TopicRights {
     this.#operation = operation
   }
 
-  /** Why the caller may not do it, or null. */
+  /** Returns an error if the caller is not authorized; otherwise null. */
   refusal(topic: string): StratalogError | null {
     const access = this.#access
     if (!access.isEnabled) return null
@@ -57,11 +57,12 @@ export class TopicRights {
   }
 
   /**
-   * Answers a request about several topics: those that the caller has no right to are refused, and the others answered. A right that
-   * is taken away while the answer is made counts, and interrupts a wait.
+   * Serves a request for several topics, rejecting only the unauthorized ones. A permission that is revoked while the
+   * response is being prepared takes effect, and interrupts a wait.
    *
-   * @param answer gets the allowed queries; `isPart` when others are refused, and the client should hear of that at once.
-   * @returns in the order of the queries.
+   * @param answer receives the allowed queries. `isPart` is true if others were rejected, in which case it should not
+   * wait.
+   * @returns results in query order.
    */
   async answerAllowed<Query extends TopicQuery, Answer>(
     queries: readonly Query[],

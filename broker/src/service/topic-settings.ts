@@ -1,4 +1,4 @@
-/** The settings of a topic as operators see and change them, with what a change would delete. */
+/** Describes and changes a topic's settings for operators, and estimates the data that a change would delete. */
 
 import {
   describeTopicConfig,
@@ -19,7 +19,7 @@ export interface TopicSetting {
   readonly name: string
   readonly value: string
   readonly source: TopicConfigSource
-  /** The value that it has where the topic does not say otherwise. */
+  /** The value that applies unless the topic overrides it. */
   readonly inherited: string
   readonly text: string
   readonly type: TopicConfigKey['type']['kind']
@@ -42,11 +42,11 @@ export interface TopicSettingsOptions {
   readonly lookup: TopicLookup
   readonly topics: Pick<TopicApi, 'alterConfig'>
   readonly statistics: Pick<Statistics, 'expiringBytes'>
-  /** Topic configuration that the broker's settings replace. */
+  /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
 }
 
-/** What retention depends on. */
+/** The settings that affect retention. */
 const RETENTION_SETTINGS: ReadonlySet<string> = new Set(['cleanup.policy', 'retention.ms', 'retention.bytes'])
 
 export class TopicSettings {

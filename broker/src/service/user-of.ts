@@ -1,7 +1,7 @@
-/** The name under which a caller's changes are remembered. */
+/** The user name to which a caller's changes are attributed. */
 import { ANONYMOUS, type RequestContext } from './request-context.ts'
 
-/** Null where nobody has logged in. */
+/** Null for an unauthenticated caller. */
 export function userOf({ principal }: Pick<RequestContext, 'principal'>): string | null {
   return principal.name === ANONYMOUS.name ? null : principal.name
 }

@@ -1,4 +1,4 @@
-/** Whether a record matches a filter. Pure. */
+/** Tests whether a record matches a filter. Pure. */
 import { isUtf8 } from 'node:buffer'
 import { compareDecimals, isDecimal } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -7,13 +7,13 @@ import { valuesAt } from './json-values.ts'
 
 type Test = (record: SearchedRecord) => boolean
 
-/** A value that a condition is held against: a text, or a number, `true`, `false`, `null`, list or object of JSON as it is written. */
+/** A value to compare with a condition: a string, or the JSON text of a number, boolean, null, array or object. */
 interface Candidate {
   readonly text: string
   readonly isText: boolean
 }
 
-/** Terms by what they cost: those that decide without a look at the value come first. */
+/** Term kinds by cost. Those that do not need the record's value come first. */
 const ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[] = ['offset', 'key', 'header', 'text', 'field']
 
 /** @returns whether any record of the partition can match. */
@@ -98,7 +98,7 @@ function textTest({ text }: TextTerm): Test {
   }
 }
 
-/** As a reader of JSON would see its texts: many programs write `\u00e9` for é. */
+/** Decodes JSON escapes, because many programs write `\u00e9` for é. */
 function unescaped(text: string): string {
   return text.replace(/\\(?:u([0-9a-f]{4})|(["\\/]))/gi, (_, code: string | undefined, letter: string) =>
     code === undefined ? letter : String.fromCharCode(Number.parseInt(code, 16)),
@@ -116,7 +116,7 @@ function* jsonCandidates(text: string, path: string): Generator<Candidate, void,
   }
 }
 
-/** `!=`: there is such a value, and none is equal. Others: one of the values meets it. */
+/** `!=` holds if a value exists and none is equal. Other operators hold if any value satisfies them. */
 function isMet(condition: Condition, candidates: Iterable<Candidate>): boolean {
   const { comparison } = condition
   if (comparison !== '=' && comparison !== '!=') {
@@ -157,7 +157,7 @@ function matchesPieces(text: string, pieces: readonly string[]): boolean {
   return text.length - last.length >= at && text.endsWith(last)
 }
 
-/** Numbers are compared as numbers, also where they are written as texts; all else letter by letter. */
+/** Compares numbers numerically, even if they are written as strings, and everything else lexically. */
 function isInOrder(
   { operand, isQuoted }: Condition,
   comparison: Exclude<Comparison, '=' | '!='>,

@@ -1,9 +1,9 @@
-/** Where a search goes on, as a text for the client: short, as it becomes part of an address. Pure. */
+/** Encodes a search's resume position as a cursor, kept short because it is part of a URL. Pure. */
 import { crc32c } from '@stratalog/proto/records'
 import { invalidField } from '../invalid-field.ts'
 import type { SearchPosition } from './search-progress.ts'
 
-/** What all requests of a search have in common. */
+/** The parameters that all requests of a search share. */
 export interface SearchSubject {
   /** 32 hexadecimal digits. */
   readonly topicId: string

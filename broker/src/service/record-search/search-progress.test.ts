@@ -1,4 +1,4 @@
-/** However a search is cut into requests, it finds each match once, the newest first. */
+/** However a search is split into requests, it finds each match once, newest first. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
@@ -16,7 +16,10 @@ type Log = readonly number[]
 
 const isMatch = (timestamp: number): boolean => timestamp % 2 === 0
 
-/** What the leader of a partition answers. @param recordsMax matches that fit into its answer. */
+/**
+ * Simulates a partition leader's response.
+ * @param recordsMax the matches that fit into the response.
+ */
 function look(log: Log, { partition, endOffset, span }: PartitionTask, recordsMax: number): Findings {
   const end = endOffset ?? log.length
   let start = Math.max(0, end - span)
@@ -42,7 +45,7 @@ function matchOf(partition: number, offset: number, timestamp: number): Match {
 interface Course {
   readonly records: number
   readonly bytes: number
-  /** Looks in each request, and those of them that are under way at once. */
+  /** Scans per request, and how many of them run concurrently. */
   readonly looks: number
   readonly atOnce: number
 }

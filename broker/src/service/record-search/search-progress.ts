@@ -1,13 +1,13 @@
 /**
- * A search through all partitions of a topic, the newest records first: which partition to look at next, what was found so far, and where the
- * next request goes on. Pure.
+ * The state of a newest-first search over all partitions of a topic: the next partition to scan, the matches so far,
+ * and the resume position. Pure.
  *
  * ```
- *  partition 0   ......m.......m..|<-- searched ---->|          `reachedMs`: every record behind the bar is of this time or older
+ *  partition 0   ......m.......m..|<-- searched ---->|          `reachedMs`: every unsearched record is this old or older
  *  partition 1   ..m........|<-- searched ------m--->|          next: the partition that reaches back the least
  * ```
- * Each partition is searched backwards without a gap, and its matches are answered in that order. So one offset a partition says what was
- * answered: a match that finds no room any more is found again by the next request.
+ * Each partition is searched backward without gaps, and its matches are returned in that order. One offset per
+ * partition therefore records what was returned, and a match that does not fit is found again by the next request.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -15,7 +15,7 @@ import type { LogRecord } from '@stratalog/proto/records'
 export interface FoundRecord {
   /** Its value may be cut. */
   readonly record: LogRecord
-  /** Of the whole value; null where all of it is there. */
+  /** The size of the whole value; null if it is not truncated. */
   readonly valueBytes: number | null
 }
 
@@ -23,7 +23,7 @@ export interface Match extends FoundRecord {
   readonly partition: number
 }
 
-/** What a look at the records before `endOffset` has brought. */
+/** The result of scanning the records before `endOffset`. */
 export interface Findings {
   /** The newest first. */
   readonly matches: readonly FoundRecord[]
@@ -37,11 +37,11 @@ export interface Findings {
   readonly isDone: boolean
   /** How many offsets to look at next. */
   readonly nextSpan: number
-  /** A batch that could not be read, and was left out. */
+  /** The error of an unreadable batch that was skipped. */
   readonly problem: StratalogError | null
 }
 
-/** Where the search of a partition goes on: before an offset, from its end, or not at all. */
+/** The resume position in a partition: before an offset, at its end, or finished. */
 export type SearchPosition = number | 'end' | 'done'
 
 export interface PartitionTask {
@@ -53,7 +53,7 @@ export interface PartitionTask {
 
 export interface SearchLimits {
   readonly records: number
-  /** Of keys, values and headers, unless the first match is larger. */
+  /** Total bytes of keys, values and headers. Only the first match may exceed it. */
   readonly bytes: number
 }
 
@@ -85,20 +85,20 @@ export class SearchProgress {
   #oldestMs = Number.POSITIVE_INFINITY
   readonly #problems: StratalogError[] = []
 
-  /** @param reachedMs by an earlier request in all partitions; null = there was none, or none has come to all of them. */
+  /** @param reachedMs the time that an earlier request reached in all partitions; null if none has covered them all. */
   constructor(positions: ReadonlyMap<number, SearchPosition>, reachedMs: number | null, limits: SearchLimits) {
     this.#limits = limits
     this.#partitions = new Map(
       Array.from(positions, ([partition, position]) => {
         const state = { partition, position, span: FIRST_SPAN, isBusy: false, isPaused: position === 'done' }
-        // Those that nobody has looked at come first.
+        // Partitions that have not been scanned yet come first.
         const newestMs = position === 'end' ? Number.POSITIVE_INFINITY : Number.MAX_VALUE
         return [partition, { ...state, reachedMs: reachedMs ?? newestMs }]
       }),
     )
   }
 
-  /** The partition to look at next, which counts as busy from now on; null when none is worth it now. */
+  /** Returns the next partition to scan and marks it busy; null if none needs a scan now. */
   next(): PartitionTask | null {
     let next: PartitionState | null = null
     for (const state of this.#partitions.values()) {
@@ -185,7 +185,7 @@ export class SearchProgress {
     return this.#hasDropped || this.#found.length >= this.#limits.records
   }
 
-  /** Drops matches beyond the limits: their partitions go on with them in the next request. */
+  /** Drops matches beyond the limits. The next request finds them again. */
   #keepNewest(): void {
     this.#found.sort((a, b) => b.placeMs - a.placeMs || a.partition - b.partition || b.record.offset - a.record.offset)
     let bytes = 0

@@ -1,11 +1,11 @@
-/** How many records a topic has in each part of the time that it covers. Pure. */
+/** Computes a histogram of a topic's records over its time span. Pure. */
 import type { PartitionActivity } from './activity.ts'
 
 export interface TopicActivity {
   /** Time of the oldest record; null without records. */
   readonly startAtMs: number | null
   readonly endAtMs: number
-  /** Of parts of equal length. */
+  /** Record counts in intervals of equal length. */
   readonly counts: readonly number[]
 }
 
@@ -15,7 +15,7 @@ export function timesBetween(startAtMs: number, endAtMs: number, partCount: numb
   return Array.from({ length: partCount - 1 }, (_, i) => Math.round(startAtMs + (i + 1) * partMs))
 }
 
-/** Offsets are counted, which some entries of the log itself have, and records that compaction has removed. */
+/** Counts offsets, which include control entries and records that compaction has removed. */
 export function countsOf(activities: readonly PartitionActivity[], partCount: number): number[] {
   const counts = new Array<number>(partCount).fill(0)
   for (const { logStartOffset, visibleEnd, offsets } of activities) {

@@ -1,6 +1,6 @@
 /**
- * Searches the records of a topic, the newest first, for a limited time. The leader of each partition looks through it; a few are asked at
- * once.
+ * Searches a topic's records, newest first, for a limited time. Each partition is scanned by its leader, a few
+ * concurrently.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
@@ -15,7 +15,7 @@ export interface SearchRequest {
   readonly topic: string
   /** See filter-text.ts. */
   readonly filter: string
-  /** Of the answer before; null for the first. */
+  /** The cursor from the previous response; null for the first request. */
   readonly cursor: string | null
   /** Begins where each partition first reaches this time; null = at their ends. */
   readonly beforeMs: number | null
@@ -30,19 +30,19 @@ export interface SearchAnswer {
   readonly reachedMs: number | null
   /** Null when nothing is left to be looked at. */
   readonly cursor: string | null
-  /** Why partitions, or parts of them, were not searched. */
+  /** Errors of partitions that were not, or only partly, searched. */
   readonly problems: readonly StratalogError[]
 }
 
 const SEARCH_MS = 2_000
 const READ_BYTES_MAX = 64 * 1024 * 1024
-/** Of an answer. */
+/** Maximum bytes of matches in a response. */
 export const MATCH_BYTES_MAX: number = 4 * 1024 * 1024
-/** Of the answer of another broker: the connection carries heartbeats as well. */
+/** Maximum size of another broker's response, because the connection also carries heartbeats. */
 const LEADER_BYTES_MAX = 512 * 1024
-/** Looks under way: one on its way from a disk, the others from other brokers. */
+/** Scans in flight: one from the local disk, the others on other brokers. */
 const AT_ONCE = 4
-/** The cursor has a number for each, and is sent as part of an address. */
+/** Limited because the cursor has a number per partition and is part of a URL. */
 const PARTITIONS_MAX = 1_500
 
 export class TopicSearch {
@@ -93,7 +93,7 @@ export class TopicSearch {
   }
 }
 
-/** Where the search begins. Errors: INVALID_REQUEST. */
+/** Computes the start positions of the search. Errors: INVALID_REQUEST. */
 function placeOf({ filter, cursor, beforeMs }: SearchRequest, { name, topicId, partitions }: TopicImage): SearchPlace {
   const terms = parseFilter(filter)
   const before = cursor === null ? null : decodeCursor({ topicId, filter, beforeMs }, cursor)

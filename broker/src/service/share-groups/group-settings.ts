@@ -1,4 +1,4 @@
-/** What was set for single groups. Their coordinators keep it with them. */
+/** Per-group settings, which the coordinator stores with the group. */
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
 import type { DescribedSetting } from '../../config/described-setting.ts'
@@ -92,7 +92,7 @@ export class GroupSettings {
     const error = checkGroupId(groupId)
     if (error !== null) throw error
     const { locator, coordinators } = this.#options
-    // Before the first group there is no coordinator, and whoever only asks needs none.
+    // There is no coordinator before the first group, and a read need not create one.
     if (locator.placeOf(groupId) === null) return {}
     return await coordinators.ask(groupId, GROUP_SETTINGS, { groupId })
   }
@@ -110,7 +110,10 @@ export class GroupSettings {
     }
   }
 
-  /** Groups for which something was set, by name. Errors: COORDINATOR_NOT_AVAILABLE or COORDINATOR_LOAD_IN_PROGRESS while a part of the groups has no coordinator. */
+  /**
+   * Lists the groups that have overrides, by name. Errors: COORDINATOR_NOT_AVAILABLE or COORDINATOR_LOAD_IN_PROGRESS
+   * while some groups have no coordinator.
+   */
   async list(): Promise<readonly string[]> {
     const { locator, requests } = this.#options
     const { groups, errors } = await locator.survey.groups(async (brokerId) => {

@@ -1,9 +1,10 @@
 /**
- * Share groups as Kafka's share consumers use them.
+ * The share group API for Kafka's share consumers.
  *
- * These ask the leader of a partition for its records. Here the group's coordinator hands out all jobs of a group: so there is one
- * account of them, which needs no fencing when a partition's leader changes, and each worker, of any protocol, gets what it has room for.
- * The leader therefore asks the coordinator which records the member may have, and sends the batches from its own log.
+ * Share consumers fetch from partition leaders. In Stratalog the group's coordinator dispatches all jobs of a group. So
+ * there is a single record of their state, which needs no fencing when a partition leader changes, and each worker of
+ * any protocol receives as many jobs as it has credit for. The leader therefore acquires records for the member from
+ * the coordinator, and sends the batches from its own log.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { AssignedTopic, ShareHeartbeat } from '../../coordinator/share-groups/share-members.ts'
@@ -85,20 +86,21 @@ export class ShareApi {
     return await groups.withCoordinator(context, groupId, host.heartbeat(heartbeat))
   }
 
-  /** On the group's coordinator. Errors: GROUP_ID_NOT_FOUND, NOT_COORDINATOR, and those of the rights. */
+  /** On the group's coordinator. Errors: GROUP_ID_NOT_FOUND, NOT_COORDINATOR, and authorization errors. */
   async describe(context: RequestContext, groupId: string): Promise<DescribedShareGroup> {
     const { access, groups, host } = this.#options
     access.assert(context, 'describe', 'group', groupId)
     const described = await groups.withCoordinator(context, groupId, host.describe(groupId))
     const topics = new Set(described.members.flatMap(({ assigned }) => assigned.map(({ name }) => name)))
     if ([...topics].every((name) => access.allows(context, 'describe', 'topic', name))) return described
-    const text = `group ${groupId} reads topics that the user has no right to describe`
+    const text = `group ${groupId} reads topics that the user is not authorized to describe`
     throw new StratalogError('TOPIC_AUTHORIZATION_FAILED', text)
   }
 
   /**
-   * On the group's coordinator, as {@link describe}. By topic name: where the group is, or why the caller may not know; nothing for topics that do
-   * not exist. @param names null = all that the caller may see.
+   * On the group's coordinator. Returns the group's offsets or an authorization error by topic name, and omits unknown
+   * topics.
+   * @param names null = all that the caller may see.
    */
   async offsets(
     context: RequestContext,
@@ -170,7 +172,7 @@ export class ShareApi {
     return results
   }
 
-  /** Of a group that this broker coordinates. */
+  /** The member count of a group that this broker coordinates. */
   memberCount(groupId: string): number {
     return this.#options.host.memberCount(groupId)
   }
@@ -196,7 +198,7 @@ export class ShareApi {
     this.#options.access.assert(context, 'read', 'group', groupId)
   }
 
-  /** Why this broker does not send a partition's records, with its leader; null if it does. */
+  /** Returns an error that names the leader if this broker does not serve the partition; otherwise null. */
   refusalOf({ name, topicId }: NamedTopic, partition: number): StratalogError | null {
     // Their stored batches are not in Kafka's format.
     if (isInternalTopic(name)) {
@@ -208,7 +210,10 @@ export class ShareApi {
     return fault === null ? null : this.#options.errors.of(fault)
   }
 
-  /** Records for a member, which must have the right to the topics; none when there is none in time. Errors: those of the coordinator. */
+  /**
+   * Acquires records for a member, which must be authorized for the topics. Returns none if the wait times out. Errors:
+   * those of the coordinator.
+   */
   async take(
     context: RequestContext,
     { count, waitMs, ...request }: Omit<TakeShared, 'deadLettersDenied' | 'takeId'>,
@@ -277,7 +282,7 @@ export class ShareApi {
     return Math.ceil(this.#options.quotas.read.freeMax(context))
   }
 
-  /** Whether the client must wait, as it has read more than its quota allows; it is told for how long. */
+  /** Whether the client has exceeded its read quota. If so, it is sent the throttle time. */
   isOverQuota(context: RequestContext): boolean {
     const { read } = this.#options.quotas
     const waitMs = read.isUsed ? read.waitMs(context) : 0
@@ -285,7 +290,7 @@ export class ShareApi {
     return waitMs > 0
   }
 
-  /** These bytes are being sent. */
+  /** Charges sent bytes to the client's quota. */
   spend(context: RequestContext, bytes: number): void {
     const { read } = this.#options.quotas
     if (read.isUsed) context.throttle?.(read.spend(context, bytes))

@@ -1,8 +1,9 @@
 /**
- * The share groups of Kafka's clients that this broker coordinates: their members, and the records that the leaders of partitions take
- * for them.
+ * Hosts the Kafka share groups that this broker coordinates: their members, and the records that partition leaders
+ * acquire for them.
  *
- * A group works on the queues of its topics, so that share consumers, workers and HTTP clients of one group get each record once.
+ * A share group consumes its topics as queues, so each record goes to only one of the group's share consumers, workers
+ * and HTTP clients.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type GroupStart, shareGroupConfig } from '../../config/group-settings.ts'
@@ -65,7 +66,7 @@ interface ShareGroup {
 const SWEEP_MS = 1000
 const HEARTBEATS_PER_SESSION_MIN = 3
 const AWAITED_COUNT_MAX = 1000
-/** How long the first records of a take, whose locks are running, wait for those of further topics. */
+/** Maximum time that the first records of a take, which are already locked, wait for records of other topics. */
 const GATHER_MS = 20
 
 export class ShareHost {
@@ -250,7 +251,7 @@ export class ShareHost {
     }
   }
 
-  /** Where the group starts in a topic that it has not consumed yet. */
+  /** The group's start position in a topic that it has not consumed yet. */
   #startOf({ queue: topic, groupId }: QueueName, settings: Readonly<Record<string, string>>): GroupStart {
     // Every record of such a topic was written after the subscription.
     if (this.#groups.get(groupId)?.awaited.has(topic)) return 'earliest'

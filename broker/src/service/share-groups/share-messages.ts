@@ -1,4 +1,4 @@
-/** What the leader of a partition asks the coordinator of a share group. */
+/** Peer requests from a partition leader to the coordinator of a share group. */
 import * as v from '@badrap/valita'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 
@@ -14,7 +14,7 @@ export interface TakeShared {
   readonly waitMs: number
 }
 
-/** Jobs one after another that were handed out equally often. */
+/** Consecutive jobs with the same delivery count. */
 export interface JobRun {
   readonly partition: number
   readonly firstOffset: number
@@ -27,13 +27,13 @@ export interface JobRun {
 }
 
 export interface SharedJobs {
-  /** How long they are the member's own. */
+  /** The duration of the member's lock. */
   readonly lockMs: number
   /** The group's `share.renew.acknowledge.enable`. Release 0.2.0 neither sends nor reads it. */
   readonly allowsRenew?: boolean | undefined
   /** In the order of the request. */
   readonly topics: readonly {
-    /** Of the coordinator. */
+    /** The coordinator's epoch. */
     readonly epoch: number
     /** By partition and offset. */
     readonly runs: readonly JobRun[]

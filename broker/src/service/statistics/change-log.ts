@@ -1,8 +1,9 @@
 /**
- * What has changed lately: read back from the metadata log, where each record has its time and its user, and what this broker has seen
- * itself of lost brokers and new leaders.
+ * Lists recent cluster changes. They come from the metadata log, whose records have a time and a user, and from this
+ * broker's own observations of lost brokers and new leaders.
  *
- * The log is read when somebody asks, from where the last question ended, and forgotten when nobody has asked for some minutes.
+ * The log is read on request, resuming where the previous request ended. The result is dropped after a few idle
+ * minutes.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decodeBatchSync, iterateBatches } from '@stratalog/proto/records'
@@ -20,13 +21,13 @@ import { MetadataChanges } from './metadata-changes.ts'
 
 export interface ChangeLogOptions {
   readonly access: AccessControl
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has opened its metadata replica. */
   readonly controller: () => Pick<ControllerClient, 'image' | 'readBack'>
   readonly events: Pick<ClusterEvents, 'recent'>
   readonly clock: Pick<Clock, 'schedule'>
 }
 
-/** Records of the log that are looked at: a few hundred milliseconds of work, in small pieces. */
+/** Maximum log records to scan: a few hundred milliseconds of work, in small steps. */
 const LOOKBACK_COUNT = 50_000
 const READ_BYTES = 128 * 1024
 const FORGOTTEN_MS = 10 * 60_000
@@ -34,7 +35,7 @@ const FORGOTTEN_MS = 10 * 60_000
 interface Journal {
   readonly changes: MetadataChanges
   position: number
-  /** Of a command that the last batch has not ended. */
+  /** The records of a command that continues in the next batch. */
   readonly open: MetadataRecord[]
 }
 

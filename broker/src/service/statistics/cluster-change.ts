@@ -1,19 +1,19 @@
-/** What has changed in the cluster, as people are told, and the list of the last ones. */
+/** Human-readable cluster changes, and a list of the most recent ones. */
 
 export interface ClusterChange {
   /** ms since 1970. */
   readonly atMs: number
   readonly text: string
-  /** Null for what the cluster did itself, and where nobody logs in. */
+  /** Null for automatic changes, and for unauthenticated callers. */
   readonly user: string | null
   readonly place: { readonly brokerId?: number; readonly topic?: string; readonly partition?: number }
 }
 
 export const CHANGES_MAX = 200
-/** Changes of one kind within so long are told as one. */
+/** Changes of the same kind within this time are merged. */
 const TOGETHER_MS = 60_000
 
-/** A change that is counted when there are several: moving a broker's partitions is one thing for whoever reads of it. */
+/** A change that is merged with a count when it repeats, so that moving a broker's partitions appears as one entry. */
 export interface CountedChange extends Omit<ClusterChange, 'text'> {
   readonly kind: string
   readonly count: number

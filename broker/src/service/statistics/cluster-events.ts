@@ -1,4 +1,7 @@
-/** Remembers what this broker sees of the others and no log says: which of them were lost and came back, and how many partitions were led anew. */
+/**
+ * Records events that this broker observes and that no log contains: brokers that were lost or came back, and the
+ * number of leader changes.
+ */
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { counted } from '../wording.ts'
@@ -9,7 +12,7 @@ export interface ClusterEventsOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
-/** The changes of a failing broker come by the thousand. */
+/** Batches events, because a broker failure causes thousands. */
 const GATHER_MS = 200
 
 export class ClusterEvents {
@@ -17,7 +20,7 @@ export class ClusterEvents {
   readonly #options: ClusterEventsOptions
   /** Brokers that were up when this one looked last. */
   #up: ReadonlySet<number> = new Set()
-  /** Those of which it was told that they were lost. */
+  /** Brokers that have been reported as lost. */
   readonly #lost = new Set<number>()
   #takeoverCount: number
   #isDue = false

@@ -1,4 +1,4 @@
-/** What the last minutes were like, for those who may know it. */
+/** Serves the per-minute history to authorized callers. */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -18,9 +18,9 @@ export interface HistoryQuery {
 
 export interface Trends {
   readonly endAtMs: number
-  /** Records written by the second, by name. */
+  /** Records written per second, by topic name. */
   readonly topics: ReadonlyMap<string, Values>
-  /** Records that are still to be read, by id. */
+  /** Lag in records, by group id. */
   readonly groups: ReadonlyMap<string, Values>
 }
 
@@ -40,7 +40,7 @@ export class HistoryApi {
     this.#options = options
   }
 
-  /** Errors: those of rights; UNKNOWN_TOPIC_OR_PARTITION, BROKER_ID_NOT_REGISTERED, INVALID_REQUEST. */
+  /** Errors: authorization errors, UNKNOWN_TOPIC_OR_PARTITION, BROKER_ID_NOT_REGISTERED, INVALID_REQUEST. */
   async read(context: RequestContext, query: HistoryQuery): Promise<MinuteHistory> {
     const { access, lookup, image, history } = this.#options
     const { minutes, brokerId, topic, group } = query

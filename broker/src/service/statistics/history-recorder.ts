@@ -1,12 +1,13 @@
 /**
- * Remembers what happened in each minute: for a day what each broker of the cluster did, for an hour the topics and groups of this one.
+ * Records per-minute statistics: one day for every broker of the cluster, and one hour for this broker's topics and
+ * groups.
  *
  * ```
- *  minute ends ─> counters, lag of groups ─> own rings ─> what the other brokers did ─> a ring for each
+ *  minute ends ─> counters, group lag ─> own rings ─> query the other brokers ─> a ring for each
  * ```
- * Every broker knows the minutes of all brokers, so that they outlive the one that is lost, and a restart of any but the last. All of it is
- * in memory: 40 KB for each broker of the cluster, and at most 2 MB for topics and groups. With nothing to count a minute costs one look at
- * each partition and one small question to each broker.
+ * Every broker keeps the history of all brokers, so that it survives the loss of a broker, and restarts as long as one
+ * broker stays up. It is held only in memory: 40 KB per broker, and at most 2 MB for topics and groups. An idle minute
+ * costs one check of each partition and one small request to each broker.
  */
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -22,11 +23,11 @@ import { type Rates, sumOfRates, type TrafficRates } from './traffic-rates.ts'
 export interface HistoryRecorderOptions
   extends Pick<BrokerContext, 'brokerId' | 'registry' | 'requests' | 'image' | 'clock'> {
   readonly cluster: Pick<ClusterView, 'liveness'>
-  /** Of clients, without internal topics. */
+  /** Client traffic, excluding internal topics. */
   readonly traffic: BrokerTraffic
   readonly rates: TrafficRates
   readonly renewRates: (nowMs: number) => void
-  /** Of the groups that this broker coordinates. */
+  /** The groups that this broker coordinates. */
   readonly groups: { own(): Promise<readonly GroupProgress[]> }
 }
 
@@ -34,19 +35,19 @@ export interface HistoryRecorderOptions
 export const RECORDS_IN = 0
 export const BYTES_IN = 1
 export const BYTES_OUT = 2
-/** Of a broker. */
+/** A column of a broker's rows. */
 export const WRITE_P99_MS = 3
 export const BROKER_LAG = 4
 const BROKER_WIDTH = 6
-/** Of a topic: the time, then the number of records. */
+/** Columns of a topic's rows: lag as time, then as a record count. */
 export const TOPIC_LAG = 3
-/** Of a group. */
+/** A column of a group's rows. */
 export const GROUP_LAG = 0
 
 export const MINUTE_MS = 60_000
 export const BROKER_MINUTES_MAX: number = 24 * 60
 export const NAMED_MINUTES_MAX = 60
-/** The other brokers end their minute, too, and their clocks may be late. */
+/** Gives the other brokers, whose clocks may be late, time to finish their minute. */
 const QUESTIONS_DELAY_MS = 5_000
 const IDLE_TOPIC: MinuteRow = [0, 0, 0, null, null]
 const IDLE_GROUP: MinuteRow = [null, null]
@@ -72,7 +73,7 @@ export class HistoryRecorder {
     options.requests.serve(NAMED_MINUTES, (query) => this.#rowsOf(query))
   }
 
-  /** The minutes of each broker that any has told of. */
+  /** The history of each broker, merged from all reports. */
   get brokers(): ReadonlyMap<number, MinuteRing> {
     return this.#brokers
   }
@@ -80,7 +81,8 @@ export class HistoryRecorder {
   /** Starts to count. */
   begin(): void {
     const { clock } = this.#options
-    // Timers may be early by a millisecond or two. Whoever starts in the last seconds of a minute begins with the next one.
+    // Timers may fire a millisecond or two early. A broker that starts in the last seconds of a minute begins with the
+    // next one.
     const minute = Math.round(clock.nowMs() / MINUTE_MS - 0.4)
     this.#cancelMinute = clock.schedule((minute + 1) * MINUTE_MS - clock.nowMs(), () => {
       this.begin()
@@ -120,7 +122,7 @@ export class HistoryRecorder {
     return topics
   }
 
-  /** Whoever answers first after this broker's start is asked for the minutes of all. */
+  /** Queries the other brokers. After startup, the first one that responds supplies the history of all brokers. */
   async #askOthers(minute: number): Promise<void> {
     const { cluster, requests, brokerId, image } = this.#options
     const others = [...cluster.liveness()].filter(([id, { isUp }]) => isUp && id !== brokerId)
@@ -167,7 +169,7 @@ function isActive({ memberCount, lagRecords }: GroupProgress): boolean {
   return memberCount > 0 || (lagRecords ?? 0) > 0
 }
 
-/** Null where nobody knows any lag. */
+/** Null if no lag is known. */
 function worstOf(
   lags: readonly Pick<TopicLag, 'lagMs' | 'lagRecords'>[],
 ): [lagMs: number | null, lagRecords: number | null] {

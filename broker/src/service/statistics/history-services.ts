@@ -1,4 +1,4 @@
-/** What this broker remembers of the cluster, and who may ask for it. */
+/** Assembles the services that record and serve the cluster's history. */
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { TopicLookup } from '../topic-lookup.ts'

@@ -1,4 +1,7 @@
-/** Answers what the cluster, its brokers, topics and groups did in the last minutes; see history-recorder.ts for who remembers it. */
+/**
+ * Queries the per-minute history of the cluster, brokers, topics and groups. See history-recorder.ts for how it is
+ * recorded.
+ */
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { unlessRefused } from '../../cluster/leader-requests.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
@@ -25,13 +28,13 @@ export type Values = readonly (number | null)[]
 export interface MinuteHistory {
   /** End of the last minute, ms since 1970. */
   readonly endAtMs: number
-  /** Rates are by the second. Lists are empty where there is no such value. */
+  /** Rates are per second. A list is empty if its value does not apply. */
   readonly recordsIn: Values
   readonly bytesIn: Values
   readonly bytesOut: Values
-  /** Of the slowest broker. */
+  /** The value of the slowest broker. */
   readonly writeP99Ms: Values
-  /** Of the slowest group. */
+  /** The value of the slowest group. */
   readonly lagMs: Values
   readonly lagRecords: Values
 }
@@ -55,7 +58,7 @@ export class History {
     this.#options = options
   }
 
-  /** End of the last minute that can be told, ms since 1970. */
+  /** End of the last minute that can be reported, ms since 1970. */
   get endAtMs(): number {
     return this.#end() * MINUTE_MS
   }
@@ -146,7 +149,7 @@ export class History {
     return false
   }
 
-  /** One past the last minute of which every broker has told. */
+  /** One past the last minute that every broker has reported. */
   #end(): number {
     const { recorder, cluster, clock } = this.#options
     const now = Math.floor(clock.nowMs() / MINUTE_MS)
@@ -155,7 +158,7 @@ export class History {
   }
 }
 
-/** What each broker knows of a minute; null for one that does not answer. */
+/** Each broker's row for a minute; null for a broker that does not respond. */
 type BrokerRows = ReadonlyMap<number, MinuteRow | null>
 
 function valuesIn(rows: BrokerRows, column: number): Values {
@@ -170,7 +173,7 @@ function minutesBefore(end: number, count: number): number[] {
   return Array.from({ length: count }, (_, place) => end - count + place)
 }
 
-/** Null where nobody knows anything. */
+/** Null if no value is known. */
 function total(values: Values): number | null {
   return values.reduce((sum, value) => (value === null ? sum : (sum ?? 0) + value), null)
 }

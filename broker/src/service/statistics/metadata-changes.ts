@@ -1,18 +1,18 @@
 /**
- * Tells from the records of the metadata log what has changed. Pure: state is what the records so far have said.
+ * Derives human-readable changes from metadata log records. Pure: its state comes only from the records so far.
  *
- * What happened before the first record is known only as it is now, so an old value may be missing.
+ * Only the current state is known for anything before the first record, so an old value may be missing.
  */
 import type { MetadataRecord, RecordOf } from '../../metadata/metadata-records.ts'
 import { type Acl, isSecurityRecord, type QuotaEntity, type SecurityRecord } from '../../metadata/security-image.ts'
 import { counted } from '../wording.ts'
 import { type ClusterChange, RecentChanges } from './cluster-change.ts'
 
-/** What a topic was before a record. */
+/** A topic's state before a record. */
 interface KnownTopic {
   readonly name: string
   readonly partitionCount: number
-  /** Null when nobody has said. */
+  /** Null if unknown. */
   readonly configs: ReadonlyMap<string, string> | null
 }
 

@@ -1,6 +1,6 @@
 /**
- * Rings by name, made for what is active and forgotten when it has been idle for a whole round. There is a limit: beyond it those stay that
- * do the most, and what the others did is unknown.
+ * Minute rings by name, created on activity and dropped after being idle for a full ring length. Beyond the limit on
+ * their number, the most active are kept and the history of the others is unknown.
  */
 import { MinuteRing, type MinuteRow } from './minute-ring.ts'
 
@@ -42,7 +42,7 @@ export class MinuteRings {
   /** @param rows of everything that was active in the minute, which follows the last one. */
   put(minute: number, rows: ReadonlyMap<string, MinuteRow>): void {
     const { idle, length } = this.#options
-    // Nothing is known of minutes in which nobody looked.
+    // Minutes that were not recorded are unknown.
     if (minute !== this.#end) this.#idleFrom = minute
     for (const [name, ring] of this.#rings) {
       if (rows.has(name)) continue
@@ -64,7 +64,7 @@ export class MinuteRings {
     if (shown.size < rows.size) this.#idleFrom = this.#end
   }
 
-  /** The rows that get a place. Makes room for them. */
+  /** Selects the rows that get a ring, and evicts other rings for them. */
   #withinLimit(rows: ReadonlyMap<string, MinuteRow>): ReadonlyMap<string, MinuteRow> {
     const { countMax } = this.#options
     const isNew = ([name]: readonly [string, MinuteRow]): boolean => !this.#rings.has(name)

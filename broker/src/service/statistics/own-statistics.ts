@@ -1,4 +1,4 @@
-/** What this broker knows of the topics whose replicas it holds: answers the questions of peer-requests.ts. */
+/** Statistics of the topics that have replicas on this broker. Serves the requests in peer-requests.ts. */
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
@@ -20,13 +20,13 @@ import { TopicSum } from './topic-sum.ts'
 import { TrafficRates } from './traffic-rates.ts'
 
 export interface OwnStatisticsOptions extends Pick<BrokerContext, 'registry' | 'requests' | 'image' | 'clock'> {
-  /** Of clients, without internal topics. */
+  /** Client traffic, excluding internal topics. */
   readonly traffic: BrokerTraffic
-  /** Topic configuration that the broker's settings replace. */
+  /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
 }
 
-/** The same figures for whoever asks within this time: all brokers may ask at once. */
+/** Cache lifetime, because all brokers may send requests at the same time. */
 const VALID_MS = 2_000
 
 export class OwnStatistics {
@@ -45,7 +45,7 @@ export class OwnStatistics {
     requests.serve(EXPIRING_BYTES, (query) => this.#expiringBytes(query))
   }
 
-  /** Of all partitions here, and their sum. */
+  /** The counters of all local partitions, and their sum. */
   *counts(): Generator<MarkedCounts> {
     yield this.#options.traffic
     for (const { traffic } of this.#options.registry.all()) yield traffic

@@ -1,7 +1,7 @@
 /**
- * What brokers ask each other for the statistics of topics. Release 0.1.0 knows none of these requests: its part is unknown then.
+ * Peer requests for topic statistics. Release 0.1.0 supports none of them, so its share is reported as unknown.
  *
- * Bodies are JSON. Rows are lists of numbers, as there may be ten thousand of them.
+ * Bodies are JSON. Rows are arrays of numbers, because there may be 10,000 of them.
  */
 import * as v from '@badrap/valita'
 import { list, wholeNumber } from '../../metadata/metadata-codec.ts'
@@ -22,15 +22,15 @@ export type TopicRow = readonly [
   topicId: string,
   /** Partitions that the broker leads. */
   leaderCount: number,
-  /** Of those. */
+  /** The total size of those partitions. */
   logBytes: number,
-  /** Of those that lack a replica or room. */
+  /** Those partitions that lack a replica or free disk space. */
   faultyCount: number,
   ...rates: RateRow,
 ]
 
 export interface BrokerFigures {
-  /** Of clients, without internal topics. */
+  /** Client traffic, excluding internal topics. */
   readonly rates: RateRow
   /** Those that it leads a partition of, or that clients use there. */
   readonly topics: readonly TopicRow[]
@@ -38,7 +38,7 @@ export interface BrokerFigures {
 
 const rateRow: v.Type<RateRow> = v.tuple([number, number, number])
 
-/** What a broker does for each topic. */
+/** A broker's statistics for each topic. */
 export const TOPIC_FIGURES: PeerRequestType<null, BrokerFigures> = {
   kind: 'topic-figures',
   timeoutMs,
@@ -85,7 +85,7 @@ export interface RetentionQuery {
   readonly configs: Readonly<Record<string, string>>
 }
 
-/** How much more retention would delete from a broker's replicas of a topic with other settings, bytes. */
+/** The additional bytes that retention would delete from a broker's replicas of a topic under different settings. */
 export const EXPIRING_BYTES: PeerRequestType<RetentionQuery, number> = {
   kind: 'expiring-bytes',
   timeoutMs,
@@ -106,7 +106,7 @@ const encodedMinutes: v.Type<EncodedMinutes> = v.object({
   rows: text.map((base64) => Buffer.from(base64, 'base64')),
 })
 
-/** What a broker did in the last minutes; with `all` also what it knows of the others. */
+/** A broker's recent per-minute history; with `all`, also its copy of the other brokers' history. */
 export const BROKER_MINUTES: PeerRequestType<
   { readonly fromMinute: number; readonly all: boolean },
   readonly EncodedMinutes[]
@@ -148,7 +148,7 @@ export function rowOf({ recordsIn, bytesIn, bytesOut }: Rates): RateRow {
   return [rounded(recordsIn), rounded(bytesIn), rounded(bytesOut)]
 }
 
-/** Four digits are more than anybody compares. */
+/** Four digits are precise enough for display. */
 export function rounded(rate: number): number {
   return rate === 0 ? 0 : Number(rate.toPrecision(4))
 }

@@ -1,12 +1,12 @@
 /**
- * What topics and brokers do now: rates and sizes, gathered from all brokers.
+ * Current rates and sizes of topics and brokers, collected from all brokers.
  *
  * ```
- *  who asks ── one question to each broker ── sums by topic ── asked anew after five seconds, forgotten after fifteen
+ *  caller ── one request to each broker ── sums by topic ── refreshed after five seconds, dropped after fifteen
  * ```
- * While they are asked anew the last sums are told, so that whoever looks all the time never waits.
- * Nothing is asked, counted or kept while nobody wants to know. A broker that does not answer, or runs release 0.1.0, is not waited for:
- * what it alone knows is null.
+ * During a refresh the previous sums are returned, so that frequent callers never wait. Nothing is requested, counted
+ * or cached without a caller. A broker that does not respond, or runs release 0.1.0, is not waited for; values that
+ * only it knows are null.
  */
 
 import type { PartitionLeader } from '../../cluster/cluster-types.ts'
@@ -33,9 +33,9 @@ export interface StatisticsOptions extends OwnStatisticsOptions {
 export interface TopicFigures {
   /** Null while a broker that may lead some of it does not answer. */
   readonly rates: Rates | null
-  /** Of the leaders; null while one of them is unknown. */
+  /** The size on the leaders; null if one of them is unknown. */
   readonly logBytes: number | null
-  /** Whether a partition lacks a leader, a replica or room. */
+  /** Whether a partition lacks a leader, a replica or free disk space. */
   readonly hasProblem: boolean
 }
 
@@ -91,7 +91,7 @@ export class Statistics {
     return false
   }
 
-  /** What clients write to and read from each broker that is up; null for one that does not say. Some seconds old. */
+  /** The client traffic of each live broker; null if it does not report. May be a few seconds old. */
   async brokers(): Promise<ReadonlyMap<number, Rates | null>> {
     const { brokers } = await this.#gather()
     return new Map(Array.from(brokers, ([id, figures]) => [id, figures === null ? null : ratesOf(figures.rates)]))
@@ -121,8 +121,8 @@ export class Statistics {
   }
 
   /**
-   * How much retention would delete from all replicas of a topic with these settings, in bytes; null when a broker with a replica does not
-   * answer.
+   * The bytes that retention would delete from all replicas of a topic with these settings; null if a broker with a
+   * replica does not respond.
    */
   async expiringBytes(topic: TopicImage, configs: ReadonlyMap<string, string>): Promise<number | null> {
     const answers = await this.#askAll(EXPIRING_BYTES, { topicId: topic.topicId, configs: Object.fromEntries(configs) })

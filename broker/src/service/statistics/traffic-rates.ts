@@ -1,16 +1,16 @@
 /**
- * Rates from counters that only grow: what came since the counters were last marked, by the time since then.
+ * Computes rates from monotonic counters: the increase since the last mark, divided by the elapsed time.
  *
  * ```
  *  minute mark      recent mark     now
- *      |--- while nobody asks -------|      every minute there is a mark, so that the first who asks gets a rate at once
- *                       |------------|      while somebody asks, every few seconds
+ *      |--- without callers ---------|      a mark is set every minute, so that the first caller gets a rate immediately
+ *                       |------------|      with callers, every few seconds
  * ```
- * Invariant: a counter without marks was 0 when they were made.
+ * Invariant: a counter without marks was 0 when the marks were set.
  */
 import type { MarkedCounts } from '../../partition/traffic.ts'
 
-/** By the second. */
+/** Per second. */
 export interface Rates {
   readonly recordsIn: number
   readonly bytesIn: number
@@ -24,13 +24,13 @@ export const NO_TRAFFIC: Rates = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
 
 const PLACES: Readonly<Record<Mark, number>> = { minute: 0, recent: 3 }
 const COUNTS_OF_MARKS = 6
-/** Rates over less would jump. */
+/** Rates over a shorter span would be noisy. */
 const SPAN_MS_MIN = 2_000
 /** A new recent mark is made when both are as old. */
 const RECENT_MS = 5_000
 
 export class TrafficRates {
-  /** Of the monotonic clock. */
+  /** Monotonic times. */
   readonly #markedMs: Record<Mark, number>
 
   /** @param nowMs of the monotonic clock, at which all counters are 0. */
@@ -57,7 +57,7 @@ export class TrafficRates {
     }
   }
 
-  /** Whether who asks now should {@link renew} the recent mark. */
+  /** Whether the caller should {@link renew} the recent mark now. */
   isRecentDue(nowMs: number): boolean {
     return nowMs - Math.max(this.#markedMs.minute, this.#markedMs.recent) >= RECENT_MS
   }
