@@ -160,7 +160,7 @@ export class ActiveTransactions {
       .then((producerIds) => shard.addFreshIds(producerIds))
       .catch((err: unknown) => {
         if (isStratalogError(err) && err.retriable) return
-        logger.warn({ err }, 'the coordinator of transactions has got no producer ids')
+        logger.warn({ err }, 'the transaction coordinator could not allocate producer ids')
       })
       .finally(() => {
         this.#refill = null
@@ -185,7 +185,7 @@ export class ActiveTransactions {
       this.#rewrittenBytes = storage.logBytes
     } catch (err) {
       // The end of the term aborts the rewrite; the next leader repeats it.
-      if (this.#ended === null) logger.warn({ err }, 'the log of transactions was not shortened')
+      if (this.#ended === null) logger.warn({ err }, 'the transaction log could not be trimmed')
     } finally {
       this.#isRewriting = false
     }

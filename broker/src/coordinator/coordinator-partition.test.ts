@@ -130,7 +130,7 @@ test('a batch that is refused takes the groups back to what is committed, and th
   cluster.holdsCommits = false
   cluster.commit()
   await settled()
-  assert.deepEqual(await fetched(partition), [6], 'what was under way was committed after all')
+  assert.deepEqual(await fetched(partition), [6], 'the write in flight was committed after all')
 })
 
 test('a crash of the store at any point is followed by the same rows', async () => {
@@ -299,7 +299,7 @@ test('a log that holds what is no record of groups ends the partition, and says 
   await settled()
   assert.equal(await codeOf(fetched(partition)), 'STORAGE_ERROR')
   assert.match(partition.problem!, /the groups of __consumer_offsets-0 cannot be kept/)
-  assert.deepEqual(warnings, ['the groups of a partition cannot be kept any more'])
+  assert.deepEqual(warnings, ['the group coordinator of a partition has failed permanently'])
 })
 
 test('a disk that does not give the log for a while costs the partition no groups', async () => {

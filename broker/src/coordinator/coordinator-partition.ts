@@ -206,7 +206,10 @@ export class CoordinatorPartition {
     if (error instanceof InvariantError) onFatal(error)
     const where = `${topic}-${partition}`
     const text = `the groups of ${where} cannot be kept: ${error instanceof Error ? error.message : error}`
-    this.#options.logger.error({ ...this.#name, err: error }, 'the groups of a partition cannot be kept any more')
+    this.#options.logger.error(
+      { ...this.#name, err: error },
+      'the group coordinator of a partition has failed permanently',
+    )
     this.#end(new StratalogError('STORAGE_ERROR', text, { topic, partition, cause: error }))
   }
 

@@ -75,7 +75,7 @@ test('requests gather during a commit, and after it for half of its time or unti
   await commitAfter(8, last)
 })
 
-test('a slow commit holds up later records for 100 ms, until four batches are under way', async () => {
+test('a slow commit holds up later records for 100 ms, until four batches are in flight', async () => {
   const { clock, takeCounts, append, commitAfter } = start()
   const waiting = append(1)
   for (let batch = 0; batch < 5; batch++) {

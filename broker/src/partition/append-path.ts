@@ -24,7 +24,7 @@ import type { Durability, ProduceOptions, ProduceSuccess } from './produce-outco
 import type { ProducerBatch } from './producer-state.ts'
 import { RecompressedBatch } from './recompression.ts'
 
-const NO_ROOM = 'the disks of this partition are nearly full: it takes no records until there is room'
+const NO_ROOM = 'the disks of this partition are nearly full: it rejects writes until disk space is freed'
 
 interface WaitingBatch {
   readonly batch: Buffer

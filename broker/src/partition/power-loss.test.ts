@@ -46,7 +46,7 @@ test('a replica that has lost acknowledged records does not help to elect a lead
   await set.close()
 })
 
-test('when all hosts lose power, the partition goes on with the longest log that is left', async () => {
+test('when all hosts lose power, the partition resumes with the longest log that is left', async () => {
   const { set } = await setWithLaggard()
   set.heal()
   await set.level()
@@ -64,7 +64,7 @@ test('when all hosts lose power, the partition goes on with the longest log that
   await set.close()
 })
 
-test('one that has no leader for half a minute goes on without the host that may have more', async () => {
+test('one that has no leader for half a minute resumes without the host that may have more', async () => {
   const { set } = await setWithLaggard()
   set.crash(2, { keep: 'none' })
   set.crash(1, null)

@@ -335,7 +335,7 @@ function checkWritten(entry: ProducerEntry, batch: ProducerBatch, last: WrittenB
   if (remembered.length === BATCH_COUNT_MAX && isBefore(lastSequence, oldest.firstSequence)) {
     return refused(
       'DUPLICATE_SEQUENCE_NUMBER',
-      `producer ${batch.producerId} wrote sequences ${batch.baseSequence}..${lastSequence} before, too long ago to tell where`,
+      `producer ${batch.producerId} wrote sequences ${batch.baseSequence}..${lastSequence} before, too long ago to report their offsets`,
     )
   }
   return outOfOrder(batch, `the next sequence is ${addSequence(last.lastSequence, 1)}`)

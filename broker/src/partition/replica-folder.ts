@@ -56,13 +56,13 @@ export async function claimFolder(
   if (found !== null) {
     throw new StratalogError('STORAGE_ERROR', `${directory} belongs to another topic, with id ${found}`, {
       ...where,
-      hint: 'Move the folder away; the next start creates an empty partition.',
+      hint: 'Move the directory away; the next start creates an empty partition.',
     })
   }
   const names = await namesIn(fileSystem, directory)
   if (names.some((name) => parseSegmentFileName(name) !== null)) {
     const text = `${directory} holds segments, but no ${PARTITION_METADATA_FILE} says whose`
-    const hint = 'Restore the file from a copy, or move the folder away.'
+    const hint = 'Restore the file from a backup, or move the directory away.'
     throw new StratalogError('STORAGE_ERROR', text, { ...where, hint })
   }
   if (!isNew) throw new StratalogError('PARTITION_DAMAGED', `the files of ${directory} are missing`, where)
@@ -128,7 +128,7 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
     throw new StratalogError('STORAGE_ERROR', text, {
       topic,
       partition,
-      hint: 'The metadata is older than the last rebuild of this replica: was it restored from an old copy of the data folder?',
+      hint: 'The metadata is older than the last rebuild of this replica: was it restored from an old copy of the data directory?',
     })
   }
   if (generation > 0 && stored?.generation !== generation) {

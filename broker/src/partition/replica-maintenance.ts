@@ -56,7 +56,7 @@ export async function scrubReplica(
 export function logState(logger: EventLog, name: PartitionName, state: LogState): void {
   switch (state.kind) {
     case 'open':
-      logger.info(name, 'the disk has room again: writing resumes')
+      logger.info(name, 'disk space is available again: writing resumes')
       break
     case 'disk-full':
       logger.error({ ...name, err: state.error, hint: state.error.hint }, 'the disk is full: writing has stopped')

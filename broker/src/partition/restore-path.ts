@@ -66,7 +66,7 @@ export class RestorePath {
     if (log.state.kind === 'disk-full' || !hasRoom(this.#parts)) {
       throw this.#error(
         'DISK_FULL',
-        'the disks of this partition are nearly full: it takes no records until there is room',
+        'the disks of this partition are nearly full: it rejects writes until disk space is freed',
       )
     }
     const endOffset = this.#propose(pieces)

@@ -85,7 +85,7 @@ test('an end fences a producer whose batch has not arrived yet', async () => {
   await set.close()
 })
 
-test('a producer has one transaction at a time in a partition, and writes nothing beside it', async () => {
+test('a producer has one transaction at a time in a partition, and writes nothing outside it', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   await write(set, 'a', 7)
   assert.equal(await write(set, 'b', 7, 1), 'CONCURRENT_TRANSACTIONS')
@@ -116,7 +116,7 @@ test('a transaction needs an epoch that its marker can follow', async () => {
   await set.close()
 })
 
-test('clients of the Kafka protocol are shown aborted records with their markers, and told which they are', async () => {
+test('clients of the Kafka protocol are shown aborted records with their markers, and a list of the aborted transactions', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   await write(set, 'a', 7)
   await write(set, 'b', 8)

@@ -157,7 +157,8 @@ export class Compactor {
   async #throttle({ topic, partition }: CompactedPartition, bytes: number): Promise<void> {
     const { rate, clock, hasRoom } = this.#options
     // The remaining room is reserved for the metadata log and the store.
-    if (!hasRoom()) throw new StratalogError('DISK_FULL', 'there is no room to compact', { topic, partition })
+    if (!hasRoom())
+      throw new StratalogError('DISK_FULL', 'there is not enough disk space to compact', { topic, partition })
     rate.spend(bytes)
     const { delayMs } = rate
     if (delayMs > 0) await pauseOn(clock, delayMs)

@@ -48,7 +48,7 @@ const NEW_AT_START_MAX = 1000
 /** New ones from which on all folders are listed. */
 const LISTED_COUNT_MIN = 50
 
-const NOT_REMOVED = 'folders of a deleted topic could not be removed yet'
+const NOT_REMOVED = 'directories of a deleted topic could not be removed yet'
 const NOT_CLOSED = 'the partition was not closed cleanly'
 
 export interface PartitionProblem {
@@ -183,7 +183,7 @@ export class ReplicaRegistry {
       (name) => !known.has(folderOfReplica(name)),
     )
     if (this.#strayFolders.length > 0) {
-      const hint = 'Nothing was removed. Move the folders away if they are not needed.'
+      const hint = 'Nothing was removed. Move the directories away if they are not needed.'
       context.logger.warn({ folders: this.#strayFolders, hint }, 'folders of topics that do not exist')
     }
     return leftOut

@@ -58,7 +58,7 @@ test('closed replicas are not checked any more, new ones are', async () => {
   await scrubber.stop()
 })
 
-test('a flipped bit in a replica that nobody reads is found, and only that replica is reported as lost', async () => {
+test('a flipped bit in an unread replica is found, and only that replica is reported as lost', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   for (let i = 0; i < 50; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 100 }))

@@ -20,7 +20,7 @@ test('a buffer is used again, for any read that fits', () => {
   assert.equal(pool.take(4 * MIB), large)
 })
 
-test('what is kept has a limit, and is given up when nobody needs it', async () => {
+test('the pool is bounded, and is emptied when idle', async () => {
   const clock = new ManualClock()
   const pool = new BufferPool({ clock, keptBytesMax: 3 * MIB })
   const buffers = [pool.take(MIB), pool.take(MIB), pool.take(MIB)]

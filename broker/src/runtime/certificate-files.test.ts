@@ -59,7 +59,7 @@ test('bad files change nothing and are a problem until they are good', async (t)
     await files.reload()
     await files.reload()
     assert.match(files.problems().join(), problem)
-    assert.match(files.problems().join(), /^it goes on with its old TLS certificate/)
+    assert.match(files.problems().join(), /^it keeps using its old TLS certificate/)
     assert.equal(files.current, before)
   }
   assert.equal(lines.length, bad.length, 'each is logged once')
@@ -81,7 +81,7 @@ test('a certificate that is about to expire is a problem', async (t) => {
   assert.match(files.problems().join(), /expired on 20/)
 })
 
-test('a certificate without the hosts that clients are told is a problem', async (t) => {
+test('a certificate without the advertised hosts is a problem', async (t) => {
   const { files } = await open(t, {}, ['localhost', '127.0.0.1', 'a.example', '10.0.0.1'])
   const hosts = files.problems().map((problem) => / is not for (\S+), where clients/.exec(problem)?.[1])
   assert.deepEqual(hosts, ['a.example', '10.0.0.1'])

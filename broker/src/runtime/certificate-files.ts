@@ -112,14 +112,14 @@ export class CertificateFiles {
     const leftDays = Math.floor((this.#current.expiresAtMs - clock.nowMs()) / DAY_MS)
     const expiry = new Date(this.#current.expiresAtMs).toISOString().slice(0, 10)
     return [
-      ...(this.#refusal === null ? [] : [`it goes on with its old TLS certificate: ${this.#refusal}`]),
+      ...(this.#refusal === null ? [] : [`it keeps using its old TLS certificate: ${this.#refusal}`]),
       ...(leftDays < 0 ? [`its ${name} expired on ${expiry}, and clients refuse it: replace the file`] : []),
       ...(leftDays >= 0 && leftDays < WARNING_DAYS
         ? [`its ${name} expires in ${leftDays} days, on ${expiry}: replace the file`]
         : []),
       ...hosts
         .filter((host) => !isFor(this.#current.own, host))
-        .map((host) => `its ${name} is not for ${host}, where clients are told to connect: they refuse it`),
+        .map((host) => `its ${name} is not for ${host}, which is advertised to clients: they reject it`),
     ]
   }
 

@@ -11,7 +11,7 @@ export const FAIL_STOP_EXIT_STATUS = 70
 
 /** The log is written synchronously, so the line is there. */
 export function failStop(logger: Logger, error: unknown): never {
-  logger.fatal({ error }, 'this process can no longer vouch for its data and stops')
+  logger.fatal({ error }, 'this process is exiting because its state can no longer be trusted')
   process.exit(FAIL_STOP_EXIT_STATUS)
 }
 

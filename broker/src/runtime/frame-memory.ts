@@ -6,7 +6,7 @@
  * ```
  *  held by      from                     until
  *  Raft         the frame's arrival      the entry is persisted
- *  tail cache   the append               its eviction; for ever, if it was read from there
+ *  tail cache   the append               its eviction; indefinitely, if it was read from there
  *  a socket     the message's sending    it is written
  * ```
  * Invariant: memory is freed only when every hold was released. So whatever is refused, repeated or dropped on the way is collected as

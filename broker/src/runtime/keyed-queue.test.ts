@@ -23,7 +23,7 @@ function noted() {
   return { queues, begun, step, end }
 }
 
-test('steps of a topic come one after another, those of others beside them', async () => {
+test('steps of a topic come one after another, those of others concurrently', async () => {
   const { queues, begun, step, end } = noted()
   const first = queues.run('a', step('a1'))
   void queues.run('a', step('a2'))
@@ -51,7 +51,7 @@ test('a step that runs alone waits for all before it, and all after it wait for 
   assert.deepEqual(begun, ['a1', 'b1', 'alone', 'a2', 'c1'])
 })
 
-test('a failure is told to who asked, and stops nothing', async () => {
+test('a failure reaches only its caller, and later tasks still run', async () => {
   const queues = new KeyedQueue()
   const failing = queues.run('a', () => Promise.reject(new Error('no')))
   const next = queues.run('a', async () => 'next')

@@ -56,7 +56,7 @@ function parse(text: string): { lines: Line[]; tornCount: number } {
   return { lines, tornCount }
 }
 
-test('a log on a full disk throws into nobody who logs', { skip }, () => {
+test('logging to a full disk does not throw', { skip }, () => {
   const logger = createLogger({ level: 'info', brokerId: 1, destination: '/dev/full' })
   for (let n = 0; n < 100; n++) logger.warn({ n }, 'no room for this')
   logger.fatal('nor for this')
@@ -91,7 +91,7 @@ test('lines without room are lost and counted, and the log says so once there is
   )
 })
 
-test('a process whose log nobody reads goes on, and its last line waits for a reader', { skip }, async () => {
+test('a process whose log is not read keeps running, and its last line waits for a reader', { skip }, async () => {
   const script = `
     import { createLogger } from '${new URL('./logger.ts', import.meta.url)}'
     const logger = createLogger({ level: 'info', brokerId: 1 })

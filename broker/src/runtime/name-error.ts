@@ -17,7 +17,7 @@ export function errorNamer(
   return (error, during) => {
     if (isStratalogError(error)) return error
     if (error instanceof InvariantError) onInvariantBroken(error)
-    else logger.error({ error, during }, 'a call failed in a way that has no name')
+    else logger.error({ error, during }, 'unexpected error while handling a request')
     const reason = error instanceof Error ? error.message : error
     return new StratalogError('UNKNOWN_SERVER_ERROR', `${during} failed: ${reason}`)
   }

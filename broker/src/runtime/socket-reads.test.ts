@@ -28,7 +28,7 @@ test('an accepted socket is read into the given buffer, from the first byte to t
   assert.equal(eventCount, 0)
 })
 
-test('what came before anybody read comes first', async () => {
+test('data that arrived before the first read comes first', async () => {
   const chunks: Buffer[] = []
   const server = createServer()
   server.listen(0, '127.0.0.1')

@@ -16,21 +16,24 @@ export const STARTUP_ERRORS: Readonly<
   CONFIG_INVALID: { exitStatus: 78, hint: 'See docs/config.md for every setting, its range and its default.' },
   DATA_DIRECTORY_FOREIGN: {
     exitStatus: 73,
-    hint: 'Choose an empty folder or one that a broker has used; nothing in this one was touched.',
+    hint: 'Choose an empty directory or one that a broker has used; this one was not modified.',
   },
   DATA_DIRECTORY_MISMATCH: {
     exitStatus: 73,
-    hint: 'Start the broker that this folder belongs to, or choose another folder; nothing was touched.',
+    hint: 'Start the broker that this directory belongs to, or choose another directory; nothing was modified.',
   },
   DATA_DIRECTORY_UNUSABLE: {
     exitStatus: 73,
-    hint: "Check the folder's owner and its permissions, and that its disk is mounted, writable and not full.",
+    hint: "Check the directory's owner and its permissions, and that its disk is mounted, writable and not full.",
   },
   DATA_DIRECTORY_IN_USE: {
     exitStatus: 75,
-    hint: 'Stop the other broker first, or choose another data folder: two brokers never share one.',
+    hint: 'Stop the other broker first, or choose another data directory: brokers cannot share one.',
   },
-  PORT_IN_USE: { exitStatus: 75, hint: 'Stop what listens there, or choose another port with --listen HOST:PORT.' },
+  PORT_IN_USE: {
+    exitStatus: 75,
+    hint: 'Stop the process that uses the port, or choose another port with --listen HOST:PORT.',
+  },
   REGISTRATION_REFUSED: {
     exitStatus: 78,
     hint: 'Fix the cause given in the message, and check the settings broker.id, cluster.id and data.dir. See docs/operations.md.',

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { TickLoop } from './tick-loop.ts'
 
-test('members are ticked until they are done; with nobody left there is no timer', async () => {
+test('members are ticked until they are done; with no members left there is no timer', async () => {
   const clock = new ManualClock(0)
   const ticks = new TickLoop(clock, 100)
   const seen: string[] = []
@@ -28,7 +28,7 @@ test('a tick may be asked for earlier; those after it come at the usual interval
   const clock = new ManualClock(0)
   const ticks = new TickLoop(clock, 100)
   ticks.tickWithin(10)
-  assert.equal(clock.alarmCount, 0, 'nobody is there to be ticked')
+  assert.equal(clock.alarmCount, 0, 'there are no members to tick')
   const seen: number[] = []
   ticks.add({ tick: (nowMs) => seen.push(nowMs) < 5 })
   await clock.advance(120)

@@ -26,7 +26,7 @@ test('a pause saves up no more than a short burst, and a clock that is set back 
   assert.equal(rate.delayMs, 0)
 })
 
-test('without a limit nobody waits', () => {
+test('without a limit there is no delay', () => {
   const rate = new TokenBucket({ nowMs: () => 0 }, 0)
   rate.spend(1e15)
   assert.equal(rate.delayMs, 0)

@@ -38,7 +38,7 @@ export function notHolder(groupId: string, memberId: string, instanceId: string 
 }
 
 export function unknownClassicMember(groupId: string, memberId: string): StratalogError {
-  const text = `group ${groupId} has no member ${JSON.stringify(memberId)}: it has left, or was removed for its silence`
+  const text = `group ${groupId} has no member ${JSON.stringify(memberId)}: it has left, or its session timed out`
   return StratalogError.answer('UNKNOWN_MEMBER_ID', text, { metadata: { memberId } })
 }
 

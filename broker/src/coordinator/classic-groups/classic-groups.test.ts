@@ -15,7 +15,7 @@ test('a new member takes its id first, and a static or old one joins at once', (
   assert.equal(joinedOf(other.join('', { takesIdFirst: true, instanceId: 'i' })).memberId, 'm-1')
 })
 
-test('an id that nobody joins with is forgotten after the session timeout, and the group with it', () => {
+test('an id that is never used to join is forgotten after the session timeout, and the group with it', () => {
   const group = new ClassicFixture()
   group.join('', { takesIdFirst: true })
   group.pass(9999)
@@ -42,7 +42,7 @@ test('all join, the leader assigns, each gets its bytes', () => {
       ['m-2', 'range metadata'],
     ],
   )
-  assert.equal(members.length, 0, 'only the leader is told who is there')
+  assert.equal(members.length, 0, 'only the leader receives the member list')
   const waiting = group.sync(memberId, 2)
   assert.equal(waiting.answer, null, 'it waits for the leader')
   assert.equal(assignedOf(group.sync('m-1', 2, { 'm-1': 'one', 'm-2': 'two' })), 'one')
@@ -178,7 +178,7 @@ test('a static member that comes back keeps its partitions, and its former proce
   assert.equal(group.beat(leader, generation, 'i-1'), null, 'the others notice nothing')
 })
 
-test('a static leader that comes back is told not to assign', () => {
+test('a static leader that returns is instructed to skip the assignment', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(2, (i) => ({ instanceId: `i-${i + 1}` }))
   const back = joinedOf(group.join('', { instanceId: 'i-1' }))
@@ -233,7 +233,7 @@ test('offsets are committed with a transaction by members that may commit, and o
   assert.deepEqual([committed(), isAbandoned()], [[10], []])
 })
 
-test('offsets are committed with a transaction by clients that do not say who they are, beside members', () => {
+test('offsets are committed with a transaction by clients without a member id, alongside members', () => {
   const group = new ClassicFixture()
   group.stable(1)
   assert.equal(group.commit(null, -1, 10, { producerId: 7, producerEpoch: 0 }), null)
@@ -252,7 +252,7 @@ test('a group has a limited size', () => {
   assert.equal(codeOf(group.join('', { sessionTimeoutMs: 500 })), 'INVALID_SESSION_TIMEOUT')
 })
 
-test('another coordinator goes on with the generation, without a rebalance', () => {
+test('a new coordinator resumes the generation, without a rebalance', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(3)
   const before = group.describe()
@@ -268,7 +268,7 @@ test('another coordinator goes on with the generation, without a rebalance', () 
   assert.equal(group.state, 'empty')
 })
 
-test('a rebalance that the former coordinator had begun begins anew', () => {
+test('a rebalance that the former coordinator had begun restarts', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(2)
   group.join()

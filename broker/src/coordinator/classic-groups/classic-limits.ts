@@ -26,7 +26,7 @@ export function checkGroupBytes(classic: ClassicGroup, { groupId, protocols }: C
   let bytes = classicBytes(classic.toValue())
   for (const { metadata } of protocols) bytes += metadata.length
   if (bytes <= GROUP_BYTES_MAX) return null
-  const text = `what the members of group ${groupId} say of themselves has ${bytes} bytes; it may have ${GROUP_BYTES_MAX}`
+  const text = `the member metadata of group ${groupId} has ${bytes} bytes; it may have ${GROUP_BYTES_MAX}`
   return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(GROUP_BYTES_MAX) } })
 }
 

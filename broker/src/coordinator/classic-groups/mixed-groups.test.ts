@@ -110,7 +110,7 @@ test('a classic member joins consumers, one after the other takes its id first',
   const { memberEpoch } = ok(group.coordinated('new')).response
   assert.equal(codeOf(group.join('', { ...consumer(), takesIdFirst: true })), 'MEMBER_ID_REQUIRED')
   const { generation, leaderId, members } = joinedOf(group.join('given', { ...consumer(), takesIdFirst: true }))
-  assert.deepEqual([leaderId, members.length], ['', 0], 'nobody assigns but the coordinator')
+  assert.deepEqual([leaderId, members.length], ['', 0], 'only the coordinator assigns')
   assert.deepEqual(partitionsOf(group.sync('given', generation)), [])
   const released = ok(group.coordinated('new', memberEpoch, parts(1, 0, 1, 2, 3))).response
   assert.equal([...released.assignment!.values()].flat().length, 2)
@@ -145,7 +145,7 @@ test('a static member that was absent when the classic members assigned again co
   const { generation } = joinedOf(join(absent))
   assert.equal(group.commit(absent, generation), null)
   ok(group.coordinated('new', -1))
-  assert.equal(group.commit(absent, generation), null, 'nobody else has its partitions yet')
+  assert.equal(group.commit(absent, generation), null, 'no other member has its partitions yet')
   const joining = join(present)
   group.pass(6000)
   const next = joinedOf(joining)
@@ -160,7 +160,7 @@ test('a static member that was absent when the classic members assigned again co
   assert.equal(group.commit(absent, generation), 'ILLEGAL_GENERATION')
 })
 
-test('another coordinator goes on with members of both kinds, and with a group that has just changed', () => {
+test('a new coordinator resumes with members of both kinds, and with a group that has just changed', () => {
   const { group, memberId } = withClassicMember()
   const { memberEpoch } = ok(group.coordinated('new')).response
   const { generation } = rejoin(group, memberId)
@@ -173,7 +173,7 @@ test('another coordinator goes on with members of both kinds, and with a group t
   assert.equal(group.state, 'stable')
 })
 
-test('after every prefix of the log another coordinator can go on', () => {
+test('after every prefix of the log another coordinator can resume', () => {
   const { group, memberId } = withClassicMember()
   assert.deepEqual(group.leave(memberId), [null])
   const { memberEpoch } = ok(group.coordinated('new')).response

@@ -80,7 +80,7 @@ test('a group whose topics do not exist', () => {
   assert.deepEqual(reasons(fixture), ['No member subscribes to a topic that exists.'])
 })
 
-test('nobody waits for a partition that no other member is to have', () => {
+test('no member is reported as waiting for a partition without a new owner', () => {
   const fixture = new ShardFixture([topic('orders', 1, 2)])
   const a = fixture.join('a', ['orders'])
   fixture.setTopics()

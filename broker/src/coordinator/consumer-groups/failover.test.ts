@@ -7,7 +7,7 @@ import { at, ok, parts, refused, ShardFixture, topic } from './test/shard-fixtur
 
 const ORDERS = topic('orders', 1, 4)
 
-test('members go on with their epochs; nothing is written', () => {
+test('members keep their epochs; nothing is written', () => {
   const fixture = new ShardFixture([ORDERS])
   const members = new Map([['a', fixture.join('a', ['orders'])]])
   members.set('b', fixture.join('b', ['orders']))
@@ -36,7 +36,7 @@ test('a revocation that was sent continues; its time begins again', () => {
   assert.deepEqual(fixture.stay('b', b.memberEpoch).assignment, parts(1, 2, 3))
 })
 
-test('topics that came while nobody led are found', () => {
+test('topics created while there was no leader are found', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   fixture.topics = new ShardFixture([topic('orders', 1, 5)]).topics

@@ -116,7 +116,7 @@ export class GroupTable {
     return changes
   }
 
-  /** Throws InvariantError when the state is not as it must be. O(state). */
+  /** Throws InvariantError when the state is malformed. O(state). */
   checkInvariants(): void {
     let bytes = 0
     let stagingCount = 0

@@ -171,7 +171,7 @@ export interface MemberDescription {
   readonly revoking: Assignment
   /** A static member that has left for a while. */
   readonly away: boolean
-  /** Whether it speaks the classic protocol, whoever assigns the partitions. */
+  /** Whether it speaks the classic protocol, regardless of the kind of assignment. */
   readonly isClassic: boolean
   /** Since its last heartbeat, or since this broker became the coordinator. */
   readonly silentMs: number

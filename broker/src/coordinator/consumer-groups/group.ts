@@ -197,7 +197,7 @@ export class Group {
     yield* this.queues.records()
   }
 
-  /** Throws InvariantError when the state is not as it must be. O(state). */
+  /** Throws InvariantError when the state is malformed. O(state). */
   checkInvariants(): void {
     invariant(!this.isGone, () => `group ${this.groupId} has nothing and is kept`)
     const owners = new PartitionMap<Member>()

@@ -22,7 +22,7 @@ function begin(fixture: ShardFixture, memberId: string): { memberId: string; mem
   return caller
 }
 
-test('a member that falls silent counts once, however often that happens before anybody processes the records', () => {
+test('a member that falls silent counts once, however often that happens before the records are processed', () => {
   const fixture = new ShardFixture([ORDERS])
   begin(fixture, 'a')
   fixture.pass(SESSION_MS)
@@ -68,7 +68,7 @@ test('a member that comes back was alive: nothing has ended it', () => {
   const { memberEpoch } = fixture.join('b', ['orders'])
   ok(fixture.commit({ memberId: 'b', memberEpoch }, at(1, 1, 21, { interruption: ONCE })))
   fixture.join('a', ['orders'])
-  assert.deepEqual(interruptions(fixture), [undefined, ONCE], 'what somebody has committed since stays')
+  assert.deepEqual(interruptions(fixture), [undefined, ONCE], 'a later commit is kept')
 })
 
 test('a static member that is replaced without having left was interrupted', () => {

@@ -126,7 +126,7 @@ export function removeUnanswered(pending: PendingRecords): boolean {
 }
 
 export function unknownMember(groupId: string, memberId: string): StratalogError {
-  const text = `group ${groupId} has no member ${memberId}: it has left, or was removed for its silence`
+  const text = `group ${groupId} has no member ${memberId}: it has left, or its session timed out`
   return new StratalogError('UNKNOWN_MEMBER_ID', text, { metadata: { memberId } })
 }
 
@@ -253,7 +253,7 @@ function checkedValue(
 ): MemberValue | StratalogError {
   const { subscription } = request
   if (subscription === null) {
-    return new StratalogError('INVALID_REQUEST', 'a member that joins must say what it subscribes to', {
+    return new StratalogError('INVALID_REQUEST', 'a joining member must specify its subscription', {
       metadata: { field: 'subscription' },
     })
   }

@@ -269,7 +269,7 @@ function checkCommitted(topics: TopicCatalog, { topicId, partition }: OffsetComm
 function checkOwner(group: Group, member: Member | null, { topicId, partition }: OffsetCommit): StratalogError | null {
   if (member === null || member.mayRead(topicId, partition)) return null
   const owner = group.ownerOf(topicId, partition)
-  const text = `member ${member.memberId} does not own partition ${partition} of ${topicId}; ${owner?.memberId ?? 'nobody'} does`
+  const text = `member ${member.memberId} does not own partition ${partition} of ${topicId}; ${owner?.memberId ?? 'no member'} does`
   return new StratalogError('PARTITION_NOT_OWNED', text, {
     partition,
     ...(owner === undefined ? {} : { metadata: { ownerMemberId: owner.memberId } }),

@@ -464,7 +464,7 @@ function countOf(value: number | null | undefined, what: string): number {
 }
 
 function corrupt(what: string): GroupRecordError {
-  return new GroupRecordError('GROUP_RECORD_CORRUPT', `a record of the offsets topic is not as it must be: ${what}`)
+  return new GroupRecordError('GROUP_RECORD_CORRUPT', `a record of the offsets topic is malformed: ${what}`)
 }
 
 function nullIf<Value>(value: Value, none: Value): Value | null {

@@ -8,7 +8,7 @@ export type GroupRecordErrorCode =
 
 const HINTS: Readonly<Record<GroupRecordErrorCode, string>> = {
   GROUP_RECORD_CORRUPT:
-    'This replica of the offsets partition is damaged; the others go on. Let it be rebuilt from them.',
+    'This replica of the offsets partition is corrupt. The other replicas are unaffected; rebuild it from them.',
   GROUP_RECORD_TOO_NEW: 'Start this broker with the release that the other brokers run; nothing was removed.',
 }
 

@@ -68,7 +68,7 @@ test('its coordinator is asked about an old transaction, and at once about one w
   assert.deepEqual(asked(), [[0, false]])
 })
 
-test('jobs of a deleted topic, and of a queue with which the group begins anew, are not staged any more', () => {
+test('jobs of a deleted topic, and of a queue that the group restarts, are not staged any more', () => {
   const fixture = new QueueFixture()
   fixture.save(1, 0, 5)
   fixture.save(2, 0, 9)

@@ -27,7 +27,7 @@ function stable({ shard }: ShardFixture, ...partitions: number[]): (number | str
   return ok(shard.offsets.fetch('g', null, wanted, true)).response.map(({ offset, error }) => error?.code ?? offset)
 }
 
-test('staged offsets are seen by nobody until the transaction is committed', () => {
+test('staged offsets are invisible until the transaction is committed', () => {
   const { fixture, caller } = withMember()
   ok(fixture.commit(caller, at(1, 0, 5)))
   const staged = ok(fixture.stage(caller, 3, at(1, 0, 10, { metadata: 'note' }), at(1, 1, 20)))
@@ -150,7 +150,7 @@ test('a request of an earlier transaction is refused once a later one has staged
   refused(fixture.stage(caller, 4, at(1, 1, 10)), 'PRODUCER_FENCED')
 })
 
-test('whoever continues at an offset learns that a transaction may still change it', () => {
+test('a consumer that resumes at an offset learns that a transaction may still change it', () => {
   const { fixture, caller } = withMember()
   ok(fixture.commit(caller, at(1, 0, 5), at(1, 1, 5)))
   ok(fixture.stage(caller, 0, at(1, 1, 10), at(1, 2, 10)))
@@ -189,7 +189,7 @@ test('open transactions are listed with their age, and whether their member is g
   assert.deepEqual(listed(), [])
   assert.equal(offsetOf(fixture, 0), 11)
   ok(fixture.stage(null, 3, at(1, 0, 20)))
-  assert.deepEqual(listed(), [[0, false]], 'nobody knows whether a client outside the group is alive')
+  assert.deepEqual(listed(), [[0, false]], 'the liveness of a client outside the group is unknown')
 })
 
 test('a transaction is abandoned when its member has fallen silent, and when it has left for a while', () => {

@@ -83,7 +83,7 @@ for (const [pattern, why] of [
   })
 }
 
-test('a pattern that backtracks for ever elsewhere is matched in linear time', () => {
+test('a pattern that backtracks indefinitely in other engines is matched in linear time', () => {
   const names = Array.from({ length: 200 }, (_, i) => topic(`${'a'.repeat(200)}${i}`, i + 1, 1))
   const fixture = new ShardFixture(names)
   const { assignment } = fixture.join('a', [], { topicPattern: '(a+)+(a|aa)+b' })
@@ -124,7 +124,7 @@ test('what a subscription may hold', () => {
   }
   refused(fixture.beat('a', { subscription: subscribe(['x'.repeat(250)]) }), 'INVALID_TOPIC')
   refused(fixture.beat('a', { subscription: subscribe(['orders'], { assignor: 'best' }) }), 'UNSUPPORTED_ASSIGNOR')
-  refused(fixture.beat('a'), 'INVALID_REQUEST', /must say what it subscribes to/)
+  refused(fixture.beat('a'), 'INVALID_REQUEST', /must specify its subscription/)
   assert.equal(fixture.shard.groupCount, 0)
 })
 

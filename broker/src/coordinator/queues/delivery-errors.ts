@@ -9,7 +9,7 @@ export function isLatest({ attempts }: Job, { attempt, epoch }: DeliveryId, pres
 }
 
 export function lockLost({ partition, offset, attempt }: DeliveryId): StratalogError {
-  const text = `job ${partition}@${offset} is no longer locked for attempt ${attempt}: its time was over, or its coordinator has changed`
+  const text = `job ${partition}@${offset} is no longer locked for attempt ${attempt}: the lock expired, or its coordinator has changed`
   return new StratalogError('LOCK_LOST', text, { partition })
 }
 

@@ -22,7 +22,7 @@ test('of workers that want to be the only one, the next has the jobs when the fi
 })
 
 // bullmq#3183, bull#308
-test('what a worker says that was silent for too long counts only while nobody else has the job', () => {
+test('a result after lock expiry counts only while no other worker has the job', () => {
   const queue = new OneQueue()
   const blocked = queue.join(1)
   const other = queue.join(1)
@@ -37,7 +37,7 @@ test('what a worker says that was silent for too long counts only while nobody e
 })
 
 // pulsar#21199, pulsar#21656
-test('keys go on while one worker keeps a job and others come and go', () => {
+test('keys progress while one worker keeps a job and others come and go', () => {
   const queue = new OneQueue({ isByKey: true })
   const slow = queue.join(1)
   queue.put(1, 'slow')
@@ -139,7 +139,7 @@ test('of ten workers a slow one keeps nothing from the others', () => {
   assert.ok(Math.max(...counts) - Math.min(...counts) <= 1, counts.join())
 })
 
-test('nobody else gets a job while its transaction may be committed, and then what has become of it takes effect', () => {
+test('a job is not redelivered while its transaction may commit, and then its outcome takes effect', () => {
   const queue = new OneQueue()
   queue.put(5)
   const first = queue.join(5)

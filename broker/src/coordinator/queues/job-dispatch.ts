@@ -396,7 +396,7 @@ export class JobDispatch {
     return { dead, discarded, missing: this.#open.takeMissing(), confirmation: this.#selection?.takeRequest() ?? null }
   }
 
-  /** Throws InvariantError when the state is not as it must be. */
+  /** Throws InvariantError when the state is malformed. */
   checkInvariants(): void {
     this.#open.checkInvariants()
   }

@@ -269,7 +269,7 @@ export class JobLedger {
     return [...records, ...this.#takePages()]
   }
 
-  /** Throws InvariantError when the state is not as it must be. */
+  /** Throws InvariantError when the state is malformed. */
   checkInvariants(): void {
     let takenCount = 0
     for (const { offset, isTaken } of this.#jobs.values()) {

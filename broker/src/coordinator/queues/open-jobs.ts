@@ -100,7 +100,7 @@ export class OpenJobs {
     return this.ledgers[partition]!
   }
 
-  /** Throws InvariantError when the state is not as it must be. */
+  /** Throws InvariantError when the state is malformed. */
   checkInvariants(): void {
     let keptBytes = 0
     for (const [partition, ledger] of this.ledgers.entries()) {

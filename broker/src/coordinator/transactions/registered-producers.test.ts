@@ -34,7 +34,7 @@ class Ledger extends TestCoordinator {
     return this.shard.registered.end({ transactionalId: NAME, transaction, outcome }, this.nowMs)
   }
 
-  /** @returns what the producer goes on with. */
+  /** @returns the producer's next transaction id. */
   finish(transaction: TransactionId, outcome: Outcome): TransactionId {
     const { error, next } = this.take(this.tryFinish(transaction, outcome))
     assert.equal(error, null)
@@ -109,7 +109,7 @@ test('while nothing can be written, clients that start again and again use up no
   assert.deepEqual(ledger.register(), { ...first, producerEpoch: 1 })
 })
 
-test('a client that has seen an error goes on with the next epoch, however often it asks', () => {
+test('a client that has seen an error continues with the next epoch, however often it asks', () => {
   const ledger = new Ledger()
   const first = ledger.register()
   ledger.join(first, partition(0))
@@ -147,7 +147,7 @@ test('a commit of nothing is refused, an abort of nothing is done', () => {
   assert.equal(ledger.finish(first, 'abort').producerEpoch, 1)
 })
 
-test('a transaction that takes too long is aborted where it has joined, and its client may go on', () => {
+test('a transaction that takes too long is aborted where it has joined, and its client may continue', () => {
   const ledger = new Ledger()
   const first = ledger.register(null, { timeoutMs: 5000 })
   ledger.nowMs += 60_000
@@ -163,7 +163,7 @@ test('a transaction that takes too long is aborted where it has joined, and its 
   assert.deepEqual(ledger.register(first), { ...first, producerEpoch: 1 })
 })
 
-test('a new leader gives open transactions their time anew, as its clock may differ', () => {
+test('a new leader restarts the timeouts of open transactions, as its clock may differ', () => {
   const ledger = new Ledger()
   const first = ledger.register(null, { timeoutMs: 5000 })
   ledger.join(first, partition(0))

@@ -22,7 +22,7 @@ export type TransactionRecordErrorCode =
 
 const HINTS: Readonly<Record<TransactionRecordErrorCode, string>> = {
   TRANSACTION_RECORD_CORRUPT:
-    'This replica of the partition of __transaction_state is damaged; the others go on. Let it be rebuilt from them.',
+    'This replica of the partition of __transaction_state is corrupt. The other replicas are unaffected; rebuild it from them.',
   TRANSACTION_RECORD_TOO_NEW: 'Start this broker with the release that the other brokers run; nothing was removed.',
 }
 
@@ -163,5 +163,5 @@ function decode<Value>(bytes: Uint8Array, schema: v.Type<Value>, what: string): 
   }
   const parsed = schema.try(value)
   if (parsed.ok) return parsed.value
-  throw new TransactionRecordError('TRANSACTION_RECORD_CORRUPT', `${what} is not as it must be: ${parsed.message}`)
+  throw new TransactionRecordError('TRANSACTION_RECORD_CORRUPT', `${what} is malformed: ${parsed.message}`)
 }

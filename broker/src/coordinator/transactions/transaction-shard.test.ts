@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { answered, group, outcomeOf, partition, refused, TestCoordinator } from './test/shard-fixture.ts'
 import { encodeTransactionRecord } from './transaction-codec.ts'
 
-test('a transaction is committed with one record, told to all that took part, and closed with another', () => {
+test('a transaction is committed with one record, sent to all participants, and closed with another', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const next = coordinator.end(first, 'commit', partition(0), partition(1), partition(1), group('g'))
@@ -45,7 +45,7 @@ test('a decision that is lost with the coordinator was none: the repeated commit
   assert.equal(coordinator.markers.length, 1)
 })
 
-test('a commit that comes again while the next transaction is under way does not end that one', () => {
+test('a commit retried while the next transaction is open does not end that one', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const second = coordinator.end(first, 'commit', partition(0))
@@ -59,7 +59,7 @@ test('a commit that comes again while the next transaction is under way does not
   assert.equal(third.producerEpoch, 2)
 })
 
-test('a commit races with the abort of its timeout: whoever comes first decides', () => {
+test('a commit races with the abort of its timeout: the first one wins', () => {
   const coordinator = new TestCoordinator()
   const slow = coordinator.init()
   assert.equal(outcomeOf(coordinator.ask(slow, partition(0), { ageMs: 9999 })), 'open')
@@ -92,7 +92,7 @@ test('one transaction after the other, a thousand times, each with an epoch of i
   assert.deepEqual(coordinator.shard.list(coordinator.nowMs), [])
 })
 
-test('epochs are used up by a timeout, and the coordinator is lost: the producer goes on with one new id', () => {
+test('epochs are used up by a timeout, and the coordinator is lost: the producer continues with one new id', () => {
   const coordinator = new TestCoordinator({ producerEpochMax: 2 })
   let last = coordinator.init()
   for (let count = 0; count < 2; count++) last = coordinator.end(last, 'commit')

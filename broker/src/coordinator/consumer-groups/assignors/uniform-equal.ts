@@ -62,7 +62,7 @@ class Distribution {
     }
     for (const position of free) {
       const member = this.#all.peek()
-      invariant(member !== null && this.#hasRoom(member), 'a partition is left and nobody may have it')
+      invariant(member !== null && this.#hasRoom(member), 'a partition is left that no member can take')
       this.#give(position, member)
     }
   }

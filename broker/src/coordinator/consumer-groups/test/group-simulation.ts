@@ -1,7 +1,7 @@
 /**
  * Groups under faults, from one seed: members join, leave, die, pause and come back; requests and answers are lost, doubled
  * and late; the coordinator fails over and its log is cut at any record; topics come, grow and go. Some groups have members of Kafka's
- * classic protocol beside others, one has only those.
+ * classic protocol alongside others, one has only those.
  *
  * After every event:
  * - No partition is in the hands of two members that are not fenced, by what the members themselves hold.
@@ -39,7 +39,7 @@ import { SimCoordinator } from './sim-coordinator.ts'
 import { SimMember, type SimWorld } from './sim-member.ts'
 import { SimTransactions, type Stage, type TransactionalMember } from './sim-transactions.ts'
 
-/** How long faults go on, and how long the group may take afterwards: a session, a rebalance, and some heartbeats. */
+/** How long faults are injected, and how long the group may take afterwards: a session, a rebalance, and some heartbeats. */
 const FAULTY_MS = 60_000
 const HEALING_MS = 40_000
 const SETTINGS: GroupConfig = {
@@ -93,7 +93,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     })
   }
 
-  /** Runs to the end. Throws at the first thing that is not as it must be. @returns how many events there were. */
+  /** Runs to the end. Throws at the first thing that is malformed. @returns how many events there were. */
   run(): number {
     for (let i = 0; i < 3; i++) this.#createTopic()
     for (let i = 0; i < 5; i++) this.#addMember()
@@ -446,7 +446,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
         for (let partition = 0; partition < partitionCount; partition++) {
           const holders = members.filter((member) => hasPartition(member.owned, id, partition))
           assert.equal(holders.length, 1, `${name}-${partition} of group ${groupId} has ${holders.length} owners`)
-          assert.ok(readsTopic(holders[0]!, name), 'it is with somebody who did not ask for it')
+          assert.ok(readsTopic(holders[0]!, name), 'its holder does not subscribe to it')
         }
       }
     }

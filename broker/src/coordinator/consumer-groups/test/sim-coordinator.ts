@@ -143,7 +143,7 @@ export class SimCoordinator {
     assertSame(this.shard, this.#mirror, 'what a follower applied')
   }
 
-  /** Throws when something is not as it must be. */
+  /** Throws when something is malformed. */
   check(): void {
     this.shard.checkInvariants()
     assert.equal(this.shard.stateBytes, this.#mirror.stateBytes, "the leader's size is not that of a follower")

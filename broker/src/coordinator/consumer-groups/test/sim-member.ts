@@ -3,7 +3,7 @@
  *
  * It presents the epoch it received last; an answer with another epoch is followed by a heartbeat in full. Partitions that it is
  * not to have any more it releases when the current record is processed. It commits as it goes, sometimes with a transaction.
- * When it is fenced it drops everything and joins again. It may be paused at any moment, with requests under way that arrive late.
+ * When it is fenced it drops everything and joins again. It may be paused at any moment, with requests in flight that arrive late.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'

@@ -2,7 +2,7 @@
  * Transactions of simulated members, and the coordinator that decides about them, which never fails.
  *
  * A member stages offsets, and then commits or aborts the transaction, or is gone. Ends are repeated until the group confirms them; all
- * messages may be late, doubled or lost. Groups ask about transactions whose member is gone, or that are old: what nobody has decided is
+ * messages may be late, doubled or lost. Groups ask about transactions whose member is gone, or that are old: undecided ones are
  * aborted.
  *
  * - A staged offset is visible if and only if its transaction is committed. So each has the transaction's name as its metadata.
@@ -65,7 +65,7 @@ const REPEAT_MS = 300
 export class SimTransactions implements TransactionalWorld {
   readonly #options: SimTransactionsOptions
   readonly #transactions = new Map<string, Transaction>()
-  /** The next transactions of producers that have none under way. */
+  /** The next transactions of producers that have none open. */
   readonly #free: TransactionId[] = []
   /** Highest offset of committed transactions by group and partition. */
   readonly #floors = new Map<string, number>()
@@ -98,7 +98,7 @@ export class SimTransactions implements TransactionalWorld {
     })
   }
 
-  /** What a group does about transactions that nobody ends. */
+  /** Queries transactions that their producers have not ended, as a group does. */
   ask(): void {
     const { coordinator, random } = this.#options
     for (const each of coordinator.shard.offsets.staged(coordinator.nowMs)) {

@@ -4,7 +4,7 @@
  * retention, removed, or expire; the group's controls change. Keys are spread over all partitions, whose reads lag in a by-key queue.
  *
  * What must always hold for jobs is in the sim-*.ts files. For workers:
- * - Nobody waits for a job while there is one that could be handed out.
+ * - No worker waits for a job while there is one that could be handed out.
  * - Who waits gets one before another one gets a second at the same time, and of those that want to be the only one, one has jobs.
  * - No priority waits for more than a dozen jobs of others.
  * At the end faults stop: every job that was put is done, dropped or among the dead letters.
@@ -125,7 +125,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#coordinator.dispatch.setControls(this.#controls.current)
     for (let step = 0; step < HEALING_STEPS && !this.#isDone(); step++) this.#heal()
     for (const job of this.#jobs.all()) assert.ok(job.hasEnded, `job ${nameOf(job)} is neither done nor dead`)
-    assert.equal(this.#coordinator.dispatch.takenCount, 0, 'nobody has a job, and some are taken')
+    assert.equal(this.#coordinator.dispatch.takenCount, 0, 'no worker has a job, but some are taken')
   }
 
   #step(): void {
@@ -305,7 +305,7 @@ export class QueueSimulation implements TransactionsQueue {
     })
   }
 
-  /** Jobs are purged, or their records deleted, of which the queue is not told. */
+  /** Jobs are purged, or their records deleted without notifying the queue. */
   #drop(partition: number): void {
     const jobs = this.#jobs.of(partition)
     const endOffset = this.#pick(jobs)?.offset ?? 0
@@ -537,14 +537,14 @@ export class QueueSimulation implements TransactionsQueue {
     }
   }
 
-  /** Partitions for whose jobs somebody waits. */
+  /** Partitions for whose jobs a worker waits. */
   #awaited(): ReadonlySet<number> {
     // With saved deliveries the simulation does not know which of them has the role.
     const exclusive = this.#workers.filter(({ isExclusive }) => isExclusive && !this.#savesDeliveries)
     const others = this.#workers.filter(({ isExclusive }) => !isExclusive)
     const waits = ({ worker }: SimWorker): boolean => worker.claim.count > 0
     const limited = [...this.#limited].filter(([{ worker, count }]) => count > 0 && !worker.options.isExclusive)
-    // Whoever waits for a partition may be the only one, too.
+    // A worker that waits for a partition may also be exclusive.
     const isFree = this.#onlyWorker === null && limited.length === this.#limited.size
     const isOnlyOne = this.#onlyWorker === null ? isFree && exclusive.some(waits) : waits(this.#onlyWorker)
     const isAny = others.some(waits) || isOnlyOne

@@ -12,7 +12,7 @@ import { isCondemned, type Job } from '../stored-job.ts'
 
 export interface SimJob extends JobPlace {
   readonly content: JobContent
-  /** Nobody is to have it from then on; Infinity = never. */
+  /** When the job expires; Infinity = never. */
   readonly expiryMs: number
   /** Who has it, as far as the present coordinator knows. */
   holder: Delivery | null
@@ -23,13 +23,13 @@ export interface SimJob extends JobPlace {
   isDying: boolean
   /** Since when it has been seen waiting although it has expired. */
   overdueSinceMs: number | null
-  /** The present coordinator was told that it is done, purged or with the dead letters. */
+  /** The present coordinator knows that it is done, purged or dead-lettered. */
   hasEnded: boolean
-  /** Whoever said so was answered. */
+  /** Whether that outcome was acknowledged. */
   isEndStored: boolean
   /** Its record is not in the partition any more. */
   isDeleted: boolean
-  /** Somebody wanted it to be dropped, and may have had no answer: later jobs of its key may have begun. */
+  /** A purge was requested, possibly without a response: later jobs of its key may have begun. */
   isPurged: boolean
   hasLetter: boolean
   notBeforeMs: number
@@ -215,7 +215,7 @@ export class SimJobs {
       invariant(isSoon, () => `job ${nameOf(job)} stays with a silent worker for longer than its lock`)
       invariant(
         open.deadlineMs <= nowMs || nextMs <= open.deadlineMs,
-        () => `nobody looks when job ${nameOf(job)} is due`,
+        () => `no timer is set for when job ${nameOf(job)} is due`,
       )
     }
   }
@@ -232,7 +232,7 @@ export class SimJobs {
     )
   }
 
-  /** While somebody waits for jobs of these partitions. */
+  /** Applies while a worker waits for jobs of these partitions. */
   checkNothingReady(coordinator: Coordinator, awaited: ReadonlySet<number>, nowMs: number): void {
     const { ledgers } = coordinator
     const held = this.heldPartitions(coordinator, nowMs)
@@ -273,7 +273,7 @@ export class SimJobs {
           () => `job ${nameOf(job)} has ended, and ${nameOf(earlier)} of its key comes again`,
         )
       }
-      // The log may not have the last delay, and does not count a delivery under way.
+      // The log may not have the last delay, and does not count a delivery in flight.
       const notBeforeMs = !job.wasTaken && job.savedWith <= this.#savedCount ? job.notBeforeMs : 0
       Object.assign(job, {
         hasEnded: isGone,

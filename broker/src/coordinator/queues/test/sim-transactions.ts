@@ -4,7 +4,7 @@
  * A worker stages jobs, and commits only when the queue has confirmed them all. Or it aborts, or is gone: then the queue asks, and the
  * coordinator aborts. Coordinators fail over; what a worker stages may come late, and so may ends, and again.
  *
- * A job has one outcome: while a transaction that has it may be committed, or is, nobody is given the job.
+ * A job has one outcome: while a transaction that has it may be committed, or is, the job is not delivered.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Random } from 'raft-ts/testing'
@@ -34,7 +34,7 @@ export class SimTransactions {
   readonly #queue: TransactionsQueue
   readonly #coordinator = new TestCoordinator()
   #all: SimTransaction[] = []
-  /** The next transactions of producers that have none under way. */
+  /** The next transactions of producers that have none open. */
   readonly #free: TransactionId[] = []
   /** On their way to the queue. */
   #markers: Marker[] = []

@@ -112,7 +112,7 @@ function messageOf({ producerEpoch, outcome, participant }: Marker): Message {
   return { type: 'marker', epoch: producerEpoch - 1, outcome, partition: participant.partition }
 }
 
-/** What the client may do; several of its transactions may be at work, as messages of old ones are still under way. */
+/** What the client may do; several of its transactions may be at work, as messages of old ones are still in flight. */
 function* clientSteps(state: State): Generator<Step> {
   for (let epoch = 0; epoch < TRANSACTION_COUNT; epoch++) {
     if ((epoch > 0 && !hasAnswer(state, epoch - 1)) || hasEnd(state, epoch)) continue

@@ -80,7 +80,7 @@ export class TestCoordinator {
     return this.shard.end({ transaction, principal, outcome, participants }, this.nowMs)
   }
 
-  /** @returns what the producer goes on with. */
+  /** @returns the producer's next transaction id. */
   end(transaction: TransactionId, outcome: Outcome, ...participants: readonly Participant[]): TransactionId {
     const { error, next } = this.take(this.tryEnd(transaction, outcome, participants))
     assert.equal(error, null)

@@ -114,7 +114,7 @@ export class SimClient extends SimProcess {
       (response) => {
         if (response instanceof StratalogError) {
           if (response.code !== 'PRODUCER_FENCED') return refusal(response)
-          // Whoever asks for an abort may have been fenced by it.
+          // A client that requests an abort may have been fenced by it.
           transaction.answer('abort')
           return finish(null)
         }

@@ -1,7 +1,7 @@
 /**
  * The coordinator of simulated transactions: a leading shard, a log that commits late, and failovers that cut it at any record.
  *
- * The former leader goes on for a while without knowing: it answers what needs no commit. Every record goes through its bytes. A
+ * The deposed leader keeps running for a while: it answers what needs no commit. Every record goes through its bytes. A
  * leader's state must be what a follower that applies the same records has (`mirror`): of the producers that an event changed after that
  * event, of all before a failover. After it, the state must be what the whole log, and its checkpoint, give.
  */
@@ -103,7 +103,7 @@ export class SimCoordinator {
     this.#leader = this.#lead(log)
   }
 
-  /** Throws when the state is not as it must be. */
+  /** Throws when the state is malformed. */
   checkAll(): void {
     assertSame(this.#leader.shard, this.#mirror, 'what a follower applied')
   }

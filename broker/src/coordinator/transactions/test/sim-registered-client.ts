@@ -1,5 +1,5 @@
 /**
- * A client with a `transactional.id`, which another one may have as well: whoever starts later takes over, and the other one starts again.
+ * A client with a `transactional.id`, which another one may have as well: the later one takes over, and the other one starts again.
  * Participants have the transaction join before they take anything of it.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -100,7 +100,7 @@ export class SimRegisteredClient extends SimProcess {
         this.transaction = null
         if (error === null) transaction.answer(outcome)
         if (error?.code === 'TRANSACTION_ABORTED') transaction.answer('abort')
-        // With other errors it does not know: a commit may have been answered to nobody, and then another client has taken over.
+        // With other errors it does not know: a commit's response may have been lost, and then another client has taken over.
         if (error === null && next !== null) this.after(this.#world.random.below(50), () => this.#run(next))
         else if (error?.code === 'TRANSACTION_ABORTED' && this.#world.random.chance(0.5)) this.begin(transaction.id)
         else this.#restart()

@@ -33,7 +33,7 @@ export class SimTransaction {
     invariant(outcome === 'abort' || isDecided, () => `${where()}, which is not committed to the log`)
     invariant(
       this.#answer === null || this.#answer === outcome,
-      () => `${where()}; the client was told ${this.#answer}`,
+      () => `${where()}; the client received ${this.#answer}`,
     )
     for (const [other, theirs] of this.#ended)
       invariant(theirs === outcome, () => `${where()}, with ${theirs} at ${other}`)
@@ -43,11 +43,11 @@ export class SimTransaction {
   /** The client learns the outcome. */
   answer(outcome: Outcome): void {
     const isSame = this.#answer === null || this.#answer === outcome
-    invariant(isSame, () => `the client of ${this.name} is told ${outcome} after ${this.#answer}`)
+    invariant(isSame, () => `the client of ${this.name} receives ${outcome} after ${this.#answer}`)
     for (const [participant, theirs] of this.#ended) {
       invariant(
         theirs === outcome,
-        () => `the client of ${this.name} is told ${outcome}, with ${theirs} at ${participant}`,
+        () => `the client of ${this.name} receives ${outcome}, with ${theirs} at ${participant}`,
       )
     }
     this.#answer = outcome

@@ -89,7 +89,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#byKey = new Map(this.participants.map((each) => [each.key, each]))
   }
 
-  /** Runs to the end. Throws at the first thing that is not as it must be. @returns how many transactions there were. */
+  /** Runs to the end. Throws at the first thing that is malformed. @returns how many transactions there were. */
   run(): number {
     for (const place of CLIENTS.keys()) this.#startClient(place)
     this.#every(250, () => {
