@@ -49,7 +49,7 @@ export type ShardCommand<Response> = (shard: GroupShard, nowMs: number) => Resul
 export interface HeartbeatWait {
   /** 0 = not at all. */
   readonly maxWaitMs: number
-  /** Calls `listener` when the client has disconnected or cancelled the call; at once if it has already. */
+  /** Calls `listener` when the client disconnects or cancels the call, or immediately if it already has. */
   readonly onGone: (listener: () => void) => void
 }
 
@@ -193,7 +193,7 @@ export class ActiveCoordinator {
     })
   }
 
-  /** Answers when all members have joined, or their time is up. Errors: as {@link run}. @param onGone as in HeartbeatWait. */
+  /** Responds when all members have joined or timed out. Errors: as {@link run}. @param onGone as in HeartbeatWait. */
   join(request: ClassicJoin, onGone: HeartbeatWait['onGone']): Promise<JoinAnswer> {
     const { groupId } = request
     const onWaiting = (requestId: number): void => {
@@ -209,7 +209,7 @@ export class ActiveCoordinator {
     return this.#exchange(groupId, join, onWaiting) as Promise<JoinAnswer>
   }
 
-  /** Answers when the group's leader has assigned the partitions. Errors: as {@link run}. */
+  /** Responds when the group's leader has assigned the partitions. Errors: as {@link run}. */
   sync(request: ClassicSync): Promise<SyncAnswer> {
     const sync = (requestId: number): ShardCommand<null> => {
       return (shard, nowMs) => shard.classic.sync(request, requestId, nowMs)
@@ -217,7 +217,10 @@ export class ActiveCoordinator {
     return this.#exchange(request.groupId, sync, () => undefined) as Promise<SyncAnswer>
   }
 
-  /** Answers the waiting heartbeats, and later ones that would wait, with `error`: their members then find the new coordinator. */
+  /**
+   * Fails parked heartbeats, and any that would be parked later, with `error`, so that their members find the new
+   * coordinator.
+   */
   endParking(error: StratalogError): void {
     this.#parkingError = error
     for (const { answer } of this.#parked.takeAll()) answer(Promise.reject(error))
@@ -425,7 +428,7 @@ export class ActiveCoordinator {
     }
   }
 
-  /** Answers the waiting heartbeats of members for which something has changed. */
+  /** Completes the parked heartbeats of members whose state has changed. */
   #wake(groupId: string, memberIds: readonly string[]): void {
     for (const memberId of memberIds) {
       const parked = this.#parked.take(groupId, memberId)

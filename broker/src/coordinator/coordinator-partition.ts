@@ -100,7 +100,7 @@ export class CoordinatorPartition {
     return coordinatorPartition
   }
 
-  /** Why it no longer coordinates groups, for operators; null while it does. */
+  /** The reason why it has stopped coordinating groups, for operators; else null. */
   get problem(): string | null {
     const state = this.#state
     return state.kind === 'ended' && state.error.code !== 'SHUTTING_DOWN' ? state.error.message : null
@@ -111,7 +111,10 @@ export class CoordinatorPartition {
     return this.#state.kind === 'loading'
   }
 
-  /** Answers requests about the groups. Errors: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, STORAGE_ERROR, SHUTTING_DOWN. */
+  /**
+   * The coordinator that serves group requests. Errors: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, STORAGE_ERROR,
+   * SHUTTING_DOWN.
+   */
   get active(): ActiveCoordinator | StratalogError {
     const state = this.#state
     if (state.kind === 'leading') return state.active

@@ -25,7 +25,7 @@ export interface GroupCoordinatorOptions {
   /** See CheckpointWriter. */
   readonly checkpointBytesMin: number
   readonly clock: Clock
-  /** Says which records older releases can read. */
+  /** Decides which records older releases can read. */
   readonly features: FeatureGate
   /** See ActiveCoordinator. */
   readonly catchUpMetadata: () => Promise<void>
@@ -234,7 +234,7 @@ export class GroupCoordinator {
     }
   }
 
-  /** Those of partitions that this broker leads. */
+  /** The coordinators of the partitions that this broker leads. */
   *actives(): Generator<ActiveCoordinator> {
     for (const { coordinator } of this.#hosted.values()) {
       if (coordinator.activeOrNull !== null) yield coordinator.activeOrNull

@@ -121,7 +121,7 @@ export class GroupRecordStore {
     await this.#store.batch(operations, { sync: false })
   }
 
-  /** Groups with jobs that are to be put later, or on their way. Errors: StoreError, GroupRecordError. */
+  /** The groups with delayed jobs, waiting or being dispatched. Errors: StoreError, GroupRecordError. */
   async delayedGroups(): Promise<ReadonlySet<string>> {
     const groups = new Set<string>()
     const { from: first, to } = keysWithPrefix(delayedPrefix(this.#prefix))
@@ -162,7 +162,9 @@ export class GroupRecordStore {
     return { jobs, from: first ?? delayedFrom(this.#prefix, groupId, untilMs + 1), nextDueMs }
   }
 
-  /** Ids of a queue's jobs that are to be put later, without those that are there for their ids only. Errors: as {@link delayedGroups}. */
+  /**
+   * The ids of a queue's delayed jobs, excluding entries kept only for deduplication. Errors: as {@link delayedGroups}.
+   */
   async *delayedJobIds(groupId: string): AsyncGenerator<string> {
     for await (const { jobId, isPut } of this.delayedEntries(groupId, '')) if (!isPut) yield jobId
   }
@@ -202,7 +204,7 @@ export class GroupRecordStore {
     return record?.type === 'job-dispatch' ? record.value : null
   }
 
-  /** All jobs that are to be put later, and those on their way. Errors: as {@link delayedGroups}. */
+  /** All delayed jobs, waiting or being dispatched. Errors: as {@link delayedGroups}. */
   async *delayed(): AsyncGenerator<DelayedRecord> {
     for (const prefix of [delayedPrefix(this.#prefix), dispatchesPrefix(this.#prefix)]) {
       for await (const [, row] of this.#store.iterate(keysWithPrefix(prefix))) yield delayedRecord(row)

@@ -93,7 +93,7 @@ export class TransactionCoordinator {
     return active
   }
 
-  /** Those of partitions that this broker leads. */
+  /** The coordinators of the partitions that this broker leads. */
   *actives(): Generator<ActiveTransactions> {
     for (const { coordinator } of this.#hosted.values()) {
       const { activeOrNull } = coordinator

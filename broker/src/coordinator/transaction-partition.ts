@@ -50,7 +50,7 @@ export class TransactionPartition {
     this.#checkLeadership()
   }
 
-  /** Why it no longer coordinates transactions, for operators; null while it does. */
+  /** The reason why it has stopped coordinating transactions, for operators; else null. */
   get problem(): string | null {
     const state = this.#state
     return state.kind === 'ended' && state.error.code !== 'SHUTTING_DOWN' ? state.error.message : null
@@ -100,7 +100,7 @@ export class TransactionPartition {
       () => {
         if (this.#state === loading) this.#lead(epoch, loaded.shard)
       },
-      // It was closed, or has failed, which its listener hears.
+      // The partition was closed or has failed; its listener handles that.
       () => undefined,
     )
   }

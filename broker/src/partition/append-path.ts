@@ -97,8 +97,9 @@ export class AppendPath implements Tickable {
   }
 
   /**
-   * Proposes the batches that have waited for this election, which saves each replica a flush. As the leader does not know yet what is
-   * committed, that is only for those which its log alone admits, and which are answered after their commit.
+   * Proposes the batches that waited for this election, which saves each replica a flush. The new leader does not know
+   * the high watermark yet, so this covers only batches that its log alone can validate and that are acknowledged after
+   * their commit.
    */
   onElected(): void {
     const { producers, errors } = this.#parts
@@ -148,13 +149,13 @@ export class AppendPath implements Tickable {
     this.#writeWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)
   }
 
-  /** Answers and removes every waiter: the replica does not serve any more. */
+  /** Fails and removes every waiter, because the replica has stopped serving. */
   failAll(error: StratalogError): void {
     this.#commitWaiters.failAll({ kind: 'error', error })
     this.#writeWaiters.failAll({ kind: 'error', error })
   }
 
-  /** Answers every waiter although its batch may still be committed. */
+  /** Fails every waiter, although its batch may still be committed. */
   answerAll(error: StratalogError): void {
     this.#commitWaiters.answerAll({ kind: 'error', error })
     this.#writeWaiters.answerAll({ kind: 'error', error })
@@ -185,7 +186,10 @@ export class AppendPath implements Tickable {
     error: this.#error('REQUEST_TIMED_OUT', 'the batch was not acknowledged within timeout_ms'),
   })
 
-  /** Appends the batch unless it is a repeat, and arranges its answer. @returns the reason for a refusal, else null. */
+  /**
+   * Appends the batch unless it is a duplicate, and schedules its response. @returns the error if it is rejected, else
+   * null.
+   */
   #append(batch: Buffer, header: CheckedBatch, options: ProduceOptions, done: ProduceCallback): StratalogError | null {
     const { producers } = this.#parts
     if (header instanceof StratalogError) return header
@@ -244,8 +248,8 @@ export class AppendPath implements Tickable {
   }
 
   /**
-   * Answers with an error after which the producer gives up. First a majority must confirm that this broker still
-   * leads: a deposed leader does not know what its successor has acknowledged.
+   * Responds with an error that the producer will not retry. A majority must first confirm this broker's leadership,
+   * because a deposed leader does not know what its successor has acknowledged.
    */
   #refuseAsLeader(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
     const { group, context } = this.#parts
@@ -308,7 +312,7 @@ export class AppendPath implements Tickable {
   }
 }
 
-/** Whether this replica and most of the others have disk room for client records. */
+/** Whether this replica and most of the others have disk space for client records. */
 export function hasRoom({ group, context }: ReplicaParts): boolean {
   const { room } = context
   return room.isAmple || canAcceptRecords(room, group.nodeId, group.members.voters)

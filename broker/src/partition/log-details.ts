@@ -87,7 +87,7 @@ export class ReplicaInspection {
     return this.#parts.group.leaderEpoch
   }
 
-  /** It has no leader, and elects one when it is needed. */
+  /** Whether the partition has no leader and elects one on demand. */
   get isDormant(): boolean {
     return this.#parts.group.isDormant
   }

@@ -104,7 +104,7 @@ export class OffsetWaiters {
     this.#earliestDeadlineMs = Number.POSITIVE_INFINITY
   }
 
-  /** Answers all waiters with `outcome` and forgets them. */
+  /** Completes all waiters with `outcome` and removes them. */
   failAll(outcome: ProduceOutcome): void {
     while (this.#count > 0) {
       const waiter = this.#ring[this.#head]!
@@ -114,12 +114,12 @@ export class OffsetWaiters {
     this.#earliestDeadlineMs = Number.POSITIVE_INFINITY
   }
 
-  /** Answers all waiters with `outcome`; they keep their places without being called again. */
+  /** Completes all waiters with `outcome`; they keep their slots but are not called again. */
   answerAll(outcome: ProduceOutcome): void {
     this.#answerWhere(() => true, outcome)
   }
 
-  /** Answers waiters whose deadline is at or before `nowMs`. O(1) while there are none. */
+  /** Completes waiters whose deadline is at or before `nowMs`. O(1) while there are none. */
   expire(nowMs: number, outcome: () => ProduceFailure): void {
     if (nowMs < this.#earliestDeadlineMs) return
     this.#answerWhere(({ startMs, timeoutMs }) => {
@@ -146,7 +146,7 @@ export class OffsetWaiters {
     this.#answerRefusedAtHead()
   }
 
-  /** Answers refused batches (endOffset 0) that waited only for the answers before them. */
+  /** Completes rejected batches (endOffset 0) that waited only for earlier responses. */
   #answerRefusedAtHead(): void {
     for (let i = 0; i < this.#count; i++) {
       const waiter = this.#ring[(this.#head + i) & (this.#ring.length - 1)]!

@@ -103,7 +103,7 @@ export interface PartitionSpec {
   readonly directory: string
   /** Whether the folder exists; default: unknown. */
   readonly hasFolder?: boolean
-  /** Followers learn of each commit at once instead of with the next append. Default false. */
+  /** Whether followers learn of each commit immediately instead of with the next append. Default false. */
   readonly announcesCommitsAtOnce?: boolean
 }
 

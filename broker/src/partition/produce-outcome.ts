@@ -1,7 +1,7 @@
 /** Options and outcome of producing one batch. */
 import type { StratalogError } from '@stratalog/proto'
 
-/** How many replicas must have a batch before its producer is answered; see `Acks` in common.proto. */
+/** How many replicas must have a batch before it is acknowledged; see `Acks` in common.proto. */
 export type Acks = 'all' | 'leader' | 'none'
 
 /** The guarantee of an acknowledgement, weakest first; see `Durability` in common.proto. */
@@ -27,7 +27,7 @@ export interface ProduceOptions {
   readonly awaitsElection?: boolean
 }
 
-/** A batch that was written, as durably as `durability` says. */
+/** A batch that was written with the given `durability`. */
 export interface ProduceSuccess {
   readonly kind: 'ok'
   readonly baseOffset: number

@@ -1,14 +1,15 @@
 /**
- * What a partition remembers of its idempotent producers, to recognise repeated batches.
+ * Tracks a partition's idempotent producers in order to detect duplicate batches.
  *
  * Pure: replaying the headers of the log's batches gives the same state. For each producer id it holds the epoch and
- * the last five batches, as producers have at most five in flight. Markers of transactions stand among them as batches without records: the
- * raised epoch that a marker carries refuses what comes late. Batches that are not durable are kept in addition to
- * those five, so that the state after a truncation to any possible end is exact.
- * Invariant: batches of a producer ascend in offset and, within an epoch, are consecutive in sequence. Invariant: at
- * most {@link BATCH_COUNT_MAX} durable batches of a producer are kept once another one comes. Invariant: `endOffset`
- * only grows, except in {@link ProducerState.truncateTo} and {@link ProducerState.resetTo}. Source: Kafka
- * ProducerStateManager, ProducerAppendInfo, ProducerStateEntry.
+ * the last five batches, because producers have at most five in flight. Transaction markers are stored among them as
+ * batches without records; a marker's higher epoch fences late writes. Batches that are not durable yet are kept in
+ * addition to those five, so that the state is exact after any possible truncation.
+ *
+ * Invariant: a producer's batches ascend in offset and, within an epoch, are consecutive in sequence.
+ * Invariant: at most {@link BATCH_COUNT_MAX} durable batches of a producer are kept once another one arrives.
+ * Invariant: `endOffset` only grows, except in {@link ProducerState.truncateTo} and {@link ProducerState.resetTo}.
+ * Source: Kafka ProducerStateManager, ProducerAppendInfo, ProducerStateEntry.
  */
 import { invariant } from '@stratalog/proto'
 import { addSequence } from '@stratalog/proto/records'
@@ -42,7 +43,7 @@ export interface WrittenBatch {
   readonly logAppendTimeMs: number
   /** First offset of the transaction that is open behind the batch; null = none is. */
   readonly openFrom: number | null
-  /** It has no records, and its sequences are an empty range. */
+  /** A marker has no records, and its sequence range is empty. */
   readonly isMarker: boolean
 }
 
@@ -305,7 +306,7 @@ export class ProducerState {
     this.#producers.set(producerId, entry)
   }
 
-  /** Those with an open transaction are kept beyond the limit: new transactions are refused then. */
+  /** Producers with an open transaction are kept beyond the limit; new transactions are then rejected. */
   #insert(entry: ProducerEntry): void {
     if (this.#producers === NO_PRODUCERS) this.#producers = new Map()
     this.#producers.set(entry.producerId, entry)

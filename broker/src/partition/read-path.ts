@@ -173,7 +173,7 @@ export class PartitionRead {
   /** Whole data batches in order, one or more per chunk; empty if nothing more is committed. Must not be changed. */
   readonly chunks: readonly Buffer[]
   readonly sizeBytes: number
-  /** Where to continue reading: after the batches, and whatever is not shown after them. */
+  /** The offset to continue from, after the returned batches and any hidden ones that follow. */
   readonly nextOffset: number
 
   constructor(chunks: readonly Buffer[], nextOffset: number) {
@@ -217,7 +217,7 @@ export async function readData(
     })
     if (hasTransactions && !isAll) {
       const aborted = new AbortedBatches(await log.transactions.aborted(next, nextOffset))
-      // Retention or compaction may have removed what said which ones are aborted: the next read says so, or has others.
+      // Retention or compaction may have removed the abort information; the next read fails or returns other batches.
       if (next < log.logStartOffset || log.replacementCount !== replacementCount) continue
       shown = piecesOf(shown, (chunk, at) => !aborted.has(chunk, at))
     }

@@ -95,9 +95,10 @@ export class RecordPath {
   }
 
   /**
-   * Why a client is not served, or null. A leader that does not know yet what is committed says so: OFFSET_NOT_AVAILABLE.
-   * @param knownEpoch the leader epoch in which the client believes the partition to be, -1 if it does not know. Another one
-   * is UNKNOWN_LEADER_EPOCH or FENCED_LEADER_EPOCH: this broker, or the client, has missed an election.
+   * The error that prevents serving a client, or null. A leader that does not know its high watermark yet returns
+   * OFFSET_NOT_AVAILABLE.
+   * @param knownEpoch the client's leader epoch, -1 if unknown. A mismatch is UNKNOWN_LEADER_EPOCH if this broker
+   * missed an election, and FENCED_LEADER_EPOCH if the client did.
    */
   fault(knownEpoch = -1): StratalogError | null {
     const { errors, group, context, topic, partition } = this.#parts
@@ -159,7 +160,7 @@ export class RecordPath {
           ? await log.transactions.aborted(toOffset(from), toOffset(read.nextOffset))
           : NONE
         if (hasTransactions && from < log.logStartOffset) throw this.#outOfRange(offset)
-        // Compaction may have removed what said which ones are aborted.
+        // Compaction may have removed the information on which batches are aborted.
         if (hasTransactions && log.replacementCount !== replacementCount) continue
         context.traffic.reads.observe((clock.monotonicMs() - startMs) / 1000)
         return new RecordRead(read, aborted)

@@ -107,7 +107,7 @@ export async function namesIn(fileSystem: FileSystem, directory: string): Promis
 
 const STALE_SUFFIX = /\.stale-g\d+$/
 
-/** Whether the replica was never written: no folder is missed. */
+/** Whether the replica was never written, so that it needs no directory. */
 export function isUnwritten(row: GroupStateRow | null): boolean {
   return row === null || (row.isUnwritten === true && row.resetTo === null)
 }
@@ -143,7 +143,7 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
   return true
 }
 
-/** Removes the folders of abandoned replicas. @param names where they are looked for; null = in the folder around. */
+/** Removes the directories of abandoned replicas. @param names the candidates; null = list the parent directory. */
 export async function removeStaleReplicas(
   fileSystem: FileSystem,
   directory: string,

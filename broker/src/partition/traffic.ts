@@ -25,7 +25,7 @@ export class BrokerTraffic implements MarkedCounts {
   bytesIn = 0
   bytesOut = 0
   marks: number[] | null = null
-  /** From the append of a batch to the answer that it was written, or that this took too long. */
+  /** Latency from the append of a batch to its acknowledgement or timeout. */
   readonly acknowledgements: Histogram = new Histogram()
   /** Latency of batch reads from memory or disk, excluding time spent waiting for new batches. */
   readonly reads: Histogram = new Histogram()

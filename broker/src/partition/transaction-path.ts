@@ -40,7 +40,7 @@ export class TransactionPath {
     this.#changes = changes
   }
 
-  /** Those without a marker in this replica's log, the oldest first. */
+  /** The transactions without a marker in this replica's log, oldest first. */
   get open(): Iterable<OpenTransaction> {
     return this.#parts.log.transactions.open
   }

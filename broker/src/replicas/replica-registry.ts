@@ -1,8 +1,8 @@
 /**
- * The partitions of this broker: opened, created, grown and deleted as the metadata says.
+ * Opens, creates and deletes this broker's replicas to match the cluster metadata.
  *
- * A partition that cannot be opened does not affect the others: its clients get the error. Folders of unknown topics
- * are reported and never deleted.
+ * A partition that cannot be opened does not affect the others: its clients get the error. Directories of unknown
+ * topics are reported and never deleted.
  */
 import { join } from 'node:path'
 import { InvariantError, invariant, isStratalogError, StratalogError, topicPartitionKey } from '@stratalog/proto'
@@ -31,7 +31,7 @@ import { initialVotersFor, replicaOn } from './own-replica.ts'
 import { ReopenSchedule } from './reopen-schedule.ts'
 import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
 
-/** Partitions opened at once, of all topics: enough to keep a disk busy, few enough for the thread pool. */
+/** Limit on concurrent opens across all topics: enough to keep a disk busy, few enough for the thread pool. */
 const OPENING_COUNT_MAX = 16
 
 /**
@@ -45,7 +45,7 @@ const OPENING_NEW_COUNT_MAX = 50
 /** A start leaves out these when they are more: a second's work, during which those in use can be served. */
 const NEW_AT_START_MAX = 1000
 
-/** New ones from which on all folders are listed. */
+/** The number of new replicas from which all directories are listed in one call. */
 const LISTED_COUNT_MIN = 50
 
 const NOT_REMOVED = 'directories of a deleted topic could not be removed yet'
@@ -280,8 +280,8 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Stops all replicas at once, so that none holds elections while others are being closed, and their last rows share a
-   * write of the store. Their logs stay open until {@link close}.
+   * Stops all replicas together, so that none holds elections while others are being closed, and their last rows share
+   * a write of the store. Their logs stay open until {@link close}.
    */
   stop(): Promise<void> {
     const reason = new StratalogError('SHUTTING_DOWN')
@@ -326,7 +326,7 @@ export class ReplicaRegistry {
     if (isAnyDue) await this.#openAll([entry.assignment])
   }
 
-  /** A full disk may have room at any time; after other errors the delays grow. */
+  /** A full disk may have space again at any time; after other errors the delays grow. */
   #isDue({ assignment }: TopicEntry, partition: number, place: Partition | ClosedReplica, nowMs: number): boolean {
     if (!(place instanceof Partition) && place.error.code === 'DISK_FULL') return true
     return this.#reopenings.isDue(raftGroupKey(assignment.topicId, partition), nowMs)
@@ -366,7 +366,7 @@ export class ReplicaRegistry {
     while (unopened.length > 0) {
       const some = unopened.splice(0, OPENING_NEW_COUNT_MAX)
       await runBounded(some, OPENING_NEW_COUNT_MAX, (replica) => this.#openDue(replica, folders))
-      // They need no disk, so that nothing else would run before all are open: other brokers would take this one for dead.
+      // Yield, because these opens do no I/O and would block the event loop until other brokers consider this one dead.
       if (unopened.length > 0) await pauseOn(context.ticks.clock, 0)
     }
     await runBounded(written, OPENING_COUNT_OF_CHANGE_MAX, (replica) => this.#opening.run(() => this.#openDue(replica)))
@@ -383,7 +383,7 @@ export class ReplicaRegistry {
     )
   }
 
-  /** @param folders all; null if unknown. */
+  /** @param folders all partition directories; null if unknown. */
   async #openDue(due: DueReplica, folders: ReadonlySet<string> | null = null): Promise<void> {
     const { assignment, entry, placed } = due
     const { partition } = placed

@@ -12,7 +12,7 @@ export interface TopicAssignment {
   readonly usesReserve?: boolean
   /** The partition count of the whole topic. */
   readonly partitionCount: number
-  /** Those without a replica on this broker are ignored. */
+  /** Partitions without a replica on this broker are ignored. */
   readonly partitions: readonly PartitionAssignment[]
 }
 

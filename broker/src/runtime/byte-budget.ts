@@ -1,9 +1,9 @@
 /**
- * A bound on bytes held for clients, shared by those who take from it.
+ * A shared limit on the bytes held for clients.
  *
- * Taking never fails: a stream that finds the budget over its limit stops reading or sending and waits. Waiters are woken when the
- * budget is down to half, all at once, so that a waiter with nothing to do cannot keep others asleep; each may then bring one
- * message more. The bound in memory is thus the limit and one message per waiter.
+ * Taking never fails: a stream that finds the budget over its limit stops reading or sending and waits. All waiters are
+ * woken together when usage falls to half, so that an idle waiter cannot block the others. Each may then add one more
+ * message, so memory is bounded by the limit plus one message per waiter.
  */
 import { invariant } from '@stratalog/proto'
 import { current, type Live } from './live.ts'

@@ -7,7 +7,7 @@ const CALL_SECONDS: readonly number[] = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05
 export class CallMeter {
   readonly protocol: string
   readonly operation: string
-  /** Streams that have not ended; null for an operation with one answer. */
+  /** The number of open streams; null for a unary operation. */
   openStreamCount: number | null = null
   /** Null until the first call: most operations of most brokers are never used. */
   #times: Histogram | null = null

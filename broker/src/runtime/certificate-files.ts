@@ -31,7 +31,7 @@ export interface CertificateFilesOptions {
   readonly paths: CertificatePaths
   /** The advertised DNS names and addresses. Clients reject a certificate that lacks them. */
   readonly hosts?: readonly string[]
-  /** Why a certificate that is sound in itself is of no use here, in a clause that follows its name; else null. */
+  /** Returns why an otherwise valid certificate is unusable here, as a clause that follows its name; else null. */
   readonly defectOf?: (certificate: X509Certificate) => string | null
   readonly clock: Pick<Clock, 'nowMs' | 'every'>
   readonly logger: EventLog
@@ -55,7 +55,7 @@ export class CertificateFiles {
   readonly #stopPolling: () => void
   #contents: TlsFileContents
   #current: CheckedCertificate
-  /** Why the files are not in use as they are now. */
+  /** The reason why the current files were rejected. */
   #refusal: string | null = null
   #isLoading = false
   #lastLoad: Promise<void> = Promise.resolve()

@@ -1,8 +1,8 @@
 /**
- * Ends a process that can no longer trust its own state: a last log line, then exit.
+ * Exits a process that can no longer trust its own state, after a last log line.
  *
- * Acknowledged data is on disk and is recovered at the next start. Nothing is flushed, closed or answered, as the code
- * that would do it has just been proved wrong.
+ * Acknowledged data is on disk and is recovered at the next start. Nothing is flushed, closed or responded to, because
+ * the code that would do it has just proved faulty.
  */
 import type { Logger } from './logger.ts'
 

@@ -1,4 +1,7 @@
-/** Calls `task` for every item, `concurrencyMax` at once. Rejects with the first failure, once running tasks ended. */
+/**
+ * Calls `task` for every item, at most `concurrencyMax` concurrently. Rejects with the first failure after running
+ * tasks have ended.
+ */
 
 export async function runBounded<T>(
   items: Iterable<T>,

@@ -13,7 +13,10 @@ import {
   removeClassicMember,
 } from './rebalance.ts'
 
-/** SyncGroup: answers once the leader has sent the assignment. An error that is returned has changed nothing. */
+/**
+ * Handles SyncGroup, which completes once the leader has sent the assignment. A returned error means that nothing
+ * changed.
+ */
 export function sync(change: ClassicChange, request: ClassicSync, requestId: number): StratalogError | null {
   const { classic, pending } = change
   const { groupId } = request

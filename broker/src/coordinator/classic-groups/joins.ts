@@ -7,7 +7,7 @@ import type { ClassicJoin } from './classic-types.ts'
 import type { ClassicProtocol } from './classic-value.ts'
 import { beginRebalance, type ClassicChange, rebalance, storeGeneration } from './rebalance.ts'
 
-/** Answers now or later, under the request's id. An error that is returned has changed nothing. */
+/** Responds now or later, under the request's id. A returned error means that nothing changed. */
 export function join(change: ClassicChange, request: ClassicJoin, requestId: number): StratalogError | null {
   const { classic, pending } = change
   const { groupId, memberId, protocolType, protocols } = request

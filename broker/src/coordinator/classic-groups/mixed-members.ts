@@ -22,7 +22,7 @@ import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './
 import { CONSUMER_PROTOCOL, type ConsumerSubscription, subscriptionIn, writeAssignment } from './consumer-protocol.ts'
 import { maybeBecomeClassic, memberValueOf } from './conversions.ts'
 
-/** Answers at once. An error that is returned has changed nothing. */
+/** Responds immediately. A returned error means that nothing changed. */
 export function joinMixed(pending: PendingRecords, request: ClassicJoin, requestId: number): StratalogError | null {
   const { group, context, nowMs, answers } = pending
   const { groupId, instanceId, protocols, protocolType } = request
@@ -68,7 +68,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
       ...{ leaderId: '', skipsAssignment: false, members: [] },
     },
   })
-  // It may have taken the place of the last member that was not of its kind.
+  // It may have replaced the last non-classic member.
   if (former !== undefined) maybeBecomeClassic(pending)
   return null
 }

@@ -85,7 +85,7 @@ export function union(left: Assignment, right: Assignment): Assignment {
   return all
 }
 
-/** Throws InvariantError unless the set is as the head of this file says. */
+/** Throws InvariantError unless the set satisfies the invariant in the file header. */
 export function checkAssignment(set: Assignment): void {
   for (const [topicId, partitions] of set) {
     invariant(partitions.length > 0, () => `topic ${topicId} has no partitions in a set`)

@@ -61,12 +61,12 @@ export interface TargetValue {
 export interface CurrentValue {
   /** Changes with `assigned`, so that a heartbeat shows which change the member knows. */
   readonly memberEpoch: number
-  /** The epoch before, -1 = none: a member that did not get the last answer still presents it. */
+  /** The previous epoch, -1 = none. A member that missed the last response still sends it. */
   readonly previousEpoch: number
   readonly assigned: Assignment
   /** Revoked partitions that the member may still be reading. Disjoint from `assigned`. */
   readonly revoking: Assignment
-  /** A static member that has left for a while: it owns nothing and keeps its target. */
+  /** Whether a static member has left temporarily: it owns nothing but keeps its target. */
   readonly away: boolean
 }
 
@@ -119,7 +119,10 @@ export interface StagedOffset {
   readonly partition: number
   /** Its time is that at which the transaction first staged an offset of the partition. */
   readonly value: OffsetValue
-  /** It also replaces a higher offset: a Kafka client staged it, and no other commit of the partition has followed. */
+  /**
+   * Whether it also replaces a higher offset: a Kafka client staged it, and no other commit of the partition has
+   * followed.
+   */
   readonly mayRewind?: true
 }
 
@@ -128,12 +131,12 @@ export interface SettingsValue {
   readonly settings: Readonly<Record<string, string>>
 }
 
-/** A job that is not done, although later ones were handed out. */
+/** An unfinished job below the delivery position. */
 export interface OpenJob {
   readonly offset: number
   /** The delivery count, excluding the delivery in flight. */
   readonly attempts: number
-  /** When it may be handed out again, ms since 1970; 0 = at once. */
+  /** The earliest redelivery time, ms since 1970; 0 = immediately. */
   readonly notBeforeMs: number
 }
 
@@ -219,9 +222,9 @@ export interface DelayedJob {
   readonly timeZone: string
   /** See priorities.ts. */
   readonly priority: number
-  /** Once it is put, its id is kept for a while, so that it is not put twice. */
+  /** Whether its id is kept for deduplication after it is enqueued. */
   readonly keepsId: boolean
-  /** It is in its queue: only its id is still here. */
+  /** Whether it has been enqueued, so that only its id remains. */
   readonly isPut: boolean
   readonly key: Buffer | null
   readonly value: Buffer | null

@@ -1,9 +1,9 @@
 /**
- * All groups of one partition of the offsets topic: members and timers; OffsetRequests has the rest.
+ * The groups of one offsets-topic partition, with their members and timers. OffsetRequests handles offsets.
  *
- * While another broker leads the partition, only committed records are applied. The leader answers requests: each checks, makes
- * records, applies them at once, and returns them with the response, which is sent when the records are committed. If that fails,
- * or the leadership is lost, the owner drops the shard and builds a new one from what is committed.
+ * On a follower, only committed records are applied. The leader validates each request, applies its records
+ * immediately, and returns them with the response, which is sent once they commit. If the commit fails or leadership is
+ * lost, the owner discards the shard and rebuilds it from the committed log.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
@@ -104,7 +104,7 @@ export class GroupShard {
     for (const group of this.#table.groups.values()) yield* group.records()
   }
 
-  /** Starts to answer, when all that is committed has been applied. The session timeout of every member starts again. */
+  /** Starts serving requests, after all committed records are applied. Restarts every member's session timeout. */
   takeLead(topics: TopicCatalog, nowMs: number): GroupChange[] {
     invariant(!this.#table.isLeading, 'the shard leads already')
     const patterns = new TopicPatterns(topics)
@@ -307,7 +307,7 @@ export class GroupShard {
   }
 }
 
-/** Whether the last member has left, but the group's record that says so was lost with the former leader. */
+/** Whether the last member has left, but the group record of that was lost with the previous leader. */
 function lacksEmptySince({ hasRecord, members, value }: Group): boolean {
   return hasRecord && members.size === 0 && value.emptySinceMs === null
 }

@@ -1,6 +1,6 @@
 /**
- * Requests to the groups of a partition and their answers, independent of wire formats. Times are ms since 1970 by a clock that
- * never goes back while the broker leads the partition.
+ * Request and response types for groups, independent of wire formats. Times are ms since 1970, from a clock that never
+ * goes back while the broker leads the partition.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { ClassicState } from '../classic-groups/classic-group.ts'
@@ -107,7 +107,7 @@ export interface HeartbeatResponse {
   readonly heartbeatIntervalMs: number
   /** All partitions that the member may read now; null when it knows them already. */
   readonly assignment: Assignment | null
-  /** How long the answer may wait for a change, below the session timeout; 0 when it brings something itself. */
+  /** How long the response may wait for a change, below the session timeout; 0 if it already reports one. */
   readonly holdMs: number
 }
 
@@ -141,7 +141,7 @@ export interface StagedListing extends TransactionId {
   readonly isAbandoned: boolean
 }
 
-/** Kafka's state ASSIGNING never lasts, as targets are computed at once. */
+/** Excludes Kafka's ASSIGNING state, because targets are computed immediately. */
 export type GroupStateName = 'empty' | 'reconciling' | 'stable'
 
 export interface GroupSummary {
@@ -169,7 +169,7 @@ export interface MemberDescription {
   readonly assigned: Assignment
   readonly target: Assignment
   readonly revoking: Assignment
-  /** A static member that has left for a while. */
+  /** Whether a static member has left temporarily. */
   readonly away: boolean
   /** Whether it speaks the classic protocol, regardless of the kind of assignment. */
   readonly isClassic: boolean

@@ -11,8 +11,9 @@ import type { PendingRecords } from './pending-records.ts'
 const COUNT_MAX = 2 ** 32 - 1
 
 /**
- * The next owners of the member's partitions must know that its heartbeats stopped, as a record may have ended its process. It counts
- * once for records that no member has processed since, and each time for those that a member said it was processing.
+ * Records for the next owners of the member's partitions that its heartbeats stopped, because a record may have crashed
+ * its process. This counts once for records that no member has processed since, and each time for records that a member
+ * reported as in progress.
  *
  * @returns the offsets before and after, for {@link withdrawInterruptions}.
  */

@@ -1,8 +1,8 @@
 /**
- * Members join, stay and leave.
+ * Handles the heartbeats with which members join, stay in and leave a group.
  *
- * A member sends its present epoch, or the one before when it did not get the last answer, or 0 when it did not get the answer to
- * its joining. In the latter two cases it gets the same answer again, and nothing changes.
+ * A member sends its current epoch, its previous epoch if it missed the last response, or 0 if it missed the join
+ * response. In the last two cases the response is repeated and nothing changes.
  */
 import { StratalogError } from '@stratalog/proto'
 import { groupTiming } from '../../config/group-settings.ts'
@@ -20,20 +20,20 @@ import { reconcile } from './reconciliation.ts'
 import { sortedNames } from './subscriptions.ts'
 import { assignPartitions } from './targets.ts'
 
-/** A static member that has missed so many heartbeats can be replaced although it has not left. */
+/** The number of missed heartbeats after which a static member can be replaced without having left. */
 const SILENT_HEARTBEATS = 3
-/** Heartbeats are so many times more frequent while partitions move. */
+/** The factor by which heartbeats speed up during a rebalance. */
 const UNSETTLED_SPEED_UP = 10
 
 /** Share of the session timeout that a heartbeat may wait for a change; the rest is for the answer and the next heartbeat. */
 const HOLD_SHARE = 0.5
-/** The session timeout has room for so many heartbeats at least, as some may be lost or late. */
+/** The minimum number of heartbeats per session timeout, because some may be lost or late. */
 const HEARTBEATS_A_SESSION = 3
 
 /** Partitions of removed members whose interruptions can be withdrawn; those of the last member are always kept. */
 const SILENCED_PARTITIONS_MAX = 10_000
 
-/** The epoch known to a member that has got no answer yet. */
+/** The epoch of a member that has not received a response yet. */
 const NO_EPOCH = -1
 
 /**
@@ -60,7 +60,7 @@ export function handleHeartbeat(
   return stay(pending, known, request, arrivedMs)
 }
 
-/** A member that has left already gets the same answer, as the first may have been lost. */
+/** Idempotent, because the first response may have been lost. */
 export function leave(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResponse | StratalogError {
   const { groupId, memberId, memberEpoch } = request
   const member = pending.group.members.get(memberId)
@@ -96,7 +96,7 @@ export function removeOverdue(pending: PendingRecords, members: readonly Member[
         ? `it sent no heartbeat for ${sessionTimeoutMs} ms`
         : `it did not release its partitions within ${rebalanceTimeoutMs} ms`
     pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: ${why}`)
-    // A member that is slow to release its partitions is alive, and one that left for a while did so in order.
+    // A member that is slow to release its partitions is alive, and one that left temporarily did so cleanly.
     if (member.sessionDeadlineMs <= nowMs && !member.current.away) noteSilence(pending, member)
     removeMember(pending, member)
     hasRemoved = true
@@ -116,8 +116,8 @@ export function removeMembersAt(pending: PendingRecords, address: string): void 
 }
 
 /**
- * Removes members that got no answer when they joined, as the records were lost with the former leader. @returns whether there
- * were any.
+ * Removes members whose join never completed because its records were lost with the previous leader. @returns whether
+ * there were any.
  */
 export function removeUnanswered(pending: PendingRecords): boolean {
   const unanswered = [...pending.group.members.values()].filter(({ current }) => current.memberEpoch === 0)
@@ -167,7 +167,7 @@ export function admit(pending: PendingRecords, memberId: string, value: MemberVa
   pending.events.push(`member ${memberId} of group ${groupId} joined${how}`)
 }
 
-/** A static member returns that had left for a while. */
+/** Readmits a static member that had left temporarily. */
 function returnMember(
   pending: PendingRecords,
   member: Member,
@@ -299,7 +299,7 @@ function staticMember(group: Group, instanceId: string | null): Member | null {
   return memberId === undefined ? null : group.members.get(memberId)!
 }
 
-/** A static member can be replaced when it has left for a while, or missed several heartbeats. */
+/** A static member can be replaced if it has left temporarily or missed several heartbeats. */
 function checkReleased(pending: PendingRecords, former: Member): StratalogError | null {
   const silentMs = pending.nowMs - former.lastHeartbeatMs
   if (former.current.away || silentMs >= SILENT_HEARTBEATS * heartbeatIntervalOf(pending)) return null

@@ -64,7 +64,10 @@ export function commit(
   })
 }
 
-/** Why the member may not commit this offset, now or with a transaction. @param member null = from outside the group. */
+/**
+ * Checks whether the member may commit this offset, directly or in a transaction. @param member null = from outside the
+ * group.
+ */
 export function checkMemberCommit(
   { group, context }: PendingRecords,
   member: Member | null,

@@ -47,7 +47,7 @@ export class StagedOffsets {
     return this.#counts.get(topicId, partition) !== undefined
   }
 
-  /** Those of which {@link has} is true. */
+  /** The partitions for which {@link has} is true. */
   *partitions(): Generator<readonly [topicId: string, partition: number]> {
     for (const [topicId, partition] of this.#counts) yield [topicId, partition]
   }

@@ -3,7 +3,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { DeliveryId, JobPlace } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 
-/** Whether a waiting job has not been handed out again since. @param present epoch of the coordinator. */
+/** Whether this is the latest delivery of a waiting job. @param present the coordinator's current epoch. */
 export function isLatest({ attempts }: Job, { attempt, epoch }: DeliveryId, present: number): boolean {
   return epoch === present ? attempt === attempts : attempt >= attempts
 }

@@ -114,7 +114,7 @@ export class JobLedger {
     return job
   }
 
-  /** A new job that waits for others before it is handed out: see {@link wait}. As {@link takeNew}. */
+  /** Like {@link takeNew}, for a job that must wait for others before delivery: see {@link wait}. */
   holdNew(offset: number): Job {
     invariant(offset >= this.#nextOffset, () => `offset ${offset} was handed out, as ${this.#nextOffset} is next`)
     this.#nextOffset = offset + 1

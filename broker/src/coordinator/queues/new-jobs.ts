@@ -47,7 +47,7 @@ export class NewJobs {
     return this.#partitions[partition]!.find((job) => job.offset === offset)
   }
 
-  /** Those of some partitions. */
+  /** Counts the jobs of the selected partitions. */
   countOf(isWanted: (partition: number) => boolean): number {
     return this.#partitions.reduce((sum, { length }, partition) => sum + (isWanted(partition) ? length : 0), 0)
   }

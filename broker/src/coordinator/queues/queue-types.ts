@@ -22,7 +22,7 @@ export interface LoadedJob extends JobPlace {
   readonly content: JobContent
 }
 
-/** One time that a job was handed out. */
+/** Identifies one delivery of a job. */
 export interface DeliveryId {
   readonly partition: number
   readonly offset: number
@@ -49,9 +49,9 @@ export interface JobError {
 
 export type Outcome =
   | { readonly kind: 'done' }
-  /** It comes again after the delay; null = after a time that grows with the attempts. */
+  /** Redelivers the job after the delay; null = a backoff that grows with the attempts. */
   | { readonly kind: 'retry'; readonly delayMs: number | null; readonly error?: JobError }
-  /** It goes to the dead letters. */
+  /** Moves the job to the dead-letter queue. */
   | { readonly kind: 'fail'; readonly reason: string; readonly error?: JobError }
   /** Progress as JSON. Also extends the lock. */
   | { readonly kind: 'progress'; readonly progress: string }
@@ -61,7 +61,7 @@ export type Outcome =
   | { readonly kind: 'give-back' }
   /** The worker has disconnected; reported by the broker that held its connection. See crash-isolation.ts. */
   | { readonly kind: 'lost' }
-  /** It is done once the transaction is committed. */
+  /** Acknowledges the job if the transaction commits. */
   | { readonly kind: 'stage'; readonly transaction: TransactionId }
 
 export interface JobResult {
@@ -105,18 +105,18 @@ export interface WorkerOptions {
   readonly isBound: boolean
   /** Whether its process may hold jobs that it took as another worker, so that a lost job is not known to have been alone. Default: false. */
   readonly mayHoldOthers?: boolean
-  /** Whether it gets jobs only when no other worker that says so is there. */
+  /** Whether it is an exclusive worker, of which only one receives jobs at a time. */
   readonly isExclusive?: boolean
   /** Called when a job fails while this worker holds it. If false, the job is finished without a dead letter. Default: true. */
   readonly mayDeadLetter?: () => boolean
   /** Default: unlimited. */
   readonly budget?: DeliveryBudget
   readonly deliver: (deliveries: readonly Delivery[]) => void
-  /** Jobs for which it will have room soon. Default: `deliver`. */
+  /** Receives prefetched jobs. Default: `deliver`. */
   readonly deliverAhead?: (deliveries: readonly Delivery[]) => void
-  /** Their locks were over before the worker said anything: others get them. */
+  /** Receives the deliveries whose locks expired; their jobs are redelivered. */
   readonly lost: (deliveries: readonly DeliveryId[]) => void
-  /** It gets no more jobs. */
+  /** Called when the worker will receive no more jobs. */
   readonly end: (error: StratalogError) => void
 }
 

@@ -21,7 +21,7 @@ interface Stage {
   readonly transaction: TransactionId
   /** With what becomes of each if the transaction is aborted; null = its worker has it still. */
   readonly jobs: Map<KnownJob, (() => void) | null>
-  /** Those that the log does not know of. */
+  /** The jobs that are not in the log yet. */
   unsaved: KnownJob[]
 }
 

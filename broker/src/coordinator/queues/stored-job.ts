@@ -14,7 +14,7 @@ export interface Job {
   readonly offset: number
   /** Deliveries, including the one in flight. */
   readonly attempts: number
-  /** Those of `attempts` that do not count against the limit. */
+  /** The number of `attempts` that do not count against the limit. */
   readonly freeCount: number
   readonly isTaken: boolean
   /** ms since 1970: the end of the lock if it is taken, else the earliest redelivery. */

@@ -3,7 +3,7 @@ import type { JobOptions } from './job-options.ts'
 import type { Delivery, JobContent, JobPlace, WorkerOptions } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 
-/** A job that was handed out, or waits for others of its key. */
+/** A job that was delivered, or waits for earlier jobs of its key. */
 export interface KnownJob {
   readonly partition: number
   readonly job: Job
@@ -38,7 +38,7 @@ export interface KnownJob {
 /** A place in the line for jobs. */
 export interface Claim {
   readonly worker: Worker
-  /** Jobs that there is room for. */
+  /** The number of jobs that the claim can still accept. */
   count: number
   /** Whether the first jobs end it, even if there are fewer. */
   readonly isOnce: boolean
@@ -49,7 +49,7 @@ export interface Claim {
 
 export class Worker {
   readonly options: WorkerOptions
-  /** For as many jobs as it has room for, one after the other. */
+  /** The claim for the worker's credit, served one job at a time. */
   readonly claim: Claim
   /** The claim for prefetched jobs, which is served only when no other claim waits. */
   readonly aheadClaim: Claim

@@ -10,7 +10,10 @@ import { distinctParticipants, type Participant } from './transaction-types.ts'
 
 export type RegisteredProducer = Producer & { readonly value: { readonly registration: Registration } }
 
-/** Why they cannot join now: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS. Null = they can. */
+/**
+ * Checks whether the participants can join now. Errors: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS;
+ * else null.
+ */
 export function joiningFault(
   producer: RegisteredProducer,
   participants: readonly Participant[],

@@ -16,7 +16,7 @@ interface Unconfirmed {
   nextMarker: Marker | null
 }
 
-/** Those that have asked about the open transaction, or have joined it. */
+/** The participants that have queried or joined the open transaction. */
 export interface Reports {
   /** When the transaction began, as far as is known. */
   sinceMs: number

@@ -1,7 +1,8 @@
 /**
- * The bytes of the records of `__transaction_state`: key and value are a version byte and JSON in UTF-8. Equal keys have equal bytes.
+ * Encodes the records of `__transaction_state`: key and value are a version byte and JSON in UTF-8. Equal keys have
+ * equal bytes.
  *
- * A reader refuses what it does not know: skipping it would lose what it says.
+ * Unknown records are rejected, because skipping them would lose state.
  */
 import * as v from '@badrap/valita'
 import { list, wholeNumber } from '../../metadata/metadata-codec.ts'

@@ -5,7 +5,7 @@ import { checkGroupId } from '../consumer-groups/group-limits.ts'
 import type { InitRequest, Registering, TransactionConfig } from './transaction-requests.ts'
 import type { Participant, TransactionId } from './transaction-types.ts'
 
-/** Transactions for which a client may get producer ids at once. */
+/** The maximum number of producer ids in one request. */
 export const INIT_COUNT_MAX = 100
 /** Partitions and groups of a transaction, and the bytes of the groups' ids: their record has less than 1 MiB. */
 export const PARTICIPANT_COUNT_MAX = 10_000
@@ -26,7 +26,7 @@ export function checkInit(
   return new StratalogError('INVALID_TRANSACTION_TIMEOUT', text, { metadata })
 }
 
-/** Whether so many producers can be added. */
+/** Checks the limit on producers before more are added. */
 export function checkRoom(
   { size, freshIdCount }: { readonly size: number; readonly freshIdCount: number },
   count: number,

@@ -22,7 +22,10 @@ export interface ProducerValue {
   readonly committedEpoch: number | null
   /** The epoch of the last transaction that was aborted without its producer's request. */
   readonly abandonedEpoch: number | null
-  /** Those that some participants may not know of, oldest first. Invariant: a participant is in one of them at most. */
+  /**
+   * Commits that some participants have not confirmed, oldest first. Invariant: a participant is in at most one of
+   * them.
+   */
   readonly commits: readonly Commit[]
   /** The producer id that the client continues with once all epochs are used up. */
   readonly successorId: number | null
@@ -42,7 +45,7 @@ export interface Registration {
   readonly joined: readonly Participant[]
   /** Null for a client that gets an epoch with each transaction. */
   readonly alias: Alias | null
-  /** The alias that the client had when it asked for a new epoch: that request may come again. */
+  /** The client's alias when it requested a new epoch, kept because that request may be retried. */
   readonly renewedFrom: TransactionId | null
 }
 

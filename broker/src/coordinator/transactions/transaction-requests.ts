@@ -1,6 +1,6 @@
 /**
- * Requests to the producers of a partition of `__transaction_state` and their answers, independent of wire formats. Times are ms since
- * 1970 by a clock that never goes back while the broker leads the partition.
+ * Request and response types for transactions, independent of wire formats. Times are ms since 1970, from a clock that
+ * never goes back while the broker leads the partition.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { TransactionRecord } from './transaction-records.ts'
@@ -125,7 +125,7 @@ export interface TransactionSummary {
   readonly state: 'open' | 'committing'
   /** Since it began, or since it was committed. */
   readonly ageMs: number
-  /** Those that have asked about it, or that have not confirmed the commit. */
+  /** The participants that have queried it, or that have not confirmed the commit. */
   readonly participants: readonly Participant[]
 }
 

@@ -42,7 +42,7 @@ import {
 } from './transaction-types.ts'
 
 export class TransactionShard {
-  /** Those with a `transactional.id`. */
+  /** The producers with a `transactional.id`. */
   readonly registered: RegisteredProducers
   /** The registered producers whose clients keep one epoch for all transactions. */
   readonly older: OlderClients
@@ -79,7 +79,10 @@ export class TransactionShard {
     return this.#table.get(producerId) === undefined ? [] : [this.#table.unchanged(producerId)]
   }
 
-  /** Starts to answer, when all that is committed has been applied. @returns markers that may not have arrived, to be sent at once. */
+  /**
+   * Starts serving requests, after all committed records are applied. @returns unconfirmed markers, to be sent
+   * immediately.
+   */
   takeLead(nowMs: number): readonly Marker[] {
     invariant(!this.#isLeading, 'the shard leads already')
     this.#isLeading = true
@@ -164,7 +167,7 @@ export class TransactionShard {
     const producer = this.#table.get(producerId)
     const unconfirmedEpoch = producer?.unconfirmedBy(participant) ?? null
     if (unconfirmedEpoch !== null && unconfirmedEpoch < producerEpoch) {
-      // An answer about the later transaction would have it abort this one. It asks again.
+      // A response about the later transaction would make the participant abort this one. It will query again.
       return ended({ producerId, producerEpoch: unconfirmedEpoch }, 'commit', participant, [])
     }
     if (producer === undefined || this.#decisions.isAhead(transaction, producer)) {

@@ -45,7 +45,7 @@ class Pool {
     this.#byRack = heapsByRack(plan, subscribers)
   }
 
-  /** Of the least loaded, one in these racks if there is one. */
+  /** Returns a least loaded member, preferably one in these racks. */
   leastLoaded(racks: readonly string[]): number {
     const any = this.#all.peek()
     invariant(any !== null, 'a topic without subscribers is in the plan')
