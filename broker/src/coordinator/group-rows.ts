@@ -7,12 +7,12 @@
  *  groups/<topic id>-<partition>/g/<group>/0                   the group
  *  groups/<topic id>-<partition>/g/<group>/{1,2,3}/<member>    a member, its target, what it owns
  *  groups/<topic id>-<partition>/g/<group>/4/<topic>-<n>       a committed offset
- *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>       how far the jobs of a queue were handed out
+ *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>       how far the jobs of a queue were delivered
  *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>/<p>   those of a page that are not done
  *  groups/<topic id>-<partition>/g/<group>/6                   what was set for the group
  *  groups/<topic id>-<partition>/g/<group>/7/<id>-<epoch>      what a transaction has staged, by producer id and epoch
  *  groups/<topic id>-<partition>/g/<group>/8/<topic>           its pause, rate limit and bindings on a queue
- *  groups/<topic id>-<partition>/s/<group>/<due>/<job>         a job that is to be put later, in the order of their times
+ *  groups/<topic id>-<partition>/s/<group>/<due>/<job>         a job that is delayed, in the order of their times
  *  groups/<topic id>-<partition>/s/<group>/<due>/~<n>/<job>    the same with a sequence number, since feature level 3
  *  groups/<topic id>-<partition>/i/<group>/<job>               its index entry: `<due>[#<n>][ put| schedule]`
  *  groups/<topic id>-<partition>/d/<group>                     jobs on their way into the queue

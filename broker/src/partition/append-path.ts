@@ -81,7 +81,7 @@ export class AppendPath implements Tickable {
    * Appends one whole record batch.
    *
    * @param batch exactly one RecordBatch v2. The caller must not change it any more; offset and epoch are written into it.
-   * @param done called exactly once, at once or later; for calls with the same `acks` and kind of encoder in their order.
+   * @param done called exactly once, immediately or later; for calls with the same `acks` and kind of encoder in their order.
    * Durability: as the outcome says. Errors, in the outcome: those of `checkClientBatch`; NOT_LEADER_OR_FOLLOWER,
    * LEADER_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, OVERLOADED, DISK_FULL,
    * REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.

@@ -30,7 +30,7 @@ test('with flush.policy=replicated, reads from followers wait for the disk', asy
   const config = { flushPolicy: 'replicated' } as const
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config })
   await set.elected()
-  // The first record waits for its folder.
+  // The first record waits for its directory.
   await set.produce(clientBatch('first'))
   await set.run(1_000)
   const releases = [1, 2, 3].map((brokerId) => set.host(brokerId).fileSystem.holdSyncs())

@@ -34,7 +34,7 @@ export interface FailedReplica {
 }
 
 /**
- * Claims the replica's folder, opens the log and the stored Raft state, and creates the partition with `make`. Closes the log if that fails.
+ * Claims the replica's directory, opens the log and the stored Raft state, and creates the partition with `make`. Closes the log if that fails.
  */
 export async function openReplica<T extends LogEventHandler>(
   spec: PartitionSpec,
@@ -158,7 +158,7 @@ function logRecovery(logger: EventLog, spec: PartitionSpec, report: RecoveryRepo
 
 const NONE: readonly NodeId[] = []
 
-/** Reports lost replicas of a partition to the cluster, each once, and deletes the folders of abandoned ones. */
+/** Reports lost replicas of a partition to the cluster, each once, and deletes the directories of abandoned ones. */
 export class LostReplicaReporter {
   readonly #spec: PartitionSpec
   readonly #context: PartitionContext

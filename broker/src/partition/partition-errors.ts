@@ -35,7 +35,7 @@ export function publicError(error: unknown, name: PartitionName): StratalogError
 }
 
 /**
- * The error for a replica that could not be opened. A shortage of disk room, file handles or memory is retried later.
+ * The error for a replica that could not be opened. A shortage of disk space, file handles or memory is retried later.
  */
 export function openingError(error: unknown, name: PartitionName): StratalogError {
   const opened = publicError(error, name)

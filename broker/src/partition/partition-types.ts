@@ -101,7 +101,7 @@ export interface PartitionSpec {
   readonly preferredLeaderId?: number | undefined
   readonly config: PartitionConfig
   readonly directory: string
-  /** Whether the folder exists; default: unknown. */
+  /** Whether the directory exists; default: unknown. */
   readonly hasFolder?: boolean
   /** Whether followers learn of each commit immediately instead of with the next append. Default false. */
   readonly announcesCommitsAtOnce?: boolean
@@ -157,7 +157,7 @@ export interface PartitionDescription {
   readonly producerCount: number
   /** Writing has stopped because the disk is full. */
   readonly diskFull: boolean
-  /** Whether this replica and most of the others have disk room for client records. */
+  /** Whether this replica and most of the others have disk space for client records. */
   readonly hasRoom: boolean
 }
 

@@ -32,7 +32,7 @@ async function startWithTopic(world: World, configs: Record<string, string> = {}
   return core
 }
 
-/** With a first record: that one waits for the partition's folder. */
+/** With a first record: that one waits for the partition's directory. */
 async function startWritten(world: World, configs: Record<string, string> = {}): Promise<BrokerCore> {
   const core = await startWithTopic(world, configs)
   await core.produce('orders', clientBatch('first'))

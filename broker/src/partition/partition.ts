@@ -2,7 +2,7 @@
  * One replica of a partition: its log, its Raft group, and what clients may do with it.
  *
  * A replica serves clients while it leads and has committed an entry of its own term; else they get an error. Damaged,
- * failed, closed and deleted are final states. A damaged replica neither votes nor acknowledges, and is reported once
+ * failed, closed and deleted are final states. A corrupt replica neither votes nor acknowledges, and is reported once
  * so that it is rebuilt. Invariant: logStartOffset <= visibleEnd <= highWatermark <= logEndOffset; the high watermark
  * never decreases. Owner: ReplicaRegistry opens and closes it.
  */
@@ -349,7 +349,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     if (this.#errors.final === null && (await enforceRetention(this.#parts, leaderStart, limit))) this.#notify()
   }
 
-  /** Checks one piece of the log files, see {@link scrubReplica}. A damaged replica stops serving, as after a read. */
+  /** Checks one piece of the log files, see {@link scrubReplica}. A corrupt replica stops serving, as after a read. */
   async scrub(from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
     return this.#errors.final === null ? scrubReplica(this.#parts, from, buffer) : SCRUB_ENDED
   }
@@ -382,7 +382,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     await this.#log.close()
   }
 
-  /** Stops and deletes the folder. The deletion of the topic must be durable. */
+  /** Stops and deletes the directory. The deletion of the topic must be durable. */
   async delete(reason: StratalogError): Promise<void> {
     await this.stop(reason)
     await this.#log.delete()

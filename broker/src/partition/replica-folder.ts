@@ -1,17 +1,17 @@
 /**
- * The folders of replicas.
+ * The directories of replicas.
  *
  * ```
  *  <topic>-<partition>               the replica in use
  *  <topic>-<partition>.stale-g<n>    an abandoned replica of generation n
  * ```
- * Topic names are reused, ids never: a folder is opened or removed only for the topic whose id is in its
+ * Topic names are reused, ids never: a directory is opened or removed only for the topic whose id is in its
  * `partition.metadata`, as in Kafka.
  *
- * A replica that was never written has no folder: its first write makes it.
+ * A replica that was never written has no directory: its first write makes it.
  *
  * A replica of an older generation may have cast votes and acknowledged entries that the Raft group does not count on,
- * so it must not be opened again. Its folder is renamed and kept until the new replica is a voter.
+ * so it must not be opened again. Its directory is renamed and kept until the new replica is a voter.
  */
 import { basename, dirname, join, sep } from 'node:path'
 import { StratalogError, topicPartitionKey } from '@stratalog/proto'
@@ -36,12 +36,12 @@ export function partitionDirectory(topicsDirectory: string, topic: string, parti
 }
 
 /**
- * Makes sure that the folder exists and belongs to the topic.
+ * Makes sure that the directory exists and belongs to the topic.
  *
- * @param isNew whether the partition was never written here; only then a missing folder is created.
- * Durability: the id, and the name of a folder that was created, are synced when it resolves.
- * Errors: PARTITION_DAMAGED when the folder of a partition that has run is missing or empty; STORAGE_ERROR when the
- * folder belongs to another topic.
+ * @param isNew whether the partition was never written here; only then a missing directory is created.
+ * Durability: the id, and the name of a directory that was created, are synced when it resolves.
+ * Errors: PARTITION_DAMAGED when the directory of a partition that has run is missing or empty; STORAGE_ERROR when the
+ * directory belongs to another topic.
  */
 export async function claimFolder(
   fileSystem: FileSystem,
@@ -78,14 +78,14 @@ async function makeFolder(fileSystem: FileSystem, directory: string, topicId: st
   await runBounded(steps, steps.length, (step) => step())
 }
 
-/** Whether it is the name of a partition's folder whose deletion has begun. */
+/** Whether it is the name of a partition's directory whose deletion has begun. */
 export function isDeletedFolder(name: string): boolean {
   return (
     name.endsWith(DELETED_DIRECTORY_SUFFIX) && PARTITION_FOLDER.test(name.slice(0, -DELETED_DIRECTORY_SUFFIX.length))
   )
 }
 
-/** The id of the topic that the folder belongs to; null if folder or id is missing. */
+/** The id of the topic that the directory belongs to; null if directory or id is missing. */
 export async function folderTopicId(fileSystem: FileSystem, directory: string): Promise<string | null> {
   try {
     return decodePartitionMetadata(await fileSystem.readFile(join(directory, PARTITION_METADATA_FILE)))
@@ -95,7 +95,7 @@ export async function folderTopicId(fileSystem: FileSystem, directory: string): 
   }
 }
 
-/** Names in a folder; none if it is missing. */
+/** Names in a directory; none if it is missing. */
 export async function namesIn(fileSystem: FileSystem, directory: string): Promise<string[]> {
   try {
     return await fileSystem.readDirectory(directory)
@@ -113,10 +113,10 @@ export function isUnwritten(row: GroupStateRow | null): boolean {
 }
 
 /**
- * Makes sure that the folder holds the generation to open. An older one is renamed, and its stored Raft state deleted.
+ * Makes sure that the directory holds the generation to open. An older one is renamed, and its stored Raft state deleted.
  *
  * Safe to repeat after a crash. Errors: those of {@link claimFolder}; STORAGE_ERROR if a newer generation has run here.
- * @returns whether there is a folder: a replica that was never written needs none.
+ * @returns whether there is a directory: a replica that was never written needs none.
  */
 export async function claimReplica(spec: PartitionSpec, context: PartitionContext): Promise<boolean> {
   const { topic, topicId, partition, generation, directory } = spec
@@ -161,7 +161,7 @@ export function folderOfReplica(name: string): string {
   return name.replace(STALE_SUFFIX, '')
 }
 
-/** Renames the folder of an older generation. @param stored that generation; null if unknown. */
+/** Renames the directory of an older generation. @param stored that generation; null if unknown. */
 async function setAside(
   fileSystem: FileSystem,
   directory: string,
@@ -174,7 +174,7 @@ async function setAside(
   if (found !== null && found !== topicId) return
   const aside = `${directory}.stale-g${stored ?? generation - 1}`
   if (await fileSystem.exists(aside)) {
-    // An interrupted start has renamed the old folder: this one is the new replica's, still empty.
+    // An interrupted start has renamed the old directory: this one is the new replica's, still empty.
     if (stored === null) return
     await fileSystem.removeDirectory(aside)
   }

@@ -36,7 +36,7 @@ export async function enforceRetention(
   return log.readableFrom !== before
 }
 
-/** See PartitionLog.scrub, which reports damage itself. Never rejects for disk errors: they are logged, and the check ends. */
+/** See PartitionLog.scrub, which reports corruption itself. Never rejects for disk errors: they are logged, and the check ends. */
 export async function scrubReplica(
   { topic, partition, log, context }: ReplicaParts,
   from: ScrubCursor | null,

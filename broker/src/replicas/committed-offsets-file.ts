@@ -1,5 +1,5 @@
 /**
- * Stores the committed end of every replica of this broker in one file, for programs that read the data folder without
+ * Stores the committed end of every replica of this broker in one file, for programs that read the data directory without
  * a broker. Format: proto/src/committed-offsets.ts.
  *
  * The file is replaced at most once a second, when a replica has advanced, and at a clean stop. It is not synced: after
@@ -22,7 +22,7 @@ import { type FileSystem, fileErrorCode, TEMPORARY_SUFFIX } from '../storage/fil
 
 export interface CommittedOffsetsFileOptions {
   readonly directory: string
-  /** Folder of the partitions. */
+  /** Directory of the partitions. */
   readonly topicsDirectory: string
   readonly fileSystem: FileSystem
   readonly clock: Pick<Clock, 'schedule'>
@@ -48,7 +48,7 @@ export class CommittedOffsetsFile {
   }
 
   /**
-   * Reads the lines of the last run whose folders still exist. Call it before any replica is opened. Never rejects: an
+   * Reads the lines of the last run whose directories still exist. Call it before any replica is opened. Never rejects: an
    * unreadable file counts as empty.
    */
   async load(): Promise<void> {
@@ -75,14 +75,14 @@ export class CommittedOffsetsFile {
     this.#updateLine(replica)
   }
 
-  /** Called after {@link closed}, when the folders of these replicas are deleted. */
+  /** Called after {@link closed}, when the directories of these replicas are deleted. */
   removed(topic: string, partitions: ReadonlySet<number>): void {
     for (const replica of this.#advanced)
       if (replica.topic === topic && partitions.has(replica.partition)) this.#advanced.delete(replica)
     let hasLine = false
     for (const partition of partitions) if (this.#lines.delete(topicPartitionKey(topic, partition))) hasLine = true
     if (!hasLine) return
-    // A line without a folder looks like a lost replica, unless nothing was ever committed.
+    // A line without a directory looks like a lost replica, unless nothing was ever committed.
     this.#hasChanged = true
     this.#schedule()
   }
@@ -129,7 +129,7 @@ export class CommittedOffsetsFile {
     try {
       await this.#replaceFile(encodeCommittedOffsets(this.#lines.values()))
     } catch (error) {
-      // Retried later, for example when a full disk has room again.
+      // Retried later, for example when a full disk has space again.
       this.#hasChanged = true
       this.#options.logger.warn({ err: error }, 'the committed offsets could not be written')
     }

@@ -31,7 +31,7 @@ export interface CompactorOptions {
   readonly backoffMs: Live<number>
   /** Limit of the map of keys. */
   readonly mapBytesMax: Live<number>
-  /** Whether the disk has room for another file. */
+  /** Whether the disk has space for another file. */
   readonly hasRoom: () => boolean
   /**
    * Offset below which all replicas of the partition have the log on disk, from its leader; 0 if it does not answer.
@@ -156,7 +156,7 @@ export class Compactor {
   /** Waits until the limit allows more I/O. Errors: DISK_FULL, after which the round is retried later. */
   async #throttle({ topic, partition }: CompactedPartition, bytes: number): Promise<void> {
     const { rate, clock, hasRoom } = this.#options
-    // The remaining room is reserved for the metadata log and the store.
+    // The remaining space is reserved for the metadata log and the store.
     if (!hasRoom())
       throw new StratalogError('DISK_FULL', 'there is not enough disk space to compact', { topic, partition })
     rate.spend(bytes)

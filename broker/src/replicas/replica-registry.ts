@@ -110,7 +110,7 @@ export class ReplicaRegistry {
     this.#reopenings = new ReopenSchedule(options.context.random)
   }
 
-  /** Folders below `topics/` that belong to no known topic. */
+  /** Directories below `topics/` that belong to no known topic. */
   get strayFolders(): readonly string[] {
     return this.#strayFolders
   }
@@ -157,7 +157,7 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Finishes interrupted deletions, opens the replicas, and reports folders of unknown topics. Later changes wait for it.
+   * Finishes interrupted deletions, opens the replicas, and reports directories of unknown topics. Later changes wait for it.
    * Errors: those of the store.
    * @returns ids of topics of which it has left out replicas, as very many were never written: {@link converge} opens them.
    */
@@ -190,7 +190,7 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Closes the replicas of a deleted topic and removes their folders. The deletion must be durable. What fails is
+   * Closes the replicas of a deleted topic and removes their directories. The deletion must be durable. What fails is
    * repeated at the next start.
    */
   remove(deleted: DeletedTopic): Promise<void> {
@@ -465,7 +465,7 @@ export class ReplicaRegistry {
     }
   }
 
-  /** Removes folders whose deletion was interrupted. No folder of a partition in use can have their suffix. */
+  /** Removes directories whose deletion was interrupted. No directory of a partition in use can have their suffix. */
   async #removeLeftovers(): Promise<void> {
     const { topicsDirectory, context } = this.#options
     const { fileSystem } = context

@@ -1,7 +1,7 @@
 /**
  * Checks the segments of all replicas in the background, piece by piece, within a limit of bytes per second, so that
- * damage is found while other replicas are intact.
- * Invariant: one piece at a time is read, into one buffer. A damaged replica stops serving; the others are still
+ * corruption is found while other replicas are intact.
+ * Invariant: one piece at a time is read, into one buffer. A corrupt replica stops serving; the others are still
  * checked.
  */
 import type { ScrubCursor, ScrubStep } from '../log/log-scrub.ts'

@@ -99,7 +99,7 @@ export class QueueSimulation implements TransactionsQueue {
   readonly #shares = new Map<SimWorker, number>()
   /** New ones among them. */
   #freshCount = 0
-  /** By partition: new jobs of others that were handed out while it had some, since it had its turn at an offset. */
+  /** By partition: new jobs of others that were delivered while it had some, since it had its turn at an offset. */
   readonly #passed = Array.from({ length: PARTITIONS }, () => ({ count: 0, nextOffset: 0 }))
 
   constructor(seed: number) {
@@ -445,7 +445,7 @@ export class QueueSimulation implements TransactionsQueue {
     }
   }
 
-  /** New jobs that could have been of any priority were handed out. */
+  /** New jobs that could have been of any priority were delivered. */
   #checkPriorities(): void {
     const count = this.#freshCount
     this.#freshCount = 0
