@@ -128,7 +128,7 @@ test('a request waits for its bytes, over all partitions, and reads nothing twic
     const before = partitions[0]!.readCount
     listeners.notify()
     await settled()
-    assert.equal(partitions[0]!.readCount, before, 'nobody listens any more')
+    assert.equal(partitions[0]!.readCount, before, 'the listener was removed')
   }
 })
 

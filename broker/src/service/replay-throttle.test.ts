@@ -22,7 +22,7 @@ test('a replay is sent in small pieces, and no faster than the limit', async () 
   assert.ok(sent > 1_900_000 && sent < 2_500_000, `${sent} bytes in 2 seconds`)
 })
 
-test('history waits while live reads are under way, but not for ever', async () => {
+test('a replay waits for live reads in flight, but not indefinitely', async () => {
   const { partition, request, settle, passTime } = open()
   const live = partition('live', 10)
   const old = partition('old', 10)
@@ -75,7 +75,7 @@ test('while the broker writes, a replay keeps to the lower limit; alone it does 
   assert.equal(await sentIn(1_000, false), 8_000_000)
 })
 
-test('a replay that is stopped, or whose call ends, holds up nobody', async () => {
+test('a replay that is stopped, or whose call ends, blocks no other', async () => {
   const { partition, request, settle, passTime, call } = open({ replayBytesPerSecond: 1_000 })
   const log = partition('a', 1_000)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })

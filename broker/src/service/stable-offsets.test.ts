@@ -94,7 +94,7 @@ test('a client that has gone is forgotten', async () => {
   assert.equal(watched.answer, 'UNSTABLE_OFFSET_COMMIT')
 })
 
-test('a broker that stops lets nobody wait', async () => {
+test('a stopping broker ends all waits', async () => {
   const { partition, stable, fetching } = await start()
   await stage(partition, 1, 10)
   const watched = watch(fetching())
@@ -105,7 +105,7 @@ test('a broker that stops lets nobody wait', async () => {
   assert.equal((await fetching())[0]?.error?.code, 'UNSTABLE_OFFSET_COMMIT')
 })
 
-test('when another broker takes over, whoever waits is sent there', async () => {
+test('when another broker takes over, waiting clients are redirected', async () => {
   const { cluster, clock, partition, fetching } = await start()
   const second = await openReplica(cluster, 2, clock)
   await stage(partition, 1, 10)

@@ -1,4 +1,4 @@
-/** Bad input in requests: each gets its typed error, the stream goes on, and nothing acknowledged is lost. */
+/** Invalid batches: each gets a typed error, the stream continues, and nothing acknowledged is lost. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, ERRORS, type ErrorName, FetchService, isStratalogError, ProduceService } from '@stratalog/proto'
@@ -14,7 +14,7 @@ function soundBatch(values: readonly string[] = ['a', 'b']): Buffer {
   return builder.buildSync()
 }
 
-/** A sound batch with some bytes changed and, unless told otherwise, a CRC that fits. */
+/** A valid batch with some bytes changed and, by default, a matching CRC. */
 function changed(change: (batch: Buffer) => void, options: { fixCrc: boolean } = { fixCrc: true }): Buffer {
   const batch = soundBatch()
   change(batch)
@@ -146,7 +146,7 @@ test('offsets out of range are errors that say what exists, and leave the stream
   await kept.assertUnharmed()
 })
 
-test('a transaction that nobody coordinates holds up readers for a moment only', async (t) => {
+test('a transaction without a coordinator blocks readers only briefly', async (t) => {
   const kept = await KeptRecords.start(t)
   const recordBatch = changed((b) => {
     b.writeInt16BE(0x10, 21)

@@ -1,4 +1,4 @@
-/** Bad clients: garbage, floods and silence cost the broker bounded memory and nobody else anything. */
+/** Misbehaving clients: garbage, floods and silence cost the broker bounded memory and do not affect other clients. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect as connectHttp2, constants } from 'node:http2'
@@ -28,7 +28,7 @@ function batchOfBytes(bytes: number): Buffer {
   return builder.buildSync()
 }
 
-test('streams that send garbage end with INVALID_REQUEST; other streams go on', async (t) => {
+test('streams that send garbage end with INVALID_REQUEST; other streams continue', async (t) => {
   const kept = await KeptRecords.start(t)
   const good = kept.client.stream(FetchService.fetchStream)
   good.send({ starts: [{ handle: 1, topic: 'kept', offset: 3, creditBytes: MIB }] })
@@ -190,7 +190,7 @@ test('a producer that floods a slow disk is not read on; once the disk is back a
       stream.send({ batches: [{ correlationId: i, topic: 'flood', recordBatch: batch }] })
     }
     await waitFor(() => meter.sampleCount >= 10, 'ten looks at the memory')
-    // What waits for the disk, the stream's window, and as much again on its way through this process.
+    // The data that waits for the disk, the stream's window, and another window in transit through this process.
     const mostMib = (4 * MIB + 2 * STREAM_WINDOW_BYTES) / MIB
     assert.ok(meter.peakMib < mostMib, `${meter.peakMib} MiB were held of 48 MiB sent`)
     assert.equal(stream.received.length, 0)

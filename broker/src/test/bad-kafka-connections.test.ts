@@ -1,4 +1,7 @@
-/** Bad Kafka clients: whatever they send, or do not read, costs the broker bounded memory and nobody else anything. */
+/**
+ * Misbehaving Kafka clients: whatever they send or leave unread costs the broker bounded memory and does not affect
+ * other clients.
+ */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'

@@ -1,4 +1,4 @@
-/** What keeps a broker from starting, and what it lives through when the disk fills up or a file is damaged. */
+/** Tests startup failures, and how a broker survives a full disk or a corrupt file. */
 import assert from 'node:assert/strict'
 import { chmod, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,7 +11,7 @@ import { KeptRecords, readUpTo } from '../testing/kept-records.ts'
 import { startTestBroker, type TestBrokerOptions } from '../testing/test-broker.ts'
 import { waitFor } from '../testing/wire-client.ts'
 
-/** User id without rights on any system. */
+/** A user id that is unprivileged on every system. */
 const NOBODY = 65_534
 
 async function temporaryFolder(t: TestContext): Promise<string> {
@@ -43,7 +43,7 @@ test('a foreign folder is refused and stays as it is', async (t) => {
 test('an unreadable folder is refused', async (t) => {
   const dataDir = await temporaryFolder(t)
   await chmod(dataDir, 0o000)
-  // Root reads everything: as root the test goes on as somebody else.
+  // Root can read everything, so switch to an unprivileged user.
   const isRoot = process.geteuid?.() === 0
   if (isRoot) process.seteuid?.(NOBODY)
   try {
@@ -60,7 +60,7 @@ test('a path that is no folder is refused', async (t) => {
   assert.equal(await readFile(dataDir, 'utf8'), 'not a folder')
 })
 
-test('a folder in use is refused; the broker that has it goes on', async (t) => {
+test('a data directory in use is rejected, and the broker that owns it keeps running', async (t) => {
   const kept = await KeptRecords.start(t)
   await assertRefused({ dataDir: kept.broker.dataDir }, 'DATA_DIRECTORY_IN_USE', new RegExp(`process ${process.pid}`))
   await kept.assertUnharmed()
@@ -77,7 +77,7 @@ test('a port in use is refused, and the data folder is free again afterwards', a
   await second[Symbol.asyncDispose]()
 })
 
-test('a full disk: produce is refused with DISK_FULL, reads go on, and writing resumes by itself', async (t) => {
+test('a full disk: produce is refused with DISK_FULL, reads continue, and writing resumes by itself', async (t) => {
   const fileSystem = new FakeFileSystem()
   const kept = await KeptRecords.start(t, { dependencies: { fileSystem } })
   fileSystem.diskFullAfterBytes(200)
@@ -109,7 +109,7 @@ test('a full disk: produce is refused with DISK_FULL, reads go on, and writing r
   assert.equal(values[acknowledged ?? 0]?.length, 1000)
 })
 
-test('a failed sync: the partition serves no more, watchers are told, the others go on', async (t) => {
+test('a failed sync stops its partition and notifies watchers; other partitions continue', async (t) => {
   const fileSystem = new FakeFileSystem()
   const kept = await KeptRecords.start(t, { dependencies: { fileSystem }, settings: { 'fetch.heartbeat.ms': 100 } })
   await kept.client.call(AdminService.createTopic, { name: 'doomed' })

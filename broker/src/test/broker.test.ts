@@ -201,7 +201,7 @@ test('a watch tells of topics at once and of every change', async (t) => {
   watch.cancel()
 })
 
-test('the cluster describes itself; an advertised address is what clients are told', async (t) => {
+test('the cluster describes itself, and clients receive the advertised address', async (t) => {
   const { broker, client } = await start(t, { settings: { 'broker.rack': 'r1', 'broker.id': 4 } })
   const cluster = await client.call(MetadataService.describeCluster, {})
   assert.equal(cluster.brokerId, 4)
@@ -251,7 +251,7 @@ test('reflection lists the services', async (t) => {
   }, 'the list of services')
 })
 
-test('a stop answers what is under way, ends streams with SHUTTING_DOWN and loses nothing', async (t) => {
+test('a stop completes requests in flight, ends streams with SHUTTING_DOWN and loses nothing', async (t) => {
   const { broker, client } = await start(t)
   await client.call(AdminService.createTopic, { name: 't' })
   const produce = client.stream(ProduceService.produceStream)

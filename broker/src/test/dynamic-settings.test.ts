@@ -1,4 +1,4 @@
-/** Settings that are changed while three brokers run: over every protocol, by any broker, and for good. */
+/** Dynamic settings on three brokers: changes work over every protocol, through any broker, and persist. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AlterConfigs, CreateTopics, DescribeConfigs, IncrementalAlterConfigs, KAFKA_ERRORS } from '@stratalog/kafka'
@@ -46,7 +46,7 @@ async function described(resourceName: string, name: string): Promise<readonly u
   return results[0]!.configs.flatMap(({ value, configSource, readOnly }) => [value, configSource, readOnly])
 }
 
-test('kafka-configs changes a broker and all brokers, and is told why others cannot be changed', async () => {
+test('kafka-configs changes one broker and all brokers, and learns why other settings cannot be changed', async () => {
   assert.deepEqual(await alter('', 'group.max.size', '60'), [KAFKA_ERRORS.NONE, ''])
   assert.deepEqual(await alter('3', 'group.max.size', '70'), [KAFKA_ERRORS.NONE, ''])
   await waitFor(() => brokers[2]!.broker.config.settings['group.max.size'] === 70, 'the change of broker 3')

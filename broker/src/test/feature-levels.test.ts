@@ -1,4 +1,4 @@
-/** What a broker of release 0.1.0 meets in a cluster that has left it behind, and what it leaves in one that has not. */
+/** Tests a broker of release 0.1.0 in clusters above and at its feature level. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'

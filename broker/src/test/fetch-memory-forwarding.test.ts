@@ -10,7 +10,7 @@ import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const KIB = 1024
 const PARTITIONS = [0, 1, 2]
-/** Of one compressed batch. One record exceeds both the limit and a forwarded response. */
+/** The value sizes of one compressed batch. One record exceeds both the limit and a forwarded response. */
 const VALUE_SIZES = [KIB, 30 * KIB, 600 * KIB, 2 * KIB, 100 * KIB]
 const READERS_PER_BROKER = 4
 

@@ -1,4 +1,7 @@
-/** A process without free file handles: calls wait, nothing is taken for damage, and all goes on once there are some. */
+/**
+ * A process without free file handles: calls wait, nothing is mistaken for corruption, and work resumes when handles
+ * are available.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
@@ -7,11 +10,11 @@ import { FaultyFileSystem } from '../testing/faulty-file-system.ts'
 import { KeptRecords } from '../testing/kept-records.ts'
 import { waitFor } from '../testing/wire-client.ts'
 
-test('without file handles a broker waits, says so, and goes on by itself', async (t) => {
+test('without file handles a broker waits, reports it, and resumes automatically', async (t) => {
   const fileSystem = new FaultyFileSystem(new NodeFileSystem())
   const kept = await KeptRecords.start(t, { dependencies: { fileSystem } })
   const { client } = kept
-  // What is acknowledged from memory would be given up as damaged if a missing handle counted as a failure of the disk.
+  // Records acknowledged from memory would be discarded as corrupt if a missing handle counted as a disk failure.
   const configs = { 'flush.policy': 'replicated' }
   await client.call(AdminService.createTopic, { name: 'relaxed', configs })
   const write = async (): Promise<string | null> => {

@@ -138,7 +138,7 @@ test('a greatest timestamp that the encoder left out is set, so that the record 
   assert.deepEqual([answers[0]?.offset, answers[0]?.timestampMs], [ack.baseOffset, 10])
 })
 
-test('plain records with a time that nobody could read are refused', async (t) => {
+test('plain records with an unreadable timestamp are rejected', async (t) => {
   const kept = await KeptRecords.start(t)
   const records = [{ value: Buffer.from('a') }, { value: Buffer.from('b'), timestampMs: -5 }]
   const error = await kept.client.failure(ProduceService.produceRecords, { topic: 'kept', records })

@@ -1,4 +1,4 @@
-/** What a broker promises while its disk is full, on whatever disk it has: writes end, all else goes on, room can be made. */
+/** A broker's guarantees on any full disk: writes are rejected, everything else continues, and space can be freed. */
 import assert from 'node:assert/strict'
 import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
 import { readUpTo } from '../testing/kept-records.ts'
@@ -79,7 +79,7 @@ class Story {
     return this.written.get(topic)!
   }
 
-  /** The disk is full: operators are told, records are read, topics are made. */
+  /** Checks that on a full disk the problem is reported, records can be read, and topics can be created. */
   async goesOn(newTopic: string): Promise<void> {
     const { brokers, problems } = await this.client.call(MetadataService.describeCluster, {})
     assert.match(

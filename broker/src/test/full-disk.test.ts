@@ -12,7 +12,7 @@ import { playFullDisk } from './full-disk-story.ts'
 const EXTENSION = import.meta.filename.slice(-3)
 const DISK_BYTES = 24 * 1024 * 1024
 
-test('a real disk that is full: writes end, all else goes on, and room can be made in every way', async (t) => {
+test('on a real full disk, writes are rejected, all else continues, and every way to free space works', async (t) => {
   const reason = whyNoSmallDisks()
   if (reason !== null) {
     t.skip(`no small disk can be mounted here: ${reason}`)

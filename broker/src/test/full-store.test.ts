@@ -1,8 +1,8 @@
 /**
- * A real broker whose key-value store has no room for a while: it goes on reading and writing records, takes changes of
- * metadata again by itself, and after the next start everything acknowledged is there.
+ * A real broker whose key-value store is temporarily out of space. It keeps reading and writing records, resumes
+ * metadata changes automatically, and has everything acknowledged after a restart.
  *
- * The want of room is a limit on the size of this process's files, beyond which only the store's log has grown.
+ * The shortage is simulated by a limit on this process's file size, which only the store's log exceeds.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -371,7 +371,7 @@ test('a heartbeat waits for news for as long as its sender says, and brings it a
   assert.deepEqual(partitionsOf(await free), ['orders-1'])
 })
 
-test('a member whose connection is gone while its heartbeat waits is not told anything, and its session ends', async (t) => {
+test('a member that disconnects during a waiting heartbeat receives nothing, and its session expires', async (t) => {
   const settings = { 'group.heartbeat.interval.ms': 60_000, 'group.min.session.timeout.ms': 100 }
   const { broker, client } = await start(t, { settings })
   const doomed = new WireClient(broker.bootstrap)

@@ -1,4 +1,4 @@
-/** Groups that read topics by a pattern: members and others are told nothing of those that they may not describe. */
+/** Groups that subscribe by pattern do not reveal topics to members or other clients that may not describe them. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, DescribeGroups, KAFKA_ERRORS } from '@stratalog/kafka'

@@ -51,7 +51,7 @@ async function refusalOf(call: Promise<unknown>): Promise<StratalogError> {
   return error
 }
 
-test('records are deleted up to an offset, for good, and who asks for them hears what is left', async (t) => {
+test('records are permanently deleted up to an offset, and reading them reports the remaining range', async (t) => {
   const { broker, client } = await start(t)
   await produce(client, 0, 10)
   const request = { topic: TOPIC, partition: 0, beforeOffset: 4 }

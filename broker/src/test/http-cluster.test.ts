@@ -98,7 +98,7 @@ test('many groups are listed with their lag, in one response', async () => {
   }
 })
 
-test('a record that is never done is told with the group, and as a problem', async () => {
+test('a stuck record is reported in its group and as a problem', async () => {
   await commit('stuck', 0)
   const stalls = [{ topicId: await topicId(), partition: 1, offset: 7, forMs: 90_000 }]
   await groups.heartbeat({ groupId: 'stuck', memberId: 'm1', subscription: { topics: ['orders'] }, owned: {} })

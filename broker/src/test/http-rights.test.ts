@@ -1,4 +1,7 @@
-/** Every operation of the HTTP API: without a login, without rights, with just those that its description names, and with all others. */
+/**
+ * Calls every HTTP operation without credentials, without permissions, with only its documented permissions, and with
+ * all others.
+ */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -42,7 +45,7 @@ const target: HttpTarget = {
   },
 }
 
-/** Gives alice these rights and takes all others away. */
+/** Grants alice exactly these permissions. */
 async function grant(rights: readonly RightName[]): Promise<void> {
   const { json } = await asAdmin('GET', '/v1/acls')
   await asAdmin('DELETE', '/v1/acls', { acls: json?.['acls'] })
@@ -109,7 +112,7 @@ test('without any right, all that needs one is refused or left out', async () =>
   assert.deepEqual(await differences(rows, []), [])
 })
 
-test('with just the rights that it needs, each is answered', async () => {
+test('each operation succeeds with only the permissions that it needs', async () => {
   const byRights = new Map<string, HttpRow[]>()
   for (const row of rows) {
     const key = JSON.stringify(row.needs.map(({ anyOf }) => anyOf[0]))
@@ -120,7 +123,7 @@ test('with just the rights that it needs, each is answered', async () => {
   assert.deepEqual(found, [])
 })
 
-test('with all rights but those that it needs, each is refused', async () => {
+test('each operation is denied with all permissions except those that it needs', async () => {
   const needed = new Set(rows.flatMap(({ needs }) => needs.map(({ anyOf }) => JSON.stringify(anyOf))))
   const found: string[] = []
   for (const key of needed) {

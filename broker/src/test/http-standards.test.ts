@@ -1,4 +1,4 @@
-/** What HTTP clients expect of any server: methods, paths, content codings, size limits, CORS and host names. */
+/** Tests standard HTTP behaviour: methods, paths, content codings, size limits, CORS and host names. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** What one broker tells of topics whose partitions others lead. */
+/** Tests the statistics that a broker reports for topics whose partitions other brokers lead. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { ApiClient } from '../testing/api-client.ts'

@@ -1,4 +1,7 @@
-/** Records over HTTP for programs without a client: none is left out, and a reader goes on where it broke. */
+/**
+ * Streaming records over HTTP without a client library: no record is skipped, and a reader can resume after a
+ * disconnect.
+ */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect } from 'node:net'
@@ -57,7 +60,7 @@ async function events(path: string, count: number, headers: Readonly<Record<stri
 
 const valuesOf = (found: readonly Event[]): unknown[] => found.flatMap(({ data }) => data?.['value'] ?? [])
 
-test('a tail that breaks goes on behind the last event, whatever was written meanwhile', async () => {
+test('an interrupted tail resumes after the last event, whatever was written meanwhile', async () => {
   await createTopic('tail', 2)
   await write('tail', ['before'])
   const [start] = await events('tail/tail', 0)
@@ -84,7 +87,7 @@ test('a tail that breaks goes on behind the last event, whatever was written mea
   assert.deepEqual(valuesOf(found).slice(0, 2).sort(), ['1009', '999'].sort())
 })
 
-test('who was away for too long is told which records are gone', async () => {
+test('a reader that was away too long learns which records were deleted', async () => {
   await createTopic('gone')
   await write('gone', numbers(0, 10))
   const deleted = await requestHttp(broker.bootstrap, '/v1/topics/gone/partitions/0/records?before=7', {
@@ -134,7 +137,7 @@ function open(path: string, headers: Readonly<Record<string, string>> = {}): Web
   return new WebSocket(`ws://${broker.bootstrap}/v1/topics/${path}`, { headers })
 }
 
-test('a WebSocket has the same records, and each says where to go on', async () => {
+test('a WebSocket has the same records, and each has its resume position', async () => {
   await createTopic('socket', 2)
   const socket = open('socket/tail')
   const received = messages(socket, 2)
@@ -234,7 +237,7 @@ test('lines are written in their order, and come back as they were', async () =>
   assert.equal(filtered.text.trim().split('\n').length, 1)
 })
 
-test('after an error in a line the client knows from where to go on', async () => {
+test('after an error in a line the client knows where to resume', async () => {
   await createTopic('faults', 1, { 'max.message.bytes': '2048' })
   const good = (n: number) => `{"value":"${n}"}`
   const lines = [good(1), '', good(3), '{"vaule":1}', good(5)]

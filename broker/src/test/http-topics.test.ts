@@ -195,7 +195,7 @@ test('deletions are described first, and spare a topic that was created again', 
   assert.equal((await api.refusal('describeTopic', { topic })).status, 404)
 })
 
-test('changes are told with their time, the newest first, also after a restart', async () => {
+test('changes are listed with their time, newest first, also after a restart', async () => {
   const since = Date.now()
   await api.ask('createTopic', {}, { name: 'told' })
   await api.ask('changeTopicSettings', { topic: 'told' }, { set: { 'retention.ms': '5000' } })

@@ -1,4 +1,4 @@
-/** What all HTTP requests have in common: who asks, what is refused, how it ends. */
+/** Tests behaviour common to all HTTP requests: caller identity, rejections and termination. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
@@ -14,7 +14,7 @@ function errorOf({ json }: HttpAnswer): Readonly<Record<string, unknown>> {
   return (json?.['error'] ?? {}) as Readonly<Record<string, unknown>>
 }
 
-test('the client port answers HTTP beside its other protocols', async () => {
+test('the client port serves HTTP alongside its other protocols', async () => {
   await using broker = await startTestBroker()
   const { bootstrap } = broker
   for (const path of ['/livez', '/readyz']) {

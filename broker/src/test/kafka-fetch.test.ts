@@ -24,7 +24,7 @@ type FoundPartition = FetchResponse['responses'][number]['partitions'][number]
 
 interface FetchOptions extends Draft<Omit<FetchRequest, 'topics'>> {
   readonly version?: number
-  /** Of the partition. */
+  /** Overrides for the partition's fields. */
   readonly asked?: AskedPartition
 }
 
@@ -37,7 +37,7 @@ interface Subject {
   /** `offset@timestamp`, or the error. */
   offsetOf(timestamp: number, version?: number): Promise<string>
   epochEnd(leaderEpoch: number): Promise<readonly [epoch: number, end: number]>
-  /** Starts the broker anew: it writes a control batch. */
+  /** Restarts the broker, which writes a control batch. */
   elect(): Promise<void>
 }
 
@@ -219,7 +219,7 @@ test('a log with an election, a compacted stretch and a control batch at its end
   }
   assert.equal(seen.at(-1), end - 1)
   assert.ok(seen.every((offset) => offset < 15 || offset === 16))
-  // Where Stratalog's own consumers may stand is no error, and no truncation.
+  // A position that Stratalog's own consumers can reach causes neither an error nor a truncation.
   const beyond = await fetch(end + 1)
   assert.deepEqual([beyond.errorCode, beyond.highWatermark, beyond.records?.length], [0, end, 0])
   const [epoch, epochEndOffset] = await epochEnd(1)

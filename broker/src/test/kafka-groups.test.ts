@@ -1,4 +1,4 @@
-/** Groups as Kafka clients meet them: raw requests to the public port of a broker, beside clients that speak gRPC. */
+/** Tests groups with raw Kafka requests to a broker's client port, alongside gRPC clients. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import {
@@ -62,7 +62,7 @@ async function join(kafka: KafkaWireClient, version = 9): Promise<JoinGroupRespo
   return await kafka.call(JoinGroup, version, { ...JOIN, memberId: first.memberId })
 }
 
-/** What a consumer writes, in version 0. */
+/** A consumer's subscription, encoded in version 0. */
 function subscriptionTo(topic: string): Buffer {
   const bytes = Buffer.alloc(2 + 4 + 2 + topic.length + 4)
   bytes.writeInt32BE(1, 2)
@@ -202,7 +202,7 @@ test('a restart of the coordinator costs no rebalance', async (t) => {
   await kafka.call(SyncGroup, 5, { ...identity, ...CHOSEN, assignments: [{ memberId, assignment }] })
   await broker.restart()
   using again = await KafkaWireClient.connect(broker.bootstrap)
-  await waitFor(async () => (await again.call(Heartbeat, 4, identity)).errorCode === 0, 'the member goes on')
+  await waitFor(async () => (await again.call(Heartbeat, 4, identity)).errorCode === 0, 'the member continues')
   assert.deepEqual((await again.call(SyncGroup, 5, { ...identity, ...CHOSEN })).assignment, assignment)
 })
 

@@ -86,7 +86,7 @@ test('a client with the right password is served as its user', async (t) => {
     logins.audited.map(({ event, principal }) => [event, principal]),
     [['login', 'User:alice']],
   )
-  // The session has no limit, so it is not renewed; the connection goes on.
+  // The session has no expiry, so it is not renewed; the connection stays open.
   assert.equal((await client.call(SaslHandshake, 1, { mechanism: 'PLAIN' })).errorCode, 34)
   assert.equal((await client.call(SaslAuthenticate, 1, plain('alice', 'secret'))).errorCode, 34)
   await client.call(Metadata, 9, {})

@@ -15,7 +15,7 @@ type PartitionAnswer = ProduceResponse['responses'][number]['partitionResponses'
 interface Subject {
   readonly bootstrap: string
   readonly client: KafkaWireClient
-  /** Of topic `t`. */
+  /** The id of topic `t`. */
   readonly topicId: string
   produce(records: Buffer | null, options?: ProduceOptions): Promise<PartitionAnswer>
 }
@@ -101,7 +101,7 @@ test('what is no single good batch is refused with the code that clients know', 
   assert.equal((await produce(clientBatch('good'))).baseOffset, 0)
 })
 
-test('whoever wants no answer gets none, and loses the connection if something was refused', async (t) => {
+test('with acks=0 there is no response, and a rejected batch closes the connection', async (t) => {
   const { client, produce } = await start(t)
   const sendSilently = (index: number): void => {
     const topicData = [{ name: 't', partitionData: [{ index, records: clientBatch('silent') }] }]
@@ -131,7 +131,7 @@ test('a producer repeats, skips and changes epochs as the protocol says', async 
   assert.equal(await send(8, { producerEpoch: 1 }), 'OUT_OF_ORDER_SEQUENCE_NUMBER')
   assert.equal(await send(0, { producerEpoch: 1 }), 8)
   assert.equal(await send(8), 'INVALID_PRODUCER_EPOCH')
-  assert.equal(await send(2 ** 31 - 1, { producerId: producerId + 1000 }), 9, 'a producer that nobody remembers')
+  assert.equal(await send(2 ** 31 - 1, { producerId: producerId + 1000 }), 9, 'an unknown producer')
   assert.equal(await send(0, { producerId: producerId + 1000 }), 10, 'sequences begin again')
   // Several at once: none overtakes the one before it.
   const burst = Array.from({ length: 20 }, (_, i) => send(i + 1, { producerEpoch: 1 }))

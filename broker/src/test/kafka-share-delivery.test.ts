@@ -1,4 +1,7 @@
-/** What a ShareFetch response holds, and what becomes of records that do not fit. Topics allow one attempt, so a wrongly counted one is fatal. */
+/**
+ * Tests the contents of ShareFetch responses, and the handling of records that do not fit. Topics allow one attempt, so
+ * a miscounted one is fatal.
+ */
 import assert from 'node:assert/strict'
 import { after, before, type TestContext, test } from 'node:test'
 import {
@@ -68,7 +71,11 @@ async function createTopic(
   for (const [index, count] of counts.entries()) for (let i = 0; i < count; i++) await write(client, name, index)
 }
 
-/** Of the group with the topic's name. @param offsets by partition. @returns the error codes of the partitions. */
+/**
+ * Sets the start offsets of the group with the topic's name.
+ * @param offsets by partition.
+ * @returns the error codes of the partitions.
+ */
 async function startAt(client: KafkaWireClient, name: string, offsets: readonly number[]): Promise<number[]> {
   const partitions = offsets.map((startOffset, partitionIndex) => ({ partitionIndex, startOffset }))
   let codes: number[] | undefined

@@ -75,7 +75,7 @@ class TransactionalClient {
   }
 }
 
-/** One from before KIP-890: its identity stays, and its sequences go on. */
+/** A pre-KIP-890 client, whose producer id and epoch stay the same and whose sequences continue. */
 class OlderClient extends TransactionalClient {
   readonly #sequences = [0, 0]
 
@@ -138,7 +138,9 @@ async function start(t: TestContext): Promise<Started> {
   return { client, kafka, connect }
 }
 
-/** Values of a partition that readers of committed records are sent, with those that they are told to leave out. */
+/**
+ * The values that read-committed consumers receive from a partition, including those that they must skip as aborted.
+ */
 async function committed(kafka: KafkaWireClient, partition: number): Promise<string[]> {
   const partitions = [{ partition, partitionMaxBytes: 100_000 }]
   const request = { maxWaitMs: 0, maxBytes: 100_000, isolationLevel: 1, topics: [{ topic: TOPIC, partitions }] }
@@ -209,7 +211,7 @@ test('a client that starts with the same id takes over', async (t) => {
   await waitFor(async () => (await committed(kafka, 0)).includes('value-c'), 'the end')
 })
 
-test('a transaction that takes too long is aborted, and its client goes on', async (t) => {
+test('a transaction that times out is aborted, and its client continues', async (t) => {
   const { client } = await start(t)
   await client.init(null, 1000)
   await client.produce(0, 'value-a')

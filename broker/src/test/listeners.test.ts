@@ -1,4 +1,4 @@
-/** Clients are told the addresses of the listener by which they came, those of other brokers included. */
+/** Clients receive the addresses of the listener that they connected to, including those of other brokers. */
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { type TestContext, test } from 'node:test'
@@ -41,7 +41,7 @@ async function addressesOf(client: WireClient): Promise<string[]> {
 
 const text = ({ host, port }: HostPort): string => `${host}:${port}`
 
-test('a client is told the addresses of its listener, and so is who asked the wrong broker', async (t) => {
+test("a client receives its listener's addresses, also when it contacts the wrong broker", async (t) => {
   const [first, second] = await startTwo(t, EXTERNAL)
   const external = [first, second].map(({ broker }) => broker.listeners.get('external')!)
   assert.deepEqual(

@@ -18,7 +18,7 @@ import {
 import { KeptRecords } from '../testing/kept-records.ts'
 
 const HEADER_LIST_BYTES_MAX = 8 * 1024
-/** What HTTP/2 counts for each header beside its name and value (RFC 9113, 6.5.2). */
+/** The HTTP/2 overhead per header, in addition to its name and value (RFC 9113, 6.5.2). */
 const HEADER_OVERHEAD_BYTES = 32
 
 type Trailers = Readonly<Record<string, string | undefined>>

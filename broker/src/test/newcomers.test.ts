@@ -1,4 +1,7 @@
-/** What strangers can take from a broker that wants a login, in both protocols, with TLS and without: little room, time and memory. */
+/**
+ * Unauthenticated clients can use only a little of a broker's capacity, time and memory, in both protocols, with and
+ * without TLS.
+ */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'

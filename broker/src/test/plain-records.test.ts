@@ -111,7 +111,7 @@ test('records of every codec come as they were written, in answers of any size, 
       written.push(record)
     }
     await reader.writeBatch(builder.buildSync())
-    // A new leader writes a control batch, which takes an offset and is nobody's record.
+    // A new leader writes a control batch, which takes an offset but is not a client record.
     if (i === 2) await reader.restart()
   }
   for (const options of [{}, { maxRecords: 1 }, { maxRecords: 4 }, { maxBytes: 1 }, { maxBytes: 700 }]) {
@@ -195,7 +195,7 @@ test('limits are kept, but for a record that is larger, which comes alone', asyn
   assert.ok(bytes > 2 * MIB && bytes < 4 * MIB, `${bytes} bytes`)
 })
 
-test('records that cannot be read are an error with the offset to go on at, after those before them', async (t) => {
+test('records that cannot be read are an error with the offset to resume at, after those before them', async (t) => {
   const reader = await PlainReader.start(t)
   await reader.write('before')
   const builder = new RecordBatchBuilder()

@@ -59,7 +59,7 @@ test('when the connection ends, whole requests are answered and the stream ends'
   assert.deepEqual(answered(), [[1, 0]])
 })
 
-test('a client over its quota is not read for as long as it is told', async (t) => {
+test('a client over its quota is not read during its throttle time', async (t) => {
   const { core, clock, stream, socket, answered } = await start(t)
   const quota = { entity: { clientId: 'writer' }, key: 'producer_byte_rate', value: 1000 } as const
   await core.controller.changeSecurity([{ type: 'quota-set', ...quota }])

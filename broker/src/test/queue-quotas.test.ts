@@ -1,4 +1,4 @@
-/** What clients of a queue observe when they are over a byte-rate quota, on a clock that the test moves. */
+/** Tests queue clients that exceed a byte-rate quota, on a manual clock. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { BackupService, ProduceService, QueuesService } from '@stratalog/proto'

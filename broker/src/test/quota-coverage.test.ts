@@ -66,7 +66,7 @@ interface Probe {
 let cluster: TestCluster
 let nameCount = 0
 const spent = { written: 0, read: 0 }
-/** Of the only record of {@link SOURCE}. */
+/** The offset of the only record in {@link SOURCE}. */
 let sourceOffset = 0
 
 const newName = (): string => `name-${++nameCount}`

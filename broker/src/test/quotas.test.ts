@@ -1,6 +1,6 @@
 /**
- * Quotas over the public port, in both protocols, on a clock that the test moves: while it stands still a client gets what the quota
- * allows now, and no more.
+ * Tests quotas on the client port in both protocols, on a manual clock. While the clock is stopped, a client gets only
+ * its current allowance.
  */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
@@ -130,7 +130,7 @@ test('a member of a group on the same connection can heartbeat in time', async (
   }
 })
 
-test('a produce stream over its quota is told to wait and not read for as long', async (t) => {
+test('a produce stream over its quota receives a throttle time and is not read during it', async (t) => {
   const { clock, connectGrpc } = await start(t, 'producer_byte_rate')
   let correlationId = 0
   const open = (clientId: string) => {

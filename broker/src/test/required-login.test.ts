@@ -34,7 +34,7 @@ test('the first super user gets its password from a file, once', async (t) => {
   await assert.rejects(silent.call(Metadata, 9, {}))
 })
 
-test('a broker does not start where nobody could log in and manage the cluster', async () => {
+test('a broker does not start if no user could authenticate and manage the cluster', async () => {
   const refused = async (settings: Record<string, string>, reason: RegExp): Promise<void> => {
     await assert.rejects(startTestBroker({ settings: { auth: 'required', ...settings } }), (error) => {
       assert.ok(error instanceof StartupError && error.code === 'CONFIG_INVALID', String(error))

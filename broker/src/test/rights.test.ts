@@ -23,7 +23,10 @@ before(async () => {
 })
 after(() => cluster.stop())
 
-/** Sends the requests with these rights. @returns those that are answered differently from the table. */
+/**
+ * Sends the requests with these permissions.
+ * @returns those whose result differs from the table.
+ */
 async function differences(rows: readonly RightsRow[], granted: readonly RightName[]): Promise<string[]> {
   await cluster.restore()
   await cluster.grant(granted)
@@ -81,7 +84,7 @@ test('without any right, no answer tells the id of a topic, or the name that bel
   assert.deepEqual(found, [])
 })
 
-test('with all the rights that it needs, and no others, each request is answered', async () => {
+test('each request succeeds with exactly the permissions that it needs', async () => {
   const found: string[] = []
   for (const row of ROWS) {
     if (row.needs.length < 2 || row.needs.some(({ anyOf }) => anyOf.length === 0)) continue

@@ -10,7 +10,7 @@ import { WireClient, waitFor } from '../testing/wire-client.ts'
 const groupId = 'billing'
 const PLACE = { topic: 'orders', partition: 0 }
 
-test('whoever reads on at a staged offset waits, or is told to ask again', async () => {
+test('a client that resumes at a staged offset waits, or gets a retriable error', async () => {
   await using broker = await startTestBroker()
   using client = new WireClient(broker.bootstrap)
   using kafka = await KafkaWireClient.connect(broker.bootstrap)

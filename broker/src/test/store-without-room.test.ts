@@ -1,4 +1,4 @@
-/** A broker whose store refuses writes for a while: what it goes on with, what it refuses, and that it heals by itself. */
+/** A broker whose store temporarily rejects writes: what continues, what is rejected, and its automatic recovery. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
@@ -14,7 +14,7 @@ async function startOn(store: MemoryStore, fileSystem = new FakeFileSystem()) {
   return { clock, fileSystem, core }
 }
 
-test('records are taken, changes of metadata refused at once, and all goes on when there is room', async () => {
+test('records are accepted, metadata changes fail immediately, and all resumes once there is space', async () => {
   const store = new MemoryStore()
   const { clock, fileSystem, core } = await startOn(store)
   await core.createTopic('t')

@@ -37,7 +37,7 @@ test('gRPC and Kafka clients read and write over TLS', async (t) => {
   const { broker, client } = await start(t)
   const { topic } = await client.call(AdminService.createTopic, { name: 't', partitionCount: 1 })
   const { brokers } = await client.call(MetadataService.describeCluster, {})
-  // Each client is told the address by which it came: its connection was found.
+  // Each client receives the address that it connected to, which shows that its connection was identified.
   assert.equal(`${brokers[0]!.endpoint!.host}:${brokers[0]!.endpoint!.port}`, broker.bootstrap)
 
   using kafka = await KafkaWireClient.connect(broker.bootstrap, { ca })

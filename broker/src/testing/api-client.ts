@@ -1,4 +1,4 @@
-/** Asks a broker's HTTP API by operation, with its types. Every answer is compared with the API's description. */
+/** A typed client for a broker's HTTP API. Validates every response against the OpenAPI description. */
 import assert from 'node:assert/strict'
 import type {
   AccessOperations,

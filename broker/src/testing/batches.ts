@@ -13,13 +13,13 @@ export interface DataBatchOptions {
   readonly epoch?: number
   readonly recordCount?: number
   readonly valueBytes?: number
-  /** Of the first record; each further one is 1 ms later. */
+  /** The first record's timestamp; each later record adds 1 ms. */
   readonly timestamp?: number
   /** Makes batches at the same offset differ. */
   readonly salt?: number
   readonly producerId?: number
   readonly baseSequence?: number
-  /** Of a transaction of that producer. */
+  /** Whether the batch belongs to a transaction of that producer. */
   readonly transactional?: boolean
 }
 

@@ -26,7 +26,7 @@ export interface BrokerCoreOptions {
   readonly fileSystem: FileSystem
   readonly store: KeyValueStore
   readonly clock: Clock
-  /** Where the committed offsets are written down. Default: nowhere. */
+  /** The directory for the committed offsets. Default: none. */
   readonly dataDirectory?: string
   /** `topics` folder. Default `/data/topics`. */
   readonly topicsDirectory?: string

@@ -1,4 +1,4 @@
-/** A test broker in a thread of its own: it goes on while the test's own event loop stands still. */
+/** A test broker in its own thread, which keeps running while the test's event loop is blocked. */
 import { Worker } from 'node:worker_threads'
 
 const PROGRAM = `

@@ -1,4 +1,4 @@
-/** Certificates for tests, made anew by each run, and files that a broker reads them from. */
+/** Test certificates, generated on each run, and the files from which a broker loads them. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -5,7 +5,7 @@ export interface ClientBatchOptions {
   readonly recordCount?: number
   /** Bytes of each value. */
   readonly valueBytes?: number
-  /** Of the first record; each further one is 1 ms later. */
+  /** The first record's timestamp; each later record adds 1 ms. */
   readonly timestamp?: number
   /** Idempotent producer; its epoch is 0 unless given. */
   readonly producerId?: number

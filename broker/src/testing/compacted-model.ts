@@ -26,7 +26,7 @@ interface WrittenRecord {
   isAborted: boolean
 }
 
-/** What was found of a log. */
+/** The content that was read from a log. */
 export interface CompactedContent {
   readonly recordCount: number
   /** Records that are not the last of their key. */

@@ -28,11 +28,11 @@ export interface ControllerNode {
   readonly metadataLog: MetadataLog
   readonly controller: ControllerClient
   readonly requests: PeerRequests
-  /** What ended the group. */
+  /** The errors that stopped the Raft group. */
   readonly failures: unknown[]
 }
 
-/** What happens to a request between brokers. */
+/** An injected fault for a peer request. */
 export type RequestFault = 'lost' | 'answer-lost' | null
 
 export class ControllerCluster {

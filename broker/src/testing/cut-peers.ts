@@ -1,7 +1,8 @@
 /**
- * The network of a broker whose lines to other brokers can be cut, around its real one.
+ * Wraps a broker's real peer network so that its links to other brokers can be cut.
  *
- * Both ends notice at once, as when a switch fails and resets connections. What is under way is not called back.
+ * Both ends notice immediately, as when a switch fails and resets connections. Messages that are already in flight may
+ * still arrive.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'

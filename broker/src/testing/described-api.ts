@@ -1,4 +1,4 @@
-/** The HTTP API as its description has it: each answer has all that clients are promised, and nothing else. */
+/** Validates HTTP responses against the OpenAPI description: each must have all documented fields and no others. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -34,7 +34,7 @@ export interface Route {
   readonly method: string
   /** With its parameters in braces. */
   readonly path: string
-  /** Of an answer that is no error. */
+  /** The status of a successful response. */
   readonly status: number
 }
 

@@ -1,4 +1,4 @@
-/** A test broker at the other end of a slow line: clients know it by the line's address only. */
+/** A test broker behind a slow link. Clients know only the link's address. */
 import { SlowLine, type SlowLineOptions } from './slow-line.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 

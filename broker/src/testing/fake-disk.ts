@@ -1,14 +1,14 @@
 /**
- * What a disk keeps when its host stops: the model below {@link FakeFileSystem}.
+ * Models the data that a disk keeps when its host crashes. Used by {@link FakeFileSystem}.
  *
- * A file has its durable bytes and an ordered list of changes that only the page cache knows. A crash keeps any of
- * those changes, in the order in which they were made: none, all, a random part, or the last one torn. After a sync that
- * failed no later one makes durable what it was to, as on Linux. Names are kept in a journal, as file systems do it: a
- * crash keeps a beginning of it. Deterministic by seed.
+ * A file has durable bytes and an ordered list of changes that exist only in the page cache. A crash keeps a subset of
+ * those changes, in order: none, all, a random part, or with the last one torn. As on Linux, a later sync does not
+ * persist the changes of a failed sync. Directory entries are journaled, and a crash keeps a prefix of the journal.
+ * Deterministic by seed.
  */
 import { FileBytes } from './file-bytes.ts'
 
-/** What of the unsynced changes survives a crash. */
+/** Selects the unsynced changes that survive a crash. */
 export type CrashLoss =
   | { readonly keep: 'all' }
   | { readonly keep: 'none' }
@@ -46,7 +46,7 @@ export class FakeInode {
     return this.#content.view
   }
 
-  /** What no crash takes away; valid until the next change. */
+  /** The bytes that survive any crash; valid until the next change. */
   get durable(): Buffer {
     return this.#durable.view
   }
@@ -102,7 +102,7 @@ export class FakeInode {
     this.loseUpTo(serial)
   }
 
-  /** Whether the file has lost changes of which nobody was told. To be asked at each sync, which reports them. */
+  /** Whether the file has lost changes that no sync has reported yet. Each sync must call it. */
   takeUnreportedLoss(): boolean {
     const hasLoss = this.#hasUnreportedLoss
     this.#hasUnreportedLoss = false

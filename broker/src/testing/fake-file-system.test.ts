@@ -1,4 +1,4 @@
-/** How the fake disk reports write-back errors to shared and separate syncs. */
+/** Tests how the fake disk reports write-back errors to shared and separate syncs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PAUSE_MS_MIN } from '../storage/shared-sync-policy.ts'

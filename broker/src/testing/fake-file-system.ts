@@ -1,11 +1,11 @@
 /**
- * A file system in memory that can do what disks do to programs: lose what was not synced, tear the last write, fail
- * a sync, fill up, flip a bit, and stop at any operation. Deterministic: no clock, no timer, randomness by seed.
+ * An in-memory file system with fault injection. It can lose unsynced data, tear the last write, fail a sync, fill up,
+ * flip a bit, and crash at any operation. Deterministic: no clock, no timers, and seeded randomness.
  *
- * It passes the same conformance suite as the real one. Every mutating operation is counted; `stopAtOperation(n)`
- * makes the n-th and all later ones throw {@link CrashError} without effect; `crash(loss)` gives the file system that
- * the next start finds after a stop of the host, `kill()` the one after a stop of the process. A simulation says how long
- * each operation takes (`pace`) and which of them fail (`fails`).
+ * It passes the same conformance suite as the real one. Every mutating operation is counted, and `stopAtOperation(n)`
+ * makes the n-th and all later ones throw {@link CrashError} without effect. `crash(loss)` returns the file system as
+ * it is after a host crash, and `kill()` as it is after a process crash. A simulation sets the duration of each
+ * operation (`pace`) and which of them fail (`fails`).
  */
 import {
   type DiskSpace,
@@ -22,7 +22,7 @@ export class CrashError extends Error {
   override readonly name = 'CrashError'
 }
 
-/** What a disk is asked for; `names` are creations, removals, renames, and syncs of folders. */
+/** A kind of disk operation. `names` covers creations, removals, renames and directory syncs. */
 export type DiskOperation = 'read' | 'write' | 'sync' | 'names'
 
 /** Operations so far, for proofs of cost. */
@@ -385,7 +385,7 @@ export class FakeFileSystem implements FileSystem {
   }
 }
 
-/** What a handle needs of its file system. */
+/** The part of the file system that a handle needs. */
 interface HandleDisk {
   turn(operation?: DiskOperation, bytes?: number): Promise<void>
   failIfAsked(operation: DiskOperation, path: string): void

@@ -1,15 +1,15 @@
 /**
- * A file system whose disk can be made to fail while a broker runs on it: full, slow, hanging, or refusing to sync,
- * write or read.
+ * A file system wrapper that injects disk faults under a running broker: full, slow, hanging, or failing syncs, writes
+ * or reads.
  *
- * Without faults it changes nothing. Passes file-system-conformance.ts.
+ * Without faults it is transparent. Passes file-system-conformance.ts.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { DiskSpace, FileHandle, FileSystem, OpenOptions } from '../storage/file-system.ts'
 import type { SyncQueueOptions } from '../storage/sync-queue.ts'
 import { HangingDisk } from './hanging-disk.ts'
 
-/** What is wrong with the disk now. */
+/** The active faults. */
 export interface DiskFaults {
   /** Files whose path contains it; default all. */
   readonly only?: string
@@ -110,7 +110,7 @@ export class FaultyFileSystem implements FileSystem {
     await this.#disk.syncDirectory(path)
   }
 
-  /** As the disk below says; nothing is free while it is told to be full. */
+  /** Reports the underlying disk's space, with none free while the disk-full fault is active. */
   async space(path: string): Promise<DiskSpace | null> {
     const space = (await this.#disk.space?.(path)) ?? null
     return space === null || this.#faults.isFull !== true ? space : { ...space, freeBytes: 0 }

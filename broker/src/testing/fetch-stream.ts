@@ -79,7 +79,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     return { bytes: bytes === 0 ? null : Buffer.alloc(bytes), nextOffset: next }
   }
 
-  /** What the Kafka protocol reads is not here. */
+  /** The Kafka read path is not implemented here. */
   get records(): never {
     throw new Error('this partition has no records')
   }

@@ -1,4 +1,4 @@
-/** What every {@link FileSystem} does, as tests: run on the real one and on the fake. */
+/** The conformance suite for {@link FileSystem}, run against the real and the fake implementations. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type FileSystem, fileErrorCode, TEMPORARY_SUFFIX } from '../storage/file-system.ts'

@@ -1,5 +1,5 @@
 /**
- * What release 0.1.0 reads of the metadata, as it was: it stops at a record or a row that is not exactly so.
+ * The metadata schema of release 0.1.0, which stops at any record or row that does not match it exactly.
  *
  * Frozen. A test that fails here has found something that is written before the cluster's feature level allows it.
  */

@@ -5,7 +5,7 @@ import { WireClient } from './wire-client.ts'
 const DEADLINE_MS = 60_000
 const PAUSE_MS = 20
 
-/** Where a group is coordinated. */
+/** A group's coordinator. */
 export interface FoundCoordinator {
   readonly brokerId: number
   readonly address: string
@@ -85,7 +85,7 @@ export class GroupsClient implements Disposable {
       try {
         return await attempt()
       } catch (error) {
-        // What is not ours is a connection that broke.
+        // Any error other than a StratalogError is a broken connection.
         if (isStratalogError(error) && !error.retriable) throw error
         if (performance.now() >= deadlineMs) throw error
       }

@@ -35,7 +35,7 @@ export function requestHttp(bootstrap: string, path: string, request: HttpReques
     const sent = sendRequest(`http://${bootstrap}${request.isRawPath === true ? '' : path}`, options, (response) => {
       const { statusCode: status = 0, headers } = response
       if (headers['content-type'] === 'text/event-stream') {
-        // It lasts for ever.
+        // The stream never ends.
         response.destroy()
         resolve({ status, headers, text: '', json: null })
         return

@@ -59,7 +59,7 @@ export class KafkaWireClient implements Disposable {
     this.socket.write(Buffer.concat(pieces))
   }
 
-  /** The next answer that nobody waits for yet, without its size. */
+  /** The next unclaimed response, without its size prefix. */
   nextFrame(): Promise<Buffer> {
     return new Promise((take, fail) => {
       if (this.socket.destroyed) fail(new Error('the connection is closed'))

@@ -1,4 +1,4 @@
-/** Who may log in, for tests: users in memory instead of a cluster. */
+/** Authentication fixtures for tests, with users in memory instead of a cluster. */
 import type { Credential, ScramMechanism, SecurityImage } from '../metadata/security-image.ts'
 import { credentialKey, EMPTY_SECURITY } from '../metadata/security-image.ts'
 import { type Clock, SYSTEM_CLOCK } from '../runtime/clock.ts'
@@ -6,7 +6,7 @@ import type { AuditEvent } from '../security/audit-log.ts'
 import { newCredential } from '../security/new-credential.ts'
 import { LoginApi, type LoginRules } from '../service/login-api.ts'
 
-/** Nobody has to log in, or can. */
+/** Authentication is disabled. */
 export const NO_LOGINS: LoginRules = {
   auth: 'off',
   mechanisms: ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'OAUTHBEARER', 'PLAIN'],

@@ -1,15 +1,17 @@
 /**
- * Real files that lose at a power cut what was not synced: for broker processes in failure runs.
+ * Real files that lose unsynced data on a simulated power loss, for broker processes in failure tests.
  *
  * ```
  *  write, truncate ─> changes in memory ──datasync──> the real file
- *  create, rename, remove ─> at once, and a journal of how to undo them ──syncDirectory──> forgotten
- *  powerLoss ─> of each file's changes a beginning is written, the next one torn; of the journal the end is undone
+ *  create, rename, remove ─> applied immediately, with an undo journal ──syncDirectory──> journal dropped
+ *  powerLoss ─> a prefix of each file's changes is written and the next one is torn; a suffix of the journal is undone
  * ```
- * Invariant: the real files hold nothing that was never synced. A process that is killed thus loses unsynced writes as
- * well, but no names. Invariant: after `powerLoss` has begun no operation settles, so nothing is acknowledged by it.
- * Names are strict POSIX: syncing a file does not make its name durable, syncing its folder does; the journal commits
- * in order, as file systems do it. Passes the suite in file-system-conformance.ts.
+ * Invariant: the real files hold nothing that was never synced. A killed process therefore also loses unsynced writes,
+ * but no directory entries. Invariant: no operation settles after `powerLoss` has begun, so nothing is acknowledged
+ * after it.
+ *
+ * Directory entries follow strict POSIX: they become durable by syncing the directory, not the file. The journal
+ * commits in order, as in real file systems. Passes the suite in file-system-conformance.ts.
  */
 import { link, mkdir, rename, rm, unlink } from 'node:fs/promises'
 import { dirname, join, sep } from 'node:path'
@@ -17,7 +19,7 @@ import type { FileHandle, FileSystem, OpenOptions } from '../storage/file-system
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { LossyFile } from './lossy-file.ts'
 
-/** What a power cut took. */
+/** The data lost in a power loss. */
 export interface PowerLossReport {
   /** Unsynced changes of files that were lost. */
   readonly lostChangeCount: number
@@ -40,7 +42,7 @@ const NEVER: Promise<never> = new Promise(() => {})
 
 export class LossyFileSystem implements FileSystem {
   readonly #disk: FileSystem = new NodeFileSystem()
-  /** Where removed and replaced files wait until their removal is durable. */
+  /** The directory that holds removed and replaced files until their removal is durable. */
   readonly #attic: string
   readonly #files = new Map<string, LossyFile>()
   #journal: NameChange[] = []
@@ -85,7 +87,7 @@ export class LossyFileSystem implements FileSystem {
     const isNew = options.create === true && options.readonly !== true && !(await this.#disk.exists(path))
     let file = this.#files.get(path)
     if (file === undefined || !file.isOpen) {
-      // One real handle serves all of ours, so it must be able to write whoever opens the file first.
+      // One real handle backs all handles of the file, so it must be writable regardless of the first caller's mode.
       const handle = await this.#disk.open(path, { create: isNew })
       const raced = this.#files.get(path)
       if (raced?.isOpen) await handle.close()

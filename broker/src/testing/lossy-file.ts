@@ -10,7 +10,7 @@ type Change =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer }
   | { readonly kind: 'truncate'; readonly length: number }
 
-/** What a file lost. */
+/** The data that a file lost. */
 export interface FileLoss {
   readonly changeCount: number
   readonly bytes: number

@@ -1,8 +1,9 @@
 /**
- * A replicated log in memory, for tests of what stands above it: several replicas share one sequence of batches, a test
- * says who leads, and when batches are committed and seen.
+ * An in-memory replicated log for testing the layers above it. Several replicas share one sequence of batches. The test
+ * chooses the leader, and when batches are committed and become visible.
  *
- * `MemoryLogCluster` is the log, `MemoryReplicatedLog` one replica's view of it. Deterministic: no clock, no chance.
+ * `MemoryLogCluster` is the log, and `MemoryReplicatedLog` is one replica's view of it. Deterministic: no clock, no
+ * randomness.
  */
 import { StratalogError } from '@stratalog/proto'
 import { encodeLeaderChange, readBatchHeader, stampBatch } from '@stratalog/proto/records'
@@ -36,7 +37,7 @@ export class MemoryLogCluster {
     return last === undefined ? 0 : readBatchHeader(last, 0).lastOffset + 1
   }
 
-  /** Elects another broker in a new term. Uncommitted batches are lost or kept; waiting callers are not told which. */
+  /** Elects another broker in a new term. Uncommitted batches are lost or kept; waiting callers do not learn which. */
   elect(brokerId: number, uncommitted: 'kept' | 'lost' = 'lost'): void {
     if (uncommitted === 'lost') {
       while (this.endOffset > this.committedEnd) this.batches.pop()
@@ -88,10 +89,10 @@ export class MemoryReplicatedLog implements ReplicatedLog {
   readonly #brokerId: number
   readonly #listeners = new Set<() => void>()
   #failure: StratalogError | null = null
-  /** What reading it gives, as from a disk with a fault; null = its content. */
+  /** An injected read error; null = reads succeed. */
   readFault: StratalogError | null = null
   #isBehind = false
-  /** What a follower that is behind has seen. */
+  /** The end offset that a lagging follower has seen. */
   #seenEnd = 0
   /** First offset that can be read here; a test moves it as a leader does that has nothing older. */
   logStartOffset = 0

@@ -1,15 +1,15 @@
 /**
- * A key-value store in memory that fails as LevelDB does: what was not synced may be lost in a crash, and writes can be made
- * to fail or to take their time.
+ * An in-memory key-value store with LevelDB's failure modes. Unsynced writes may be lost in a crash, and writes can be
+ * made to fail or stall.
  *
- * It keeps what readers see, what a disk would hold, and a journal of the batches between the two: a crash keeps a
- * beginning of it, as a write-ahead log does. A failed append leaves a torn record in that log: what is written after it is
- * answered and can be read, and is gone when the store is opened the next time. A failed sync refuses all that follow.
- * {@link MemoryStore.reopen} ends both. Deterministic: no clock, no chance.
+ * It keeps the state that readers see, the durable state, and a journal of the batches in between. A crash keeps a
+ * prefix of the journal, as with a write-ahead log. A failed append leaves a torn record in that log: later writes are
+ * acknowledged and readable, but are lost when the store is next opened. After a failed sync, all later ones are
+ * rejected. {@link MemoryStore.reopen} clears both conditions. Deterministic: no clock, no randomness.
  */
 import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from '../storage/key-value-store.ts'
 
-/** What can be made to fail. */
+/** A step at which a failure can be injected. */
 export type StoreStep = 'append' | 'sync' | 'reopen' | 'read'
 
 export class MemoryStore implements KeyValueStore {

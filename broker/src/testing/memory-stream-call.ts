@@ -50,9 +50,9 @@ export function memoryContext(
 export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   readonly connection: ReturnType<typeof memoryConnection>
   readonly context: RequestContext
-  /** What the session wrote and the client has not taken. */
+  /** Messages that the session has written and the client has not received yet. */
   readonly written: Array<{ readonly message: Out; readonly bytes: number }> = []
-  /** What the client has taken. */
+  /** Messages that the client has received. */
   readonly received: Out[] = []
   isPaused = false
   /** `null` while the call is open; the error it failed with, or `ok`. */

@@ -13,7 +13,7 @@ export interface BrokerBehindHost extends AsyncDisposable {
   readonly bootstrap: string
   /** Data connections that clients have opened. */
   readonly connectionCount: () => number
-  /** What has passed on them, both ways. */
+  /** Bytes transferred on those connections, in both directions. */
   readonly dataBytes: () => number
 }
 

@@ -1,4 +1,4 @@
-/** Rights for services of tests. */
+/** Access control fixtures for service tests. */
 import { type Acl, EMPTY_SECURITY } from '../metadata/security-image.ts'
 import { AccessControl } from '../security/access-control.ts'
 

@@ -1,4 +1,4 @@
-/** What every peer network does, as tests: run on TCP and on the simulated one. */
+/** The conformance suite for peer networks, run against TCP and the simulated network. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -17,7 +17,7 @@ export interface PeersSubject {
   until(what: string, holds: () => boolean): Promise<void>
   /** Lets time pass until the promise is settled. */
   passing<T>(promise: Promise<T>): Promise<T>
-  /** An address where nobody listens. */
+  /** An address with no listener. */
   readonly nowhere: PeerAddress
   cleanUp(): Promise<void>
 }
@@ -157,16 +157,16 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.deepEqual({ sent: frames(one) - before.sent, answered: frames(two) - before.answered }, ONE_FRAME_EACH)
   },
 
-  'what cannot be sent is told, after the turn': async (cluster) => {
+  'an unsendable message is reported asynchronously': async (cluster) => {
     const [one] = await cluster.pair()
     const lost = heartbeat(GROUP, { from: 1, to: 9 })
     one.peers.send(lost)
     assert.deepEqual(one.listener.unsent, [])
-    await cluster.subject.until('it is told', () => one.listener.unsent.length === 1)
+    await cluster.subject.until('it is reported', () => one.listener.unsent.length === 1)
     assert.equal(one.listener.unsent[0], lost)
     const toItself = heartbeat(GROUP, { from: 1, to: 1 })
     one.peers.send(toItself)
-    await cluster.subject.until('it is told', () => one.listener.unsent.length === 2)
+    await cluster.subject.until('it is reported', () => one.listener.unsent.length === 2)
     assert.equal(one.peers.stats.messagesUnsent, 2)
   },
 
@@ -211,7 +211,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     await rejectsWith(passing(one.peers.request(2, 'unheard', body(''), 5_000)), 'INVALID_REQUEST', /unheard/)
   },
 
-  'a request that is not answered in time is rejected once; one to nobody at once': async (cluster) => {
+  'a request that times out is rejected once; one to an unknown broker immediately': async (cluster) => {
     const [one, two] = await cluster.pair()
     let answer = (_: Buffer): void => undefined
     two.listener.handlers.set('slow', () => new Promise((resolve) => (answer = resolve)))
@@ -234,7 +234,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.deepEqual(one.listener.events, ['up 2', 'down 2'])
   },
 
-  'whoever listens at an address can be asked, a stranger too, and is named': async (cluster) => {
+  'a request to an address reaches any broker there, even an unknown one, and identifies it': async (cluster) => {
     const [one, two] = [await cluster.add(1, { clusterId: null }), await cluster.add(2)]
     const { passing, nowhere } = cluster.subject
     const asked = one.peers.requestAt(two.peers.address, 'echo', body('join?'), 5_000)
@@ -292,7 +292,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     await rejectsWith(passing(other), 'BROKER_NOT_AVAILABLE', /two brokers have the id 1/)
   },
 
-  'who must answer at an address is checked; a refusal of the listener is told': async (cluster) => {
+  "the expected responder at an address is checked, and the listener's refusal is reported": async (cluster) => {
     const [one, two] = [await cluster.add(1), await cluster.add(2)]
     one.peers.setPeers(new Map([[3, two.peers.address]]))
     two.listener.refuse = ({ brokerId }) => `broker ${brokerId} was removed from the cluster`
@@ -313,18 +313,18 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.deepEqual(one.listener.events, ['up 2', 'down 2', 'up 2'])
   },
 
-  'a peer that is none any more is dropped, and told as down after the call': async (cluster) => {
+  'a removed peer is dropped, and reported as down after the call': async (cluster) => {
     const [one, two] = await cluster.pair()
     one.peers.setPeers(new Map())
     assert.deepEqual([one.peers.isUp(2), one.listener.events], [false, ['up 2']])
-    await cluster.subject.until('it is told', () => one.listener.events.length === 2)
+    await cluster.subject.until('it is reported', () => one.listener.events.length === 2)
     assert.deepEqual(one.listener.events, ['up 2', 'down 2'])
     await rejectsWith(one.peers.request(2, 'echo', body(''), 1_000), 'BROKER_NOT_AVAILABLE', /broker 2/)
     one.peers.setPeers(new Map([[2, two.peers.address]]))
     await cluster.subject.until('it is up again', () => one.peers.isUp(2))
   },
 
-  'a broker that has joined a cluster presents itself anew': async (cluster) => {
+  'a broker that has joined a cluster identifies itself again': async (cluster) => {
     const [one, two] = [await cluster.add(1, { clusterId: null }), await cluster.add(2)]
     await cluster.connect(one, two)
     one.identity = { ...one.identity, clusterId: 'c' }

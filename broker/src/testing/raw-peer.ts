@@ -11,7 +11,7 @@ import { waitFor } from './wire-client.ts'
 
 const LIMITS = { frameBytesMax: 512 * 1024 * 1024, headerBytesMax: 64 * 1024 * 1024 }
 
-/** Who a raw peer says it is. */
+/** The identity that a raw peer claims. */
 export function rawIdentity(brokerId: number, parts: Partial<PeerIdentity> = {}): PeerIdentity {
   return {
     clusterId: 'c',

@@ -22,7 +22,7 @@ export class RecordingPeerListener implements PeerListener {
   also: ((message: Message<Buffer>) => void) | null = null
   #asked: PeerIdentity[] = []
 
-  /** Who asked whether it may replicate. */
+  /** The peers that requested permission to replicate. */
   get askedBy(): readonly PeerIdentity[] {
     return this.#asked
   }

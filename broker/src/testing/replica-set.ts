@@ -34,7 +34,7 @@ import { ManualClock, turn } from './manual-clock.ts'
 import { MemoryStore } from './memory-store.ts'
 import { quietConfig } from './quiet-config.ts'
 
-/** Of the only partition. */
+/** The topic id of the only partition. */
 export const REPLICA_TOPIC_ID = '0123456789abcdef0123456789abcdef'
 /** Its folder on every host. */
 export const REPLICA_DIRECTORY = '/data/topics/orders-0'

@@ -22,7 +22,10 @@ import { WireClient } from './wire-client.ts'
 
 export interface ServedCoreOptions {
   readonly clients?: Partial<ClientSettings>
-  /** Somebody must log in over each connection; so many have not yet. Null: nobody must. */
+  /**
+   * Requires authentication, and limits the unauthenticated connections to this number. Null = authentication is not
+   * required.
+   */
   readonly newcomersMax?: number | null
   readonly tls?: ClientTls | null
 }

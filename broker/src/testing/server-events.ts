@@ -1,7 +1,7 @@
 /** Server-sent events as a browser's EventSource reads them. */
 
 export interface ServerEvent {
-  /** Of the last event that had one. */
+  /** The id of the last event that had one. */
   readonly id: string
   readonly event: string
   /** Null when there is none: browsers then keep the id, and show nothing. */

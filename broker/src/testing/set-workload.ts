@@ -1,8 +1,8 @@
 /**
- * Idempotent producers that write to a {@link ReplicaSet} through failures, and the proof that nothing acknowledged was
- * lost, changed, doubled or reordered.
+ * Idempotent producers that write to a {@link ReplicaSet} through failures, and a check that no acknowledged batch was
+ * lost, changed, duplicated or reordered.
  *
- * Each producer keeps up to five batches in flight; after an error it sends again from its first unanswered batch on, as
+ * Each producer keeps up to five batches in flight. After an error it resends from its first unacknowledged batch, as
  * the producer library does.
  */
 import assert from 'node:assert/strict'
@@ -17,7 +17,7 @@ class Writer {
   readonly producerId: number
   /** Offset of each batch by its sequence; batches have one record. */
   readonly acknowledged = new Map<number, number>()
-  /** What must not have happened. */
+  /** Violations found so far. */
   readonly failures: string[] = []
   #next = 0
   #inFlight = 0

@@ -16,7 +16,7 @@ import { overTheWire } from './sim-wire.ts'
 
 const RECONNECT_MIN_MS = 50
 const RECONNECT_MAX_MS = 2_000
-/** How much longer a reordered message takes, at most. */
+/** The maximum extra delay of a reordered message. */
 const REORDER_DELAYS_MAX = 10
 
 /** A frame in flight and its receiver. */
@@ -132,7 +132,7 @@ export class SimLink {
     else this.lose('it has another address now')
   }
 
-  /** Who is on the other side; null while nobody is. */
+  /** The peer on the other side; null if there is none. */
   get peer(): PeerIdentity | null {
     return this.#other?.identity() ?? null
   }
@@ -149,7 +149,7 @@ export class SimLink {
     if (wasUp) this.#own.listener?.onPeerDown(this.brokerId)
   }
 
-  /** Closes the link for good. */
+  /** Closes the link permanently. */
   close(reason: string): void {
     this.#isClosed = true
     this.#cancelConnect()

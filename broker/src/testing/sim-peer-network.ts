@@ -53,7 +53,10 @@ export class SimPeerNetwork implements SimMedium {
     this.pingIntervalMs = options.pingIntervalMs ?? 200
   }
 
-  /** A broker's end. @param port its address for good, so that it can come back there; default a free one. */
+  /**
+   * Creates a broker's endpoint.
+   * @param port a fixed address at which it can restart; default: a free one.
+   */
   create(identity: () => PeerIdentity, port: number = this.#freePort()): SimPeers {
     invariant(!this.#brokers.has(port), () => `port ${port} is in use`)
     const peers = new SimPeers(this, { host: HOST, port }, identity)
@@ -75,7 +78,7 @@ export class SimPeerNetwork implements SimMedium {
     this.cut(b, a)
   }
 
-  /** Mends one way. */
+  /** Restores one direction of a link. */
   mend(from: number, to: number): void {
     this.#cuts.delete(`${from}>${to}`)
   }
@@ -89,7 +92,7 @@ export class SimPeerNetwork implements SimMedium {
     return this.#cuts.has(`${from}>${to}`)
   }
 
-  /** How long the next thing is on its way. */
+  /** The delay of the next message. */
   delayMs(): number {
     const { delayMinMs, delayMaxMs } = this.faults
     return delayMinMs + this.random() * (delayMaxMs - delayMinMs)

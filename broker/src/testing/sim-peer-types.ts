@@ -5,9 +5,9 @@ import type { PeerAddress, PeerIdentity, PeerListener } from '../peer/peer-port.
 import type { PeerStats } from '../peer/peer-stats.ts'
 import type { Clock } from '../runtime/clock.ts'
 
-/** How bad the network is. Rates are probabilities, 0..1, of a single message. */
+/** Network faults. Rates are per-message probabilities, 0..1. */
 export interface SimNetworkFaults {
-  /** Of every way, at least and at most. */
+  /** The minimum and maximum one-way delay. */
   readonly delayMinMs: number
   readonly delayMaxMs: number
   /** Raft messages that vanish. */
@@ -16,11 +16,11 @@ export interface SimNetworkFaults {
   readonly duplicationRate: number
   /** Raft messages that are overtaken by later ones: they take up to ten times as long. */
   readonly reorderRate: number
-  /** Raft messages for which there is no room: the sender is told. */
+  /** The rate of Raft messages that are refused for lack of capacity, which is reported to the sender. */
   readonly refusalRate: number
   /** Requests, and answers, that vanish: the asker's time runs out. */
   readonly requestLossRate: number
-  /** Of a line from one broker to another, for each of its two channels; what is more waits in line. */
+  /** The bandwidth of each of a link's two channels. Excess data is queued. */
   readonly bytesPerSecond: number
 }
 

@@ -14,7 +14,7 @@ import type { SimPeers } from './sim-peers.ts'
 const STEP_MS = 5
 const WAIT_MS = 10_000
 
-/** What was just sent leaves before the time passes. */
+/** Advances the clock after flushing the messages that were just sent. */
 async function pass(clock: ManualClock, byMs: number): Promise<void> {
   await settled()
   await clock.advance(byMs)
@@ -48,7 +48,7 @@ peersConformance('sim', async (): Promise<PeersSubject> => {
     passing: (promise) => passing(clock, promise),
     nowhere: { host: 'sim', port: 999 },
     cleanUp: async () => {
-      // What is still under way comes to nothing.
+      // Messages that are still in flight are discarded.
       await pass(clock, 100)
       assert.equal(clock.alarmCount, 0, 'timers are left')
     },
@@ -91,14 +91,14 @@ const ROUTE = { from: 1, to: 2 }
 const numbered = (term: number): Message<Buffer> => heartbeat(groupOf(1, 0), ROUTE, term)
 const termsOf = (listener: RecordingPeerListener) => listener.messages.map(({ term }) => term)
 
-test('a cut loses what is under way, is noticed by silence on both sides, and heals', async () => {
+test('a cut loses messages in flight, is detected by silence on both sides, and heals', async () => {
   const { clock, network, ends, listeners } = await pair()
   ends[0].send(numbered(1))
   await settled()
   network.cut(1, 2)
   await pass(clock, 100)
   assert.deepEqual(termsOf(listeners[1]), [])
-  // The other way is open: what is sent before anybody has noticed gets through.
+  // The other direction is open, so messages sent before the cut is detected arrive.
   ends[1].send(heartbeat(groupOf(1, 0), { from: 2, to: 1 }, 2))
   await pass(clock, 100)
   assert.deepEqual(termsOf(listeners[0]), [2])
@@ -180,7 +180,7 @@ test('requests time out when they or their answers are lost', async () => {
   await assert.rejects(passing(clock, asked), (error) => isStratalogError(error, 'REQUEST_TIMED_OUT'))
 })
 
-test('a broker that crashes is silent itself; the others are told at once', async () => {
+test('a crashed broker reports nothing; the others are notified immediately', async () => {
   const { clock, network, ends, listeners } = await pair()
   let settledCount = 0
   const count = () => {

@@ -102,7 +102,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
       })
     })
     return answer.then((received) => {
-      invariant(answeredBy !== null, 'whoever answered is known')
+      invariant(answeredBy !== null, 'the responder is known')
       return { body: received, peer: answeredBy }
     })
   }
@@ -121,7 +121,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     for (const link of this.#links.values()) link.sendHello()
   }
 
-  /** Simulated brokers never stand still without being stopped. */
+  /** Simulated brokers never announce a pause. */
   announcePause(): void {}
 
   close(): Promise<void> {

@@ -1,17 +1,17 @@
 /**
- * A long-distance line for tests and measurements: a TCP relay with a rate and a delay each way.
+ * A simulated wide-area link for tests and benchmarks: a TCP relay with a bandwidth and a delay in each direction.
  *
- * All connections share one queue in each direction, as on a real line, so what one of them sends is in the way of the
- * others. Little is stored here: a connection whose bytes wait for their turn is not read, and its sender notices.
+ * As on a real link, all connections share one queue per direction, so one connection's traffic delays the others.
+ * Buffering is small: a connection with queued bytes is not read, so its sender sees backpressure.
  * ```
- *   read -> queue (one for all, at `bytesPerSecond`) -> under way for `delayMs` -> written
+ *   read -> shared queue (at `bytesPerSecond`) -> in flight for `delayMs` -> written
  * ```
  */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { invariant } from '@stratalog/proto'
 
-/** What a line takes, each way. */
+/** The link's properties in each direction. */
 export interface SlowLineOptions {
   /** Bytes a second; 0 = as many as come. */
   readonly bytesPerSecond: number
@@ -19,12 +19,12 @@ export interface SlowLineOptions {
   readonly delayMs: number
 }
 
-/** What of one connection may wait for its turn: this, or so many ms of the line; beyond it the connection is not read. */
+/** A connection may queue this many bytes, or a fixed time's worth of the bandwidth. Beyond that it is not read. */
 const WAITING_BYTES_MIN = 64 * 1024
 const WAITING_MS = 50
-/** Of one connection at a time, so that a small message of another one waits for little more. */
+/** Bytes sent for one connection at a time, so that another connection's small message waits only briefly. */
 const PACKET_BYTES = 4 * 1024
-/** What the receiving end may leave unread. */
+/** Maximum bytes that the receiver may leave unread. */
 const UNREAD_BYTES_MAX = 1024 * 1024
 
 /** See the file's header. */
@@ -58,7 +58,7 @@ export class SlowLine implements AsyncDisposable {
     return (server.address() as AddressInfo).port
   }
 
-  /** Nothing arrives any more, and nobody is told: what a cut line looks like. */
+  /** Silently drops all further traffic, as a broken link does. */
   cut(): void {
     this.#up.cut()
     this.#down.cut()
@@ -105,7 +105,7 @@ interface Packet {
 class Lane {
   readonly #options: SlowLineOptions
   readonly #queue: Packet[] = []
-  /** Packets before this place have left the queue and are under way. */
+  /** Packets before this index have left the queue and are in flight. */
   #leftCount = 0
   #freeAtMs = 0
   #timer: NodeJS.Timeout | null = null

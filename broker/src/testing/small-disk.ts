@@ -1,6 +1,6 @@
 /**
- * Small disks that are real: a tmpfs each, in a mount namespace that a process has for itself. Linux gives one without
- * rights where user namespaces are allowed; nobody else sees the disks, and they go with the process.
+ * Small real disks, each a tmpfs in the process's private mount namespace. Linux allows this without privileges where
+ * user namespaces are enabled. The disks are invisible to other processes, and disappear when the process exits.
  */
 import { type ChildProcess, execFile, type SpawnOptions, spawn, spawnSync } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'

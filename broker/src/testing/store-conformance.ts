@@ -1,4 +1,4 @@
-/** What every key-value store must do; run on the real one and on the fake. */
+/** The conformance suite for key-value stores, run against the real and the fake implementations. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type KeyValueStore, keysWithPrefix, StoreError } from '../storage/key-value-store.ts'

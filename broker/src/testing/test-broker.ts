@@ -1,7 +1,7 @@
 /**
- * A real broker in this process, on a port of its own, in a temporary folder that goes away with it.
+ * A real broker in this process, with its own port and a temporary data directory that is removed with it.
  *
- * Nothing is faked: it is what `stratalog broker` runs, without the process around it.
+ * Nothing is faked: it runs the same code as `stratalog broker`, without a separate process.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -13,7 +13,7 @@ import { checkInitialTopics, type InitialTopic } from '../initial-topics.ts'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { ShiftedClock } from './shifted-clock.ts'
 
-/** What may differ from a plain broker. */
+/** Options for a test broker. */
 export interface TestBrokerOptions {
   /** Settings by name, such as `{ 'limits.connections.max': 10 }`; the log is silent and reflection is off unless set. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
@@ -36,8 +36,8 @@ export interface TestBroker extends AsyncDisposable {
   /** Stops it cleanly; the folder stays until disposal. */
   stop(): Promise<void>
   /**
-   * Ends it: stops it and removes its folder, as disposal does.
-   * @param options `timeoutMs`: how long calls under way may go on before they are cut off, default 2,000.
+   * Stops the broker and removes its data directory, as disposal does.
+   * @param options `timeoutMs`: how long calls in flight may continue before they are aborted; default 2,000.
    */
   close(options?: { readonly timeoutMs?: number | undefined }): Promise<void>
   /** Stops it if it runs, and starts it again on the same folder and port. */

@@ -1,4 +1,4 @@
-/** Several real brokers in this process that are one cluster, whose lines to each other can be cut. */
+/** A cluster of real brokers in this process. The links between them can be cut. */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
@@ -13,7 +13,7 @@ export interface TestClusterOptions {
   readonly topics?: readonly (string | InitialTopic)[]
   /** The `broker.rack` of each broker, in the order of their ids. Default: none. */
   readonly racks?: readonly string[]
-  /** Of all brokers, by name. */
+  /** Settings for all brokers, by name. */
   readonly settings?: TestBrokerOptions['settings']
 }
 

@@ -237,7 +237,7 @@ test('urgent problems come first', () => {
   ])
 })
 
-test('the time of a problem is known if somebody looked shortly before it began', () => {
+test('the time of a problem is known if a check ran shortly before it began', () => {
   const times = new ProblemTimes()
   const [problem] = problemsOf({ partitions: [partitionOf(0, [1], [])] })
   const at = (nowMs: number, problems = [problem!]) => times.complete(problems, nowMs)[0]?.sinceAtMs

@@ -30,7 +30,7 @@ test('few jobs are counted at once, and what comes later is known without readin
   assert.deepEqual([await count.get(), stored.readCount], [5003, 3])
 })
 
-test('many jobs are counted when somebody asks', async () => {
+test('many jobs are counted on request', async () => {
   const stored = new StoredJobs(20_000)
   const count = new JobCount(() => stored.read())
   count.begin()

@@ -21,7 +21,7 @@ const ALTERED: MetadataRecord = {
   unset: [],
 }
 
-test('each change is told with its user, old and new values, and where to look', () => {
+test('each change is reported with its user, old and new values, and where to look', () => {
   const changes = new MetadataChanges(EMPTY_IMAGE)
   changes.apply([CREATED], { atMs: 1, user: 'mara' })
   changes.apply([ALTERED], { atMs: 2, user: null })
@@ -55,7 +55,7 @@ test('what was before the first record that is read has its present name, and no
   assert.equal(changes.recent.all.at(-1)!.text, 'orders: retention.ms 7 → 8')
 })
 
-test('records without a time are not told, and moves of a minute are counted', () => {
+test('records without a time are not reported, and moves of a minute are counted', () => {
   const changes = new MetadataChanges(EMPTY_IMAGE)
   changes.apply([CREATED], { atMs: null, user: null })
   const move = (partition: number): MetadataRecord => ({
@@ -76,7 +76,7 @@ test('records without a time are not told, and moves of a minute are counted', (
   )
 })
 
-test('a password is told once, whatever it is stored as, and never shown', () => {
+test('a password change is reported once, whatever it is stored as, and never shown', () => {
   const changes = new MetadataChanges(EMPTY_IMAGE)
   const secret = { user: 'alice', salt: 'x', storedKey: 'secret', serverKey: 'secret', iterations: 1 }
   const records = (['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const).map(

@@ -55,7 +55,7 @@ test('rings are made for what is active, begin with idle minutes, and go after a
   rings.put(14, new Map())
   assert.deepEqual([rings.size, read('a', 12)], [0, [0, 0, 0]])
   rings.put(16, new Map())
-  assert.deepEqual(read('a', 14), [null, null, 0], 'nobody looked in minute 15')
+  assert.deepEqual(read('a', 14), [null, null, 0], 'minute 15 was not recorded')
 })
 
 test('beyond the limit the busiest have rings, and what others did is unknown', () => {

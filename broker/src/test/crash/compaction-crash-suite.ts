@@ -10,7 +10,7 @@ import { type CrashLoss, seededRandom } from '../../testing/fake-disk.ts'
 import { FakeFileSystem } from '../../testing/fake-file-system.ts'
 import { readAll } from '../../testing/log-model.ts'
 
-/** What a crash leaves to be found. */
+/** The state that must be found after a crash. */
 interface Written {
   readonly model: CompactedModel
   acknowledgedEnd: number
@@ -86,7 +86,7 @@ async function checkFound(disk: FakeFileSystem, { model, acknowledgedEnd }: Writ
     disk.paths.filter((path) => path.endsWith('.tmp')),
     [],
   )
-  // What was found is durable, and goes on to be compacted.
+  // The recovered state is durable, and compaction continues on it.
   const again = await CompactedLog.open(disk.crash({ keep: 'none' }), model)
   assert.equal(again.log.logEndOffset, log.logEndOffset)
   await again.check()
@@ -96,7 +96,7 @@ async function checkFound(disk: FakeFileSystem, { model, acknowledgedEnd }: Writ
   assert.deepEqual([...subject.damages, ...again.damages], [])
 }
 
-/** What the disk keeps; `killed` is the end of the process alone. */
+/** The crash outcomes to test. `killed` is a crash of the process only. */
 function losses(stop: number, all: boolean): (CrashLoss | 'killed')[] {
   const others: (CrashLoss | 'killed')[] = [
     'killed',

@@ -10,7 +10,7 @@ import { FakeFileSystem } from '../../testing/fake-file-system.ts'
 import { assertHolds, LogModel } from '../../testing/log-model.ts'
 import { DIRECTORY, LogWorkload, openLog } from './log-workload.ts'
 
-/** What one run of the suite does. */
+/** One task of the suite. */
 export interface CrashTask {
   readonly kind: 'workload' | 'recovery'
   /** One workload for each. */
@@ -19,7 +19,7 @@ export interface CrashTask {
   readonly allLosses: boolean
 }
 
-/** What the disk keeps; `killed` is the end of the process alone. */
+/** The crash outcomes to test. `killed` is a crash of the process only. */
 function losses(operation: number, all: boolean): (CrashLoss | 'killed')[] {
   const others: (CrashLoss | 'killed')[] = [
     'killed',
@@ -44,7 +44,7 @@ async function operationsOf(seed: number): Promise<string[]> {
   return operations
 }
 
-/** What must hold of the log that a start finds, then that it works on and that a second start finds the same. */
+/** Checks the recovered log, that it keeps working, and that a second recovery finds the same state. */
 async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promise<void> {
   const { log, recent } = await openLog(disk)
   let { model } = workload
@@ -61,7 +61,7 @@ async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promi
   assert.equal(log.flushedEndOffset, log.logEndOffset)
   await checkFiles(disk)
 
-  // What recovery found is durable: a second crash that loses everything unsynced changes nothing.
+  // The recovered state is durable: a second crash that loses everything unsynced changes nothing.
   const again = await openLog(disk.crash({ keep: 'none' }))
   assert.equal(again.log.logEndOffset, log.logEndOffset)
   assert.equal(again.log.logStartOffset, log.logStartOffset)

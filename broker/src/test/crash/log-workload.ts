@@ -1,6 +1,6 @@
 /**
- * The workload of the crash suite: everything that writes to a partition's folder, deterministic by seed, with the
- * model kept beside it so that a crash at any point leaves a statement of what must be found again.
+ * The crash suite's workload: every operation that writes to a partition directory, deterministic by seed. It maintains
+ * a model of the state that recovery must find after a crash at any point.
  */
 
 import { type Offset, toOffset } from '@stratalog/proto'
@@ -70,9 +70,9 @@ export async function openLog(fileSystem: FakeFileSystem, config: LogConfig = CR
 /** Runs the workload until its end or until the file system stops; the model then says what must survive. */
 export class LogWorkload {
   readonly model: LogModel = new LogModel()
-  /** Where the log may begin: the last start that was made durable, and one that may have been. */
+  /** The possible log starts: the last durable one, and one that may have become durable. */
   startMayBe: number[] = [0]
-  /** A reset that was under way: the log may also be empty at this offset. */
+  /** A reset that was in progress: the log may also be empty at this offset. */
   pendingReset: number | null = null
   readonly #fileSystem: FakeFileSystem
   readonly #random: () => number
@@ -184,14 +184,14 @@ export class LogWorkload {
       this.#appendSome(subject, now)
       left -= now
       const flushes = [subject.log.flush()]
-      // It may fail before anybody waits for it.
+      // It may reject before it is awaited.
       flushes[0]!.catch(() => undefined)
       if (this.#random() < 0.4 && left > 0) {
-        // A batch that is pending while the flush, and perhaps a checkpoint, is under way.
+        // A batch that is pending while the flush, and perhaps a checkpoint, is in flight.
         for (let turns = Math.floor(this.#random() * 60); turns > 0; turns--) await null
         this.#appendSome(subject, 1)
         left--
-        // One that is asked for is written beside the sync under way, if it is large.
+        // If a flush is requested, a large batch is written concurrently with the sync in flight.
         if (this.#random() < 0.6) flushes.push(subject.log.flush())
       }
       for (const end of await Promise.all(flushes)) {
@@ -199,7 +199,7 @@ export class LogWorkload {
       }
     }
     this.model.acknowledgedEnd = Math.max(this.model.acknowledgedEnd, await subject.log.flush())
-    // What lies this far back is not truncated any more.
+    // Batches this far back are no longer truncated.
     const committedEnd = this.model.batches.at(-TRUNCATED_MAX)?.baseOffset ?? subject.log.logStartOffset
     subject.log.transactions.committed(toOffset(committedEnd))
   }

@@ -84,9 +84,9 @@ export function nameOf(error: unknown): string {
 /** One for each case. */
 export class Scene {
   readonly broker: TestBroker
-  /** Of its topic, its group and its client id. */
+  /** The name of its topic, group and client id. */
   readonly name: string
-  /** Of the user. */
+  /** The user's authentication headers. */
   readonly headers: Headers
   readonly admin: ApiClient
   readonly grpc: WireClient

@@ -1,8 +1,8 @@
 /**
- * Unary calls to a whole broker in this process: whatever a request says, a handler answers it or refuses it by a name.
+ * A fuzz target for unary calls to an in-process broker. Every request must get a response or a typed error.
  *
- * The first byte chooses the method, the rest is its request. Left out is what would change the broker itself, such as its
- * decommissioning, and cut is what would take long by right.
+ * The first byte selects the method, and the rest is its request. Methods that would change the broker itself, such as
+ * decommissioning, are excluded, and legitimately slow requests are cut short.
  */
 import {
   AdminService,

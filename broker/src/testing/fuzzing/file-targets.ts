@@ -1,4 +1,4 @@
-/** Small files of a broker's data folder, each by itself; log-folder-target.ts has them together. */
+/** Fuzz targets for the individual small files of a data directory. log-folder-target.ts covers them together. */
 import { toLeaderEpoch, toOffset } from '@stratalog/proto'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { decodeEpochCheckpoint, encodeEpochCheckpoint } from '@stratalog/proto/segment-files'

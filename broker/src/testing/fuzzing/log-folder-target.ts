@@ -1,7 +1,7 @@
 /**
- * The folder of a partition: a log is opened on it, with one file changed, and read to its end.
+ * A fuzz target for a partition directory: opens a log with one file changed, and reads it to the end.
  *
- * An input is the number of the file in {@link sampleFiles}, one byte, and the file's content.
+ * An input is one byte with the file's index in {@link sampleFiles}, followed by the file's content.
  */
 
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
@@ -36,7 +36,7 @@ function openLog(fileSystem: FakeFileSystem, producers: ProducerStateUpdater): P
   })
 }
 
-/** Of a log of several segments, with indexes, checkpoints and a snapshot of its producers. */
+/** Writes a sample log with several segments, indexes, checkpoints and a producer snapshot. */
 async function writeSample(): Promise<SampleFile[]> {
   const fileSystem = new FakeFileSystem()
   await fileSystem.makeDirectory('/data')

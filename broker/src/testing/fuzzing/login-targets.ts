@@ -1,4 +1,4 @@
-/** What strangers send before anybody knows them: messages of logins, tokens, and the names in certificates. */
+/** Fuzz targets for input from unauthenticated clients: authentication messages, tokens, and names in certificates. */
 import { pbkdf2Sync, X509Certificate } from 'node:crypto'
 import { scramDigest, scramHmac, scramVerifierOf } from '@stratalog/proto'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
@@ -15,7 +15,7 @@ const salted = pbkdf2Sync('secret', SALT.salt, SALT.iterations, 32, 'sha256')
 const verifier = scramVerifierOf(MECHANISM, salted, SALT)
 const FIRST = 'n=alice,r=client'
 const LAST = 'c=biws,r=clientserver'
-/** Of both messages, which are sent apart. */
+/** Separates the two messages of an input. */
 const BETWEEN = '\n'
 
 function sampleLogin(): Buffer {

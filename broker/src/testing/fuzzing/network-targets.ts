@@ -1,4 +1,4 @@
-/** What peers and clients send: frames between brokers, requests of the gRPC API before a handler sees them. */
+/** Fuzz targets for network input: peer frames, and gRPC requests before they reach a handler. */
 import {
   AdminService,
   FetchService,

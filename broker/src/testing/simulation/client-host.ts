@@ -1,4 +1,4 @@
-/** What a simulated producer or consumer needs of the clients as a whole. */
+/** The shared context that a simulated producer or consumer needs. */
 import type { ClientLink } from './client-link.ts'
 import type { ClientEvent } from './history.ts'
 import type { Observer } from './observer.ts'

@@ -1,8 +1,8 @@
 /**
- * The network between clients and brokers: calls and answers may be late or lost.
+ * The simulated network between clients and brokers. Requests and responses may be delayed or lost.
  *
- * A call is answered with null soon if its broker is down or dies, and after its time limit if it is lost. Calls on one
- * connection arrive and are answered in order.
+ * A call completes with null: soon if its broker is down or dies, and after its timeout if it is lost. Calls on one
+ * connection arrive and complete in order.
  */
 import type { Random } from 'raft-ts/testing'
 import type { BrokerCore } from './sim-broker.ts'
@@ -21,7 +21,7 @@ export interface ClientCall<T> {
   readonly timeoutMs: number
   /** Happens at the broker; `respond` at most once. */
   readonly ask: (core: BrokerCore, respond: (answer: T) => void) => void
-  /** Happens at the client, exactly once; null = nobody knows. */
+  /** Called on the client exactly once; null = unknown outcome. */
   readonly answered: (answer: T | null) => void
 }
 

@@ -41,7 +41,7 @@ export class Clients implements ClientHost {
   readonly #transactions: SimTransactions[] = []
   readonly #cluster: SimCluster
   readonly #random: Random
-  /** Of what happens to idle partitions. */
+  /** The random source for events on idle partitions. */
   readonly #idleRandom: Random
   readonly #history: ClientHistory | null
   readonly #errors = new Map<string, number>()
@@ -62,7 +62,7 @@ export class Clients implements ClientHost {
     this.link = new ClientLink(cluster, this.world.random(112), CLIENT_DELAY_MAX_MS)
   }
 
-  /** How often each error was met. */
+  /** The number of occurrences of each error. */
   get errors(): ReadonlyMap<string, number> {
     return this.#errors
   }

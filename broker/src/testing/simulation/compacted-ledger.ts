@@ -1,8 +1,10 @@
 /**
- * What a compacted partition must keep: all that was committed, as it was before any replica removed something.
+ * The reference content of a compacted partition: everything that was committed, as it was before any replica compacted
+ * it.
  *
- * A replica is compared by its files alone: the last value of each key that their markers say is committed, and the leader epoch of every
- * offset. One that does not have the whole log may lack what a later record has replaced.
+ * A replica is checked by its files alone: the last value of each key that is committed according to their markers, and
+ * the leader epoch of every offset. A replica that does not have the whole log may lack values that a later record has
+ * replaced.
  */
 import { join } from 'node:path'
 import {
@@ -38,7 +40,7 @@ export class CompactedLedger {
   readonly #records = new Map<number, Written>()
   readonly #epochs: { readonly epoch: number; readonly start: number }[] = []
 
-  /** Adds what a replica has below its high watermark, and what nobody had before. */
+  /** Adds a replica's new batches below its high watermark. */
   follow(fileSystem: FakeFileSystem, directory: string, highWatermark: number): void {
     if (highWatermark <= this.end) return
     const bytes = batchesFrom(fileSystem, directory, this.end)
@@ -59,7 +61,7 @@ export class CompactedLedger {
     }
   }
 
-  /** What is wrong with a replica of which all transactions below `decidedEnd` are decided; null if nothing is. */
+  /** Describes the defect of a replica whose transactions below `decidedEnd` are all decided; null if it has none. */
   defectOf(fileSystem: FakeFileSystem, directory: string, decidedEnd: number): string | null {
     const bytes = batchesFrom(fileSystem, directory, 0)
     const aborted: AbortedTransaction[] = []

@@ -7,7 +7,7 @@
 import type { SeenBatch } from './log-image.ts'
 import { hold } from './violation.ts'
 
-/** Someone was told that this batch is committed. */
+/** A report that a batch is committed. */
 interface Claim {
   readonly crc: number
   readonly epoch: number

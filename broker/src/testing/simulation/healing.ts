@@ -1,8 +1,9 @@
 /**
- * The second part of a run: all faults end, and the cluster must recover. Then it must go on without one of its brokers.
+ * The second phase of a run: all faults end, and the cluster must recover. It must then keep working without one of its
+ * brokers.
  *
- * Within a limited time every partition has a serving leader, everything produced is acknowledged, moves and drains are
- * complete, all replicas are equal, consumers have read to the end, and all brokers show the same metadata.
+ * Within a time limit every partition has a serving leader, everything produced is acknowledged, moves and drains are
+ * complete, all replicas are equal, consumers have read to the end, and all brokers have the same metadata.
  */
 import type { Clients } from './clients.ts'
 import { groupOf, type Observer } from './observer.ts'
@@ -18,7 +19,7 @@ const RECOVERY_MS_EACH = 1000
 const LOSS_MS = 15_000
 const STEP_MS = 200
 
-/** What is violated when something takes longer. */
+/** A time limit, and the invariant that is violated if it is exceeded. */
 interface Limit {
   readonly invariant: InvariantName
   readonly withinMs: number
@@ -102,7 +103,7 @@ export class Healing {
     return pendingCount > 0 ? `${pendingCount} batches are not acknowledged` : null
   }
 
-  /** A transaction that somebody has decided about is ended everywhere, and nothing in the log waits for a decision. */
+  /** Checks that every decided transaction has ended everywhere, and that nothing in the log awaits a decision. */
   #undecided(): string | null {
     const { openTransactionCount, partitions } = this.#clients
     if (openTransactionCount > 0) return `${openTransactionCount} transactions are not ended`

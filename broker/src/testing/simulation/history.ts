@@ -1,5 +1,6 @@
 /**
- * What the clients of a simulation did and saw, in the format of the benchmark package's history checker.
+ * Records the operations and observations of simulated clients, in the format of the benchmark package's history
+ * checker.
  *
  * A value is (producer, partition, sequence); partitions are numbered over all topics. `at` is virtual ms.
  */
@@ -69,7 +70,7 @@ export type ClientHistory = (event: ClientEvent) => void
 
 const VALUE_PATTERN = /^(\d+)\/(\d+)\/(\d+) *$/
 
-/** What a value says of itself. */
+/** The identity that is encoded in a value. */
 export interface ValueName {
   readonly producer: number
   readonly partition: number

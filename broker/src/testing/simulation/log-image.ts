@@ -1,8 +1,8 @@
 /**
- * The batches in a partition's folder, read from its segment files without the broker.
+ * The batches in a partition directory, read directly from its segment files.
  *
- * It follows growing files, and starts again if bytes were truncated or changed. The `durable` layer is what a power
- * loss would leave at least, the `content` layer what a reader sees.
+ * It follows growing files, and starts again if bytes were truncated or changed. The `durable` layer is the data that
+ * is sure to survive a power loss; the `content` layer is the data that a reader sees.
  */
 import { join } from 'node:path'
 import { invariant } from '@stratalog/proto'
@@ -20,7 +20,7 @@ import {
 import type { FakeInode } from '../fake-disk.ts'
 import type { FakeFileSystem } from '../fake-file-system.ts'
 
-/** What the checks need of a batch. */
+/** The batch fields that the checks need. */
 export interface SeenBatch {
   readonly base: number
   /** Exclusive. */

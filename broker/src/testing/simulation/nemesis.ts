@@ -246,8 +246,8 @@ export class Nemesis {
   }
 
   /**
-   * Whether all other brokers know a later registration than the backup's: a majority that does not, together with the
-   * restored broker, is in the state that the cluster once was in, which nobody could detect.
+   * Whether all other brokers know a later registration than the backup's. Otherwise the restored broker could form a
+   * majority in a state that the cluster once had, which would be undetectable.
    */
   #isKnownToBeOld({ runs }: { readonly runs: readonly string[] }): boolean {
     const known = this.#registeredRuns(this.#cursed)

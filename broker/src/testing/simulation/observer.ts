@@ -1,9 +1,9 @@
 /**
- * Checks every broker from outside: what it serves, what it promises to others, what is on its disk.
+ * Checks every broker from outside: the data that it serves, its promises to other brokers, and its disk contents.
  *
- * Partitions report changes and are checked after each event, so idle partitions cost nothing. Which replicas are open is
- * looked up when a broker says that it has changed, or one that is not known sends something. A replica that was damaged
- * on purpose is skipped until it was replaced.
+ * Partitions report changes and are checked after each event, so idle partitions cost nothing. The set of open replicas
+ * is refreshed when a broker reports a change, or an unknown replica sends a message. A deliberately corrupted replica
+ * is skipped until it is replaced.
  */
 
 import { isStratalogError } from '@stratalog/proto'
@@ -70,7 +70,7 @@ const ENDED: ReadonlySet<string> = new Set(['SHUTTING_DOWN', 'PARTITION_DAMAGED'
 
 export class Observer {
   readonly ledgers: Map<string, GroupLedger> = new Map()
-  /** Of compacted partitions, whose batches change. */
+  /** The ledgers of compacted partitions, whose batches change. */
   readonly #compacted = new Map<string, CompactedLedger>()
   readonly #world: World
   readonly #brokers = new Map<number, ObservedBroker>()
@@ -135,7 +135,7 @@ export class Observer {
     this.#world.hash.add(bytes.length)
   }
 
-  /** What the message promises must be on the sender's disk. */
+  /** Checks that the state that a message promises is on the sender's disk. */
   sent(broker: ObservedBroker, message: Message<Buffer>): void {
     const group = String(message.group)
     if (!this.#groups.get(broker)!.has(group)) this.#followReplicas(broker)
@@ -154,7 +154,7 @@ export class Observer {
     } else if (message.type === 'vote-response' && message.granted && brokerOfNode(message.to) !== broker.id) {
       const stored = broker.durableVote(group)
       hold(
-        // Once a later term is on disk, nobody gets another vote in this one.
+        // Once a later term is on disk, no further vote can be cast in this one.
         stored !== null && (stored.term > message.term || (stored.term === message.term && stored.vote === message.to)),
         'vote-durable',
         () =>
@@ -358,7 +358,9 @@ export class Observer {
     hold(defect === null, 'last-values-kept', () => `${group} on broker ${broker.id}: ${defect}`)
   }
 
-  /** What is wrong with a replica of a compacted partition; null if nothing is, or nobody knows what should be there. */
+  /**
+   * Describes the defect of a compacted partition's replica; null if it has none, or the expected content is unknown.
+   */
   compactionDefect(broker: ObservedBroker, group: string, decidedEnd: number): string | null {
     const ledger = this.#compacted.get(group)
     const directory = broker.directoryOf(group)

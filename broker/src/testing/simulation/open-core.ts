@@ -32,7 +32,7 @@ const LIMITS: BrokerCoreLimits = {
   compactionBytesPerSecond: 0,
   compactionMapBytes: 1024 * 1024,
 }
-/** What a host shares with the others. */
+/** The environment that all hosts share. */
 export interface Surroundings {
   readonly world: World
   readonly options: BrokerSimOptions

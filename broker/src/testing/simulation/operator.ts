@@ -121,7 +121,7 @@ export class Operator {
     )
   }
 
-  /** Ends drains and pauses, which would otherwise last for ever. */
+  /** Ends drains and pauses, which would otherwise last indefinitely. */
   settleDown(): void {
     const end = (): void => {
       const drained = [...this.#image()].flatMap((core) =>
@@ -159,19 +159,19 @@ export class Operator {
     return this.#metadataProblem(cores) ?? this.#balanceProblem(cores[0]!.image)
   }
 
-  /** A partition that nobody leads, according to a broker that runs; null when each has a leader. */
+  /** A partition without a leader, according to a running broker; null if all have one. */
   leaderless(): string | null {
     const [core] = this.#image()
     for (const topic of core?.controller.image.topicsById.values() ?? []) {
       const partition = topic.partitions.findIndex(
         (_, each) => this.#leaderOf(topic.name, topic.topicId, each) === null,
       )
-      if (partition !== -1) return `nobody leads ${topic.name}-${partition}`
+      if (partition !== -1) return `${topic.name}-${partition} has no leader`
     }
     return null
   }
 
-  /** Where a partition ends for consumers, according to its leader; null without leader. */
+  /** A partition's end offset for consumers, according to its leader; null without a leader. */
   boundsOf({ topic, topicId, partition }: ClientPartition): PartitionBounds | null {
     return this.#leaderOf(topic, topicId.toString('hex'), partition)?.partition.bounds() ?? null
   }
@@ -181,7 +181,10 @@ export class Operator {
     return this.#cluster.deletedTopicIds.has(group.slice('raft/'.length).split('-')[0]!)
   }
 
-  /** The round that may be under way ends, and a last one leaves no broker with two replicas, or many with a tenth, more than another. */
+  /**
+   * Checks that any round in progress ends, and that after a final one, no broker has two replicas more than another (a
+   * tenth more, with many replicas).
+   */
   #balanceProblem({ balance, topicsById, brokers }: MetadataImage): string | null {
     if (balance.isPaused || balance.isUnderWay) return 'the cluster is not balanced yet'
     // A creation or deletion that was in flight may complete after that round, and starts none by itself.
@@ -205,7 +208,7 @@ export class Operator {
   #metadataProblem(cores: readonly BrokerCore[]): string | null {
     const copies = cores.flatMap((core) => metadataPartitionOf(core) ?? [])
     const leader = copies.find((copy) => copy.state().kind === 'serving')
-    if (leader === undefined) return 'nobody leads the metadata'
+    if (leader === undefined) return 'the metadata log has no leader'
     const lagging = leader.replicaStates().find(({ isLive, isCaughtUp }) => !isLive || !isCaughtUp)
     if (lagging !== undefined) return `the metadata copy ${lagging.nodeId} is not level`
     if (leader.members().votersOutgoing.length > 0) return 'the metadata is between two memberships'

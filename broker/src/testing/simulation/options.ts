@@ -54,7 +54,9 @@ export interface PeerLink {
   readonly delayMaxMs: number
   /** Messages may overtake each other. */
   readonly reorders: boolean
-  /** Of each line; appends beyond it wait. Not repaired at the end: a slow line is no fault. */
+  /**
+   * The bandwidth of each link; excess appends wait. Not restored during healing, because a slow link is not a fault.
+   */
   readonly bytesPerSecond: number
 }
 
@@ -70,7 +72,7 @@ export interface BrokerSimOptions {
   /** Whether brokers confirm their metadata with the controllers, as they do with access control. */
   readonly tracksMetadataAge: boolean
   readonly replicationFactor: number
-  /** Of the topics: segments are closed at this age. */
+  /** The age at which the topics' segments are rolled. */
   readonly segmentMs: number
   /** Length of the part with faults, virtual ms. */
   readonly faultyMs: number

@@ -51,7 +51,7 @@ export class Schedule {
     await this.until(() => brokers.every(({ core }) => core !== null), 'the brokers have started')
   }
 
-  /** Gives a command to a broker that runs; whoever called looks for what becomes of it. */
+  /** Sends a command to a running broker. The caller checks its effect. */
   command(run: (controller: ControllerClient) => Promise<unknown>): void {
     const { core, process } = this.brokers.find((broker) => broker.core !== null)!
     this.world.after(0, () => process!.enter(() => void run(core!.controller).catch(() => undefined)))
@@ -62,7 +62,7 @@ export class Schedule {
     this.command((controller) => controller.createTopic(command))
   }
 
-  /** What the metadata wants of the topic's partitions, as the first broker that runs has it; none without the topic. */
+  /** The topic's partitions in the metadata of the first running broker; empty if the topic does not exist. */
   partitions(): readonly PartitionImage[] {
     const { core } = this.brokers.find((broker) => broker.core !== null)!
     return core!.controller.image.topicsByName.get(this.topic)?.partitions ?? []

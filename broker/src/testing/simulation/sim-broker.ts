@@ -38,7 +38,7 @@ export class SimBroker implements CoreHost {
   core: BrokerCore | null = null
   /** The core from the beginning of its start on. */
   #beginning: BrokerCore | null = null
-  /** Without power: nobody is told that the process is gone. */
+  /** Whether the host has lost power, so that peers are not notified that the process is gone. */
   isDark = false
   /** Processes so far. */
   startCount = 0
@@ -95,12 +95,12 @@ export class SimBroker implements CoreHost {
     })
   }
 
-  /** What the broker logs is part of the trace. */
+  /** Adds a broker log line to the trace. */
   log(level: string, fields: object, message: string): void {
     this.cluster.world.note(this.id, () => `${level}: ${message} ${describeFields(fields)}`)
   }
 
-  /** The process is gone at once; the host goes on. */
+  /** Kills the process immediately. The host keeps running. */
   kill(): void {
     if (this.process === null) return
     this.cluster.world.note(this.id, () => 'is killed')

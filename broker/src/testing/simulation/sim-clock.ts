@@ -11,7 +11,7 @@ export class HostClock {
   readonly #world: World
   #rate = 1
   #offsetMs = 0
-  /** How far it was set forward. */
+  /** The amount by which the clock was set forward. */
   #setMs = 0
   #sinceMs = 0
 
@@ -23,7 +23,7 @@ export class HostClock {
     return START_MS + Math.floor(this.#setMs + this.monotonicMs())
   }
 
-  /** What has passed since the beginning, by this clock. */
+  /** The time since the start, by this clock. */
   monotonicMs(): number {
     return this.#offsetMs + (this.#world.now - this.#sinceMs) * this.#rate
   }

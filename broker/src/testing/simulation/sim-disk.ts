@@ -11,7 +11,7 @@ import { MemoryStore, type StoreStep } from '../memory-store.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { World } from './world.ts'
 
-/** How long operations take, in ms. */
+/** Operation latencies in ms. */
 export interface DiskSpeed {
   readonly syncMaxMs: number
   /** Probability that a read, or a change of names, is not answered at once. */
@@ -31,7 +31,7 @@ const SLOW_SYNC_MAX_MS = 1500
 export class SimDisk {
   fileSystem: FakeFileSystem = new FakeFileSystem()
   store: MemoryStore = new MemoryStore()
-  /** Of the folder's meta.properties. */
+  /** The id in the directory's meta.properties. */
   directoryId: string
   clusterId: string | null = null
   /** Operations that fail with EIO until the process is started again. */
@@ -47,7 +47,7 @@ export class SimDisk {
   #storeFault: { readonly step: StoreStep; readonly untilMs: number } | null = null
   readonly #world: World
   readonly #random: Random
-  /** Of what befalls the store. */
+  /** The random source for store faults. */
   readonly #storeRandom: Random
   readonly #speed: DiskSpeed
   #healed = false

@@ -1,7 +1,7 @@
-/** Where every simulated broker keeps its partitions. */
+/** The data directories of every simulated broker. */
 
 /** `topics` folder. */
 export const TOPICS_DIRECTORY = '/data/topics'
 
-/** Where its copy of the metadata log is. */
+/** The directory of the metadata log replica. */
 export const METADATA_DIRECTORY = '/data/metadata'

@@ -1,8 +1,8 @@
 /**
- * The network between simulated brokers, as the faults have it, and what a process sees of it.
+ * The network between simulated brokers, with its faults, and each process's view of it.
  *
- * Cuts of faults and hosts without power are kept apart, so that mending the one leaves the other. Whatever comes out of the
- * network is an event of the process that gets it: a dead one gets nothing, one that stands still gets it later.
+ * Injected cuts and powered-off hosts are tracked separately, so that repairing one does not affect the other. Each
+ * delivery is an event of the receiving process: a dead process receives nothing, and a paused one receives it later.
  */
 import type { Message } from 'raft-ts'
 import type {
@@ -22,7 +22,7 @@ import { START_MS } from './sim-clock.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { World } from './world.ts'
 
-/** Where a broker listens. */
+/** A broker's peer address. */
 export function peerAddressOf(brokerId: number): PeerAddress {
   return { host: 'sim', port: brokerId }
 }
@@ -30,7 +30,7 @@ export function peerAddressOf(brokerId: number): PeerAddress {
 /** A host as the network sees it. */
 export interface NetworkHost extends ObservedBroker {
   readonly observer: Observer
-  /** Without power: nobody is told that its process is gone. */
+  /** Whether the host has lost power, so that peers are not notified that its process is gone. */
   readonly isDark: boolean
 }
 
@@ -96,7 +96,7 @@ export class SimNetwork {
     return new ProcessPeers(this, peers, broker, process)
   }
 
-  /** How messages fare from now on. */
+  /** Sets the network conditions for subsequent messages. */
   weather({ loss, duplication, delayMaxMs, reorders, bytesPerSecond }: PeerLink): void {
     const faults: SimNetworkFaults = {
       delayMinMs: 1,

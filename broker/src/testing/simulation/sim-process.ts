@@ -1,7 +1,7 @@
 /**
- * One life of a broker's process: everything that it does is an event of it, and none happens once it is dead.
+ * One lifetime of a broker process. Everything that it does is one of its events, and no event runs after it dies.
  *
- * A process that stands still (a long pause) does nothing either, and catches up with everything afterwards.
+ * A paused process runs no events either, and catches up when it resumes.
  */
 import type { World } from './world.ts'
 
@@ -12,7 +12,7 @@ export class SimProcess {
   readonly #onFailed: (error: Error) => void
   readonly #onDeath = new Set<() => void>()
   #alive = true
-  /** What waits for the process to go on; null while it runs. */
+  /** Events that wait for the process to resume; null while it runs. */
   #backlog: (() => void)[] | null = null
 
   /** @param onFailed an error that the process does not survive. */
@@ -46,7 +46,7 @@ export class SimProcess {
     return new Promise((resolve) => this.after(delayMs, resolve))
   }
 
-  /** Something happens in this process now, or when it goes on. */
+  /** Runs an event in this process now, or when it resumes. */
   enter(run: () => void): void {
     if (!this.#alive) return
     if (this.#backlog !== null) {
@@ -60,12 +60,12 @@ export class SimProcess {
     run()
   }
 
-  /** Stands still until {@link resume}. */
+  /** Pauses the process until {@link resume}. */
   stall(): void {
     if (this.#alive) this.#backlog ??= []
   }
 
-  /** Goes on; what came meanwhile happens now, one event after the other. */
+  /** Resumes the process and runs the queued events in order. */
   resume(): void {
     const backlog = this.#backlog ?? []
     this.#backlog = null

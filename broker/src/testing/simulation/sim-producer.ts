@@ -1,9 +1,9 @@
 /**
- * An idempotent producer: for each partition it sends batches in order to whoever leads, up to five at a time, and sends
- * what was not acknowledged again, with the same sequences, for as long as it takes.
+ * An idempotent producer. For each partition it sends batches in order to the leader, up to five at a time, and retries
+ * unacknowledged batches indefinitely with the same sequences.
  *
- * As the real one it sends the first batch after its start, or a failure, alone: a broker takes any sequence from a producer
- * that it does not know, so a second one could overtake the first.
+ * Like the real producer, it sends only one batch after startup or a failure. A broker accepts any sequence from an
+ * unknown producer, so a second batch could overtake the first.
  */
 import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
@@ -24,20 +24,20 @@ interface Pending {
   attempt: number
 }
 
-/** Batches under way at a time, as Kafka's producers have it. */
+/** Maximum batches in flight, as in Kafka's producers. */
 const IN_FLIGHT_MAX = 5
 /** Batches that wait, at most: beyond it the application waits, too. */
 const PENDING_MAX = 20
 const TIMEOUT_MS = 3000
 
-/** What one producer sends to one partition. */
+/** One producer's batches for one partition. */
 export class ProducerLane {
   readonly partition: ClientPartition
   readonly #clients: ClientHost
   readonly #producerId: number
   #pending: Pending[] = []
   #sequence = 0
-  /** Grows whenever everything under way is given up, to be sent again. */
+  /** Incremented whenever the batches in flight are abandoned for a retry. */
   #attempt = 0
   #leader: number
   #connection: Connection = connect()
@@ -58,7 +58,7 @@ export class ProducerLane {
     return this.#pending.length
   }
 
-  /** Sends a batch, unless too much is under way. */
+  /** Sends a batch, unless too many are in flight. */
   produce(recordCount: number, valueBytes: number): void {
     if (this.#closed || this.#pending.length >= PENDING_MAX) return
     const baseSequence = this.#sequence
@@ -69,7 +69,7 @@ export class ProducerLane {
     this.#pump()
   }
 
-  /** The topic is gone: nothing more is known of what was under way. */
+  /** Called when the topic is deleted. The outcome of the batches in flight stays unknown. */
   close(reason: string): void {
     this.#closed = true
     for (const { baseSequence, recordCount } of this.#pending) {

@@ -21,7 +21,7 @@ import type { BrokerCore } from './sim-broker.ts'
 import { START_MS } from './sim-clock.ts'
 
 export interface TransactionLoad {
-  /** Of the client in the history: its producer ids change. */
+  /** The client's number in the history, because its producer ids change. */
   readonly producer: number
   /** Mean time between two transactions, ms. */
   readonly everyMs: number
@@ -31,7 +31,7 @@ export interface TransactionLoad {
   readonly isOver: () => boolean
 }
 
-/** What a transaction writes to a partition. */
+/** A transaction's writes to one partition. */
 interface Part {
   readonly partition: ClientPartition
   readonly batches: readonly Buffer[]
@@ -44,12 +44,12 @@ const RECORDS_MAX = 3
 const VALUE_BYTES = 32
 const CONNECTION_BYTES = 1e9
 const COMMIT_CHANCE = 0.75
-/** Of a client that does not wait for its batches, and aborts while they are on their way. */
+/** The probability that a client aborts while its batches are in flight. */
 const GIVE_UP_CHANCE = 0.15
 const GIVE_UP_MS_MAX = 300
-/** Of a client that vanishes: half of them just as they commit. */
+/** The probability that a client vanishes; half of those do so just as they commit. */
 const VANISH_CHANCE = 0.1
-/** Of transactions, ms; 0 = the default. */
+/** Transaction timeouts in ms; 0 = the default. */
 const OPEN_MS_MAX = [0, 1000, 4000]
 const LATE_CHANCE = 0.3
 const LATE_MS_MAX = 3000
@@ -60,13 +60,13 @@ export class SimTransactions {
   /** Next sequences in the history, by partition: in the log each transaction begins with 0. */
   readonly #sequences = new Map<number, number>()
   readonly #leaders = new Map<number, number>()
-  /** Of the last transaction, by partition: markers that the coordinator sends there. */
+  /** By partition, the markers that the coordinator sends for the last transaction. */
   readonly #markers = new Map<number, TransactionEnd>()
   /** In the history. */
   #number = 0
-  /** What the next transaction is called, if it is known. */
+  /** The id of the next transaction, if known. */
   #next: TransactionId | null = null
-  /** Transactions under way. */
+  /** Transactions in progress. */
   #openCount = 0
 
   constructor(clients: ClientHost, load: TransactionLoad) {
@@ -135,7 +135,7 @@ export class SimTransactions {
     }
   }
 
-  /** Asks until somebody answers. */
+  /** Retries until it gets a response. */
   async #init(): Promise<TransactionId> {
     const timeoutMs = this.#load.random.pick(OPEN_MS_MAX)
     for (;;) {
@@ -146,7 +146,7 @@ export class SimTransactions {
     }
   }
 
-  /** Asks until somebody answers. */
+  /** Retries until it gets a response. */
   async #end(id: TransactionId, outcome: Outcome, parts: readonly Part[]): Promise<EndAnswer> {
     for (;;) {
       const answer = await this.#askToEnd(id, outcome, parts)
@@ -204,7 +204,10 @@ export class SimTransactions {
     return { partition, batches }
   }
 
-  /** Writes the batches in order, each until it is acknowledged, refused for good, or nobody waits any more. @returns whether all are. */
+  /**
+   * Writes the batches in order, each until it is acknowledged, permanently rejected or abandoned.
+   * @returns whether all were acknowledged.
+   */
   async #write({ partition, batches }: Part, state: { readonly isDecided: boolean }): Promise<boolean> {
     for (const bytes of batches) {
       for (;;) {

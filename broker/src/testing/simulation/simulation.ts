@@ -15,7 +15,7 @@ import { SimCluster } from './sim-cluster.ts'
 import type { InvariantViolation } from './violation.ts'
 import { type SimTrace, World } from './world.ts'
 
-/** What a run has seen. */
+/** The results of a run. */
 export interface BrokerSimReport {
   readonly seed: number
   /** Hash of everything that happened: the same for every run of the seed. */
@@ -24,7 +24,7 @@ export interface BrokerSimReport {
   readonly messages: number
   readonly simulatedMs: number
   readonly faults: ReadonlyMap<BrokerFaultKind, number>
-  /** Records whose producers were told that they are durable. */
+  /** Records that were acknowledged as durable. */
   readonly acknowledged: number
   /** Records that consumers got. */
   readonly read: number
@@ -33,13 +33,13 @@ export interface BrokerSimReport {
   readonly failedSharedSyncs: number
   /** Errors that clients met, by code. */
   readonly errors: ReadonlyMap<string, number>
-  /** How long the healed cluster took to recover. */
+  /** The time that the healed cluster took to recover. */
   readonly recoveryMs: number | null
-  /** What was violated, if anything. The run ended there. */
+  /** The violation that ended the run, if any. */
   readonly violation: InvariantViolation | null
 }
 
-/** How to run. */
+/** The options of a run. */
 export interface BrokerSimRun {
   readonly trace?: SimTrace | null
   readonly history?: ClientHistory | null

@@ -1,4 +1,4 @@
-/** What the simulation throws, or notes, when it has found something. */
+/** The error that the simulation throws or records when an invariant is violated. */
 
 /** Every invariant that is checked, by name. */
 export type InvariantName =

@@ -1,10 +1,10 @@
 /**
- * Virtual time for code that waits for promises: one event after the other, and between two of them everything settles.
+ * Virtual time for promise-based code. Events run one at a time, and all promises settle between two events.
  *
- * Each event is a turn of the real event loop (setImmediate), so that all microtasks that it set off have run before the
- * next one happens; nothing in the simulated brokers waits for anything but events and microtasks. The order of
- * microtasks is fixed by the language, the order of events by time and by the order in which they were planned: one seed,
- * one run. What nobody catches, in a callback or a promise, ends the process whose event it was, or is a violation.
+ * Each event is one turn of the real event loop (setImmediate), so all microtasks that it triggers run before the next
+ * event. The simulated brokers wait only for events and microtasks. The language fixes the order of microtasks, and
+ * events are ordered by time and then by scheduling order, so a seed determines the run. An uncaught exception or
+ * rejection kills the process that owns the event, or is a violation.
  */
 import { InvariantError } from '@stratalog/proto'
 import { RaftInvariantError } from 'raft-ts'
@@ -27,7 +27,7 @@ export class World {
   readonly timeline: Timeline = new Timeline()
   readonly hash: TraceHash = new TraceHash()
   readonly trace: SimTrace | null
-  /** What was found; nothing happens any more after that. */
+  /** The violation that was found. No events run after it. */
   violation: InvariantViolation | null = null
   /** Whose event this is. */
   current: CurrentProcess | null = null
@@ -49,12 +49,12 @@ export class World {
     return new Random(this.seed, label)
   }
 
-  /** Tells of something, if anybody listens. */
+  /** Adds a line to the trace, if tracing is enabled. */
   note(who: number | null, text: () => string): void {
     this.trace?.(this.timeline.now, who, text())
   }
 
-  /** Plans something that belongs to nobody's process. */
+  /** Schedules an event that belongs to no process. */
   after(delayMs: number, run: () => void): void {
     this.timeline.after(delayMs, run)
   }
