@@ -118,7 +118,7 @@ export class TopicList {
     return (await this.#describer(context))(topic)
   }
 
-  /** One that the caller has made or changed, or would have. */
+  /** Describes a topic that the caller has just created or changed, possibly in a dry run. */
   async changed(context: RequestContext, topic: TopicDescription): Promise<ListedTopic> {
     const { name, topicId, partitions, configs, replicationFactor } = topic
     const settings = new Map(Object.entries(configs))

@@ -139,8 +139,8 @@ export class TopicLocator {
   }
 
   /**
-   * Resolves when a later leader than the one that the client knows serves the partition, or the time is over; at once for a topic that
-   * is not there or that the client may not describe.
+   * Resolves when a newer leader than the one that the client knows serves the partition, or on timeout. Resolves
+   * immediately if the topic does not exist or the client may not describe it.
    */
   async nextLeader(context: RequestContext, { topic, partition, leaderEpoch, maxMs }: LeaderWait): Promise<void> {
     const { access, cluster, clock } = this.#options
@@ -199,7 +199,7 @@ export class TopicLocator {
     const cancel = clock.schedule(CREATION_WAIT_MS, resolve)
     const creations = missing.map(async (name) => {
       try {
-        // Each caller for itself: it may join a creation that another one has begun.
+        // Authorize each caller, because it may join a creation that another caller started.
         const refusal = access.refusalOfAll(context, creationRights(name))
         if (refusal !== null) throw refusal
         await this.#create(context, name)

@@ -33,8 +33,8 @@ export class TopicLookup {
   }
 
   /**
-   * Applies the metadata that was committed before the call, or waits for about a second. However many call it for topics that
-   * do not exist, at most one asks the controller and one waits to ask.
+   * Applies the metadata that was committed before the call, or gives up after about a second. Concurrent calls are
+   * coalesced: at most one controller request is in flight and one is queued.
    */
   catchUp(): Promise<void> {
     return this.#catchUps.run()

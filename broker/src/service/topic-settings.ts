@@ -33,7 +33,10 @@ export interface TopicSetting {
 
 export interface SettingsChange {
   readonly settings: readonly TopicSetting[]
-  /** About how much more retention deletes with the new settings, in all replicas together; null while a broker does not answer. */
+  /**
+   * The estimated additional bytes that retention deletes from all replicas with the new settings; null if a broker
+   * does not respond.
+   */
   readonly deletedBytes: number | null
 }
 

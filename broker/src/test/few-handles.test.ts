@@ -25,7 +25,7 @@ test('without file handles a broker waits, reports it, and resumes automatically
   assert.equal(await write(), null)
   fileSystem.setFaults({ hasNoHandles: true })
   await client.call(AdminService.createTopic, { name: 'late' })
-  // The first record needs a folder.
+  // The first record needs a directory.
   const first = client.call(ProduceService.produceRecords, { topic: 'late', records: [{ value: Buffer.from('x') }] })
   const problems = async (): Promise<string> => {
     return (await client.call(MetadataService.describeCluster, {})).problems.join('\n')

@@ -40,7 +40,7 @@ export class ApiClient {
     this.#headers = headers
   }
 
-  /** The answer to a request that succeeds; the test fails if it does not. */
+  /** Sends a request and returns its response. Fails the test if the request fails. */
   async ask<Id extends keyof Operations & string>(
     operationId: Id,
     parameters: Partial<TypesOf<Id>['parameters']> = {},

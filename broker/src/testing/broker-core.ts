@@ -28,9 +28,9 @@ export interface BrokerCoreOptions {
   readonly clock: Clock
   /** The directory for the committed offsets. Default: none. */
   readonly dataDirectory?: string
-  /** `topics` folder. Default `/data/topics`. */
+  /** `topics` directory. Default `/data/topics`. */
   readonly topicsDirectory?: string
-  /** `metadata` folder. Default `/data/metadata`. */
+  /** `metadata` directory. Default `/data/metadata`. */
   readonly metadataDirectory?: string
   readonly uncommittedBytesMax?: number
   /** In place of those of {@link testClients}. */

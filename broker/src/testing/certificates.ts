@@ -30,7 +30,7 @@ export function newClientCertificate(authority: KeyedCertificate, name: string):
   })
 }
 
-/** The three files of the settings `tls.*.file`, in a folder that goes away on disposal. */
+/** The three files of the settings `tls.*.file`, in a directory that goes away on disposal. */
 export class CertificateFolder implements Disposable {
   readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-tls-'))
 

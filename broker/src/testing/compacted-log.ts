@@ -13,7 +13,7 @@ import { type KeyedRecord, keyedBatch, leaderChangeBatch, markerBatch } from './
 import { type CompactedContent, CompactedModel } from './compacted-model.ts'
 import { readAll } from './log-model.ts'
 
-/** Its folder. */
+/** Its directory. */
 export const COMPACTED_DIRECTORY = '/data/topics/keyed-0'
 
 /** Small segments, so that a few batches fill some. */

@@ -47,7 +47,10 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(
   ),
 )
 
-/** Sends a request and checks status and body of the answer against the description. @param path with its query. */
+/**
+ * Sends a request and checks the response's status and body against the description.
+ * @param path including its query.
+ */
 export async function callDescribed(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
   const answer = await requestHttp(bootstrap, path, request)
   checkDescribed(request.method ?? 'GET', path, answer)
@@ -71,7 +74,7 @@ export function checkDescribed(method: string, path: string, { status, text, jso
   assert.deepEqual(faults, [], `${operation.operationId} answers otherwise than described: ${text.slice(0, 1000)}`)
 }
 
-/** The schema without room for fields that it does not name. */
+/** Returns the schema with additional properties forbidden. */
 function closed(schema: Schema): Schema {
   const { allOf = [], ...own } = schema
   const parts = allOf.map(({ $ref = '' }) => closed(components.schemas[$ref.split('/').at(-1)!]!))

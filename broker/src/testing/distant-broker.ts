@@ -3,13 +3,13 @@ import { SlowLine, type SlowLineOptions } from './slow-line.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 
 export interface DistantBroker extends AsyncDisposable {
-  /** Over the line. */
+  /** The address that leads over the slow link. */
   readonly bootstrap: string
   readonly near: TestBroker
   readonly line: SlowLine
 }
 
-/** Starts broker and line. Dispose of it (`await using`) to end both. */
+/** Starts the broker and the link. Dispose of it (`await using`) to stop both. */
 export async function startDistantBroker(
   lineOptions: SlowLineOptions,
   options: TestBrokerOptions = {},

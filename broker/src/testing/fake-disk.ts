@@ -186,14 +186,14 @@ interface JournalEntry {
   readonly change: NameChange
 }
 
-/** Names of files and folders (inode null), and the journal of those that are not synced. */
+/** Names of files and directories (inode null), and the journal of those that are not synced. */
 export class FakeNames {
   /** As a reader sees them now. */
   readonly current: Map<string, FakeInode | null> = new Map()
-  /** Changes of names in each folder. */
+  /** Changes of names in each directory. */
   readonly #changeCounts = new Map<string, number>()
   #renamedFolderCount = 0
-  /** Paths in each folder; null = to be made from the names. */
+  /** Paths in each directory; null = to be made from the names. */
   #folders: Map<string, Set<string>> | null = null
   #durable = new Map<string, FakeInode | null>()
   #journal: JournalEntry[] = []
@@ -203,12 +203,12 @@ export class FakeNames {
     return this.#durable.has(path)
   }
 
-  /** Grows with every change of names in a folder. */
+  /** Grows with every change of names in a directory. */
   changeCountIn(folder: string): number {
     return (this.#changeCounts.get(folder) ?? 0) + this.#renamedFolderCount
   }
 
-  /** Paths of the files and folders in a folder. */
+  /** Paths of the files and directories in a directory. */
   pathsIn(folder: string): Iterable<string> {
     if (this.#folders === null) {
       this.#folders = new Map()
@@ -225,12 +225,12 @@ export class FakeNames {
     this.#change([parentOf(path)], { kind: 'unlink', path })
   }
 
-  /** Moves a file, or a folder with all that is in it. */
+  /** Moves a file, or a directory with all that is in it. */
   rename(from: string, to: string): void {
     this.#change([parentOf(from), parentOf(to)], { kind: 'rename', from, to })
   }
 
-  /** Makes the journal durable up to the last change in the folder: a journal commits in order. */
+  /** Makes the journal durable up to the last change in the directory: a journal commits in order. */
   sync(folder: string): void {
     const last = this.#journal.findLastIndex((entry) => entry.folders.includes(folder))
     for (const { change } of this.#journal.splice(0, last + 1)) applyName(this.#durable, change)
@@ -318,7 +318,7 @@ function applyName(names: Map<string, FakeInode | null>, change: NameChange): vo
   }
 }
 
-/** The folder of a path with `/`. */
+/** The directory of a path with `/`. */
 export function parentOf(path: string): string {
   const slash = path.lastIndexOf('/')
   return slash <= 0 ? '/' : path.slice(0, slash)

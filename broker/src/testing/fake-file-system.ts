@@ -49,9 +49,9 @@ export class FakeFileSystem implements FileSystem {
   }
   /** Called before each mutating operation with its number and what it is, for traces. */
   onMutation: ((number: number, operation: string) => void) | null = null
-  /** Resolves when an operation on that many bytes has taken its time; null = at once. Never resolves for the dead. */
+  /** Simulates the latency of an operation on that many bytes; null = none. Never resolves for a dead process. */
   pace: ((operation: DiskOperation, bytes: number) => Promise<void> | null) | null = null
-  /** Asked for every operation on a file: true makes it fail with EIO, a code with that. */
+  /** Called for every file operation. True fails it with EIO, and a code fails it with that code. */
   fails: ((operation: DiskOperation, path: string) => boolean | 'ENOSPC') | null = null
   /** Changes with {@link crash}. */
   boot = '1'
@@ -90,7 +90,10 @@ export class FakeFileSystem implements FileSystem {
     this.#stopAt = number
   }
 
-  /** The next datasync fails; what it should have made durable may be lost. @param code ENOSPC where room is looked for only then. */
+  /**
+   * Fails the next datasync; the data that it should have persisted may be lost.
+   * @param code ENOSPC for a file system that allocates space only on sync.
+   */
   failNextDatasync(code: 'EIO' | 'ENOSPC' | 'ENOMEM' = 'EIO'): void {
     this.#failingDatasyncs.push(code)
   }
@@ -112,7 +115,7 @@ export class FakeFileSystem implements FileSystem {
     this.#freeBytes = bytes
   }
 
-  /** From now on the disk has that size, and what is removed or cut makes room again. */
+  /** Sets the disk size. Removing or truncating files frees space. */
   resizeDisk(totalBytes: number): void {
     this.#diskBytes = totalBytes
   }
@@ -149,7 +152,7 @@ export class FakeFileSystem implements FileSystem {
     return this.#names.current.get(path) ?? null
   }
 
-  /** Grows with every change of names in a folder. */
+  /** Grows with every change of names in a directory. */
   nameChangeCountIn(folder: string): number {
     return this.#names.changeCountIn(folder)
   }
@@ -159,7 +162,7 @@ export class FakeFileSystem implements FileSystem {
     return this.#names.isDurable(path)
   }
 
-  /** Names in a folder, to look at without an operation; sorted. */
+  /** Names in a directory, to look at without an operation; sorted. */
   namesIn(folder: string): string[] {
     return Array.from(this.#names.pathsIn(folder), baseName).sort()
   }
@@ -171,7 +174,7 @@ export class FakeFileSystem implements FileSystem {
       .sort()
   }
 
-  /** The file system after a stop of the host: what was synced, and of the rest what `loss` says. */
+  /** The file system after a host crash: the synced data, plus the unsynced data that `loss` keeps. */
   crash(loss: CrashLoss): FakeFileSystem {
     const random = seededRandom('seed' in loss ? loss.seed : 0)
     const inodes = [...this.#names.current.values()].filter((inode) => inode !== null)

@@ -19,7 +19,9 @@ export interface DiskFaults {
   readonly hasNoHandles?: boolean
   /** `datasync` and `syncDirectory` fail with EIO. */
   readonly syncFails?: boolean
-  /** Syncs succeed at once and do nothing: what a disk with a lying cache does, and no promise survives. */
+  /**
+   * Syncs succeed immediately without effect, as on a disk whose cache ignores flushes. No durability guarantee holds.
+   */
   readonly syncLies?: boolean
   /** Each sync takes that much longer, ms. */
   readonly syncDelayMs?: number

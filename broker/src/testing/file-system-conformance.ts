@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type FileSystem, fileErrorCode, TEMPORARY_SUFFIX } from '../storage/file-system.ts'
 
-/** A file system and an existing empty folder in it. */
+/** A file system and an existing empty directory in it. */
 export interface ConformanceSubject {
   readonly fileSystem: FileSystem
   readonly folder: string

@@ -1,4 +1,4 @@
-/** Settings of tests and simulations, unless they say. */
+/** Default settings for tests and simulations. */
 import type { GroupSettings } from '../broker-core-options.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'

@@ -21,7 +21,7 @@ export class GroupsClient implements Disposable {
     this.#bootstrap = bootstrap
   }
 
-  /** The coordinator of a group, as the first broker that answers says. */
+  /** A group's coordinator, according to the first broker that responds. */
   coordinatorOf(groupId: string): Promise<FoundCoordinator> {
     return this.#patiently(() => this.#find(groupId))
   }

@@ -39,7 +39,7 @@ export class KafkaWireClient implements Disposable {
     return new KafkaWireClient(socket, clientId)
   }
 
-  /** Sends a request. Resolves with its answer; rejects when the connection is closed before. */
+  /** Sends a request and resolves with its response. Rejects if the connection closes first. */
   async call<Request, Response>(
     api: Api<Request, Response>,
     version: number,

@@ -19,7 +19,7 @@ export function openLogins(): LoginApi {
   return new TestLogins().api
 }
 
-/** Logins as a broker has them, with what it would write to its audit log. */
+/** A broker's authentication service, with its audit log captured. */
 export class TestLogins {
   readonly api: LoginApi
   readonly audited: AuditEvent[] = []

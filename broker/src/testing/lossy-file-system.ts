@@ -31,7 +31,7 @@ export interface PowerLossReport {
 }
 
 interface NameChange {
-  /** Folders whose sync commits it. */
+  /** Directories whose sync commits it. */
   readonly folders: readonly string[]
   undo(): Promise<void>
   /** It is durable: what undoing needed may go. */
@@ -53,7 +53,7 @@ export class LossyFileSystem implements FileSystem {
     this.#attic = attic
   }
 
-  /** @param attic a folder of its own on the same disk as the files; what is in it is removed */
+  /** @param attic a directory of its own on the same disk as the files; what is in it is removed */
   static async create(attic: string): Promise<LossyFileSystem> {
     await rm(attic, { recursive: true, force: true })
     await mkdir(attic, { recursive: true })
@@ -61,9 +61,9 @@ export class LossyFileSystem implements FileSystem {
   }
 
   /**
-   * Cuts the power. The process is to end at once, without closing anything.
+   * Simulates a power loss. The process must exit immediately afterwards, without closing anything.
    *
-   * @param random draws from [0, 1): how much survives
+   * @param random draws from [0, 1) to decide how much survives.
    */
   async powerLoss(random: () => number): Promise<PowerLossReport> {
     this.#stopped = true
@@ -118,7 +118,7 @@ export class LossyFileSystem implements FileSystem {
 
   async remove(path: string): Promise<void> {
     await this.#running()
-    // A folder is refused as the disk refuses it.
+    // A directory is refused as the disk refuses it.
     if ((await this.#isFolder(path)) === true) return unlink(path)
     const kept = this.#atticPath()
     await rename(path, kept)
@@ -231,7 +231,7 @@ export class LossyFileSystem implements FileSystem {
     for (const change of this.#journal.splice(0, last + 1)) await change.commit()
   }
 
-  /** The name leads elsewhere from now on; who has the file open keeps it. */
+  /** Detaches the path from its file. Open handles keep the file. */
   #unname(path: string): void {
     this.#files.get(path)?.abandon()
     this.#files.delete(path)

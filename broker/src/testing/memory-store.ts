@@ -27,7 +27,7 @@ export class MemoryStore implements KeyValueStore {
   fails: (step: StoreStep) => boolean = () => false
   /** Which part of the unsynced batches is still there after a failed sync, 0 to 1. */
   keptAfterFailedSync: () => number = () => 1
-  /** Resolves when a batch has taken its time; null = at once. Never resolves for the dead. */
+  /** Simulates the latency of a batch; null = none. Never resolves for a dead process. */
   pace: ((sync: boolean) => Promise<void> | null) | null = null
   /** Synced batches so far. */
   syncCount = 0

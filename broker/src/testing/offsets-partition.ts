@@ -91,7 +91,7 @@ export function join(partition: CoordinatorPartition, groupId = 'g', memberId = 
   return active(partition).run(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs))
 }
 
-/** A heartbeat and its outcome, if it has been answered. */
+/** A heartbeat, and its result once it has one. */
 export class Waiting {
   outcome: HeartbeatResponse | string | null = null
   #isGone = false

@@ -5,7 +5,7 @@ import type { PeerIdentity, PeerListener, Rejection } from '../peer/peer-port.ts
 
 export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffer>
 
-/** See the file's header. Answers `echo` with what was asked; further kinds can be set. */
+/** Echoes `echo` requests. Handlers for other request kinds can be added. */
 export class RecordingPeerListener implements PeerListener {
   readonly messages: Message<Buffer>[] = []
   readonly unsent: Message<Buffer>[] = []

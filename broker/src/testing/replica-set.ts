@@ -36,7 +36,7 @@ import { quietConfig } from './quiet-config.ts'
 
 /** The topic id of the only partition. */
 export const REPLICA_TOPIC_ID = '0123456789abcdef0123456789abcdef'
-/** Its folder on every host. */
+/** Its directory on every host. */
 export const REPLICA_DIRECTORY = '/data/topics/orders-0'
 
 const TICK_MS = 100
@@ -262,7 +262,7 @@ export class ReplicaSet {
     this.at(brokerId).produce(batch, { acks, timeoutMs: 1e9 }, done)
   }
 
-  /** Produces a batch at the leader and runs until it is answered. */
+  /** Produces a batch on the leader and runs until it completes. */
   async produce(batch: Buffer, acks: Acks = 'all'): Promise<ProduceOutcome> {
     let outcome: ProduceOutcome | null = null
     this.send(batch, (answer) => (outcome = answer), acks)
@@ -307,7 +307,7 @@ export class ReplicaSet {
     for (const [brokerId, { environment }] of this.hosts) if (environment !== null) await this.stop(brokerId)
   }
 
-  /** One line about all. */
+  /** A one-line summary of all replicas. */
   describe(): string {
     return [...this.hosts.values()]
       .map(({ brokerId, partition, failure }) => {

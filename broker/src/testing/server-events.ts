@@ -8,7 +8,10 @@ export interface ServerEvent {
   readonly data: string | null
 }
 
-/** Until the answer ends, or breaks off. Errors: an answer that is no stream. @param address `HOST:PORT`. */
+/**
+ * Yields events until the response ends or is aborted. Throws if the response is not an event stream.
+ * @param address `HOST:PORT`.
+ */
 export async function* serverEvents(
   address: string,
   path: string,

@@ -21,7 +21,7 @@ class Writer {
   readonly failures: string[] = []
   #next = 0
   #inFlight = 0
-  /** Answers to earlier attempts are ignored: everything is sent again. */
+  /** Responses to earlier attempts are ignored, because everything is resent. */
   #attempt = 0
   #resend = false
 
@@ -41,7 +41,7 @@ class Writer {
       this.#sendNext(partition, valueBytes)
   }
 
-  /** Batches in flight may never be answered. */
+  /** Batches in flight may never get a response. */
   lostTouch(): void {
     this.#resend = true
   }
@@ -56,7 +56,7 @@ class Writer {
       if (attempt !== this.#attempt) return
       this.#inFlight--
       if (outcome.kind === 'error') {
-        // Answers are ordered: batches behind a refused one are out of order only because of it.
+        // Responses are ordered, so batches after a rejected one are out of order only because of it.
         const isFollower = this.#resend
         this.#resend = true
         if (outcome.error.retriable || isFollower) return

@@ -30,7 +30,7 @@ class Channel {
   readonly messages: Message<Buffer>[] = []
   readonly onTheWay: Delivery[] = []
   lastArrivalMs = 0
-  /** When the last byte so far has left, on a line of limited rate. */
+  /** The time at which the last queued byte leaves, on a rate-limited link. */
   sentMs = 0
 }
 
@@ -104,7 +104,7 @@ export class SimLink {
     return []
   }
 
-  /** The peer was seen: reconnects at once. */
+  /** Reconnects immediately, because the peer was seen. */
   retryNow(): void {
     if (this.#other !== null || this.#isClosed) return
     this.#cancelConnect()
@@ -164,7 +164,7 @@ export class SimLink {
     this.#requests.abandonAll()
   }
 
-  /** On a slow line the waiting frames are lost with the connection. */
+  /** On a slow link, queued frames are lost with the connection. */
   #dropUnsent(): void {
     for (const channel of [this.#control, this.#bulk]) channel.onTheWay.length = 0
     this.#control = new Channel()
@@ -215,7 +215,7 @@ export class SimLink {
     sent.forEach(releaseSent)
   }
 
-  /** Frames of a channel are delivered in order: one that takes long on a slow line delays the next. */
+  /** Frames of a channel are delivered in order, so on a slow link a large frame delays the next. */
   #deliver(channel: Channel, frame: PeerFrame): void {
     const { clock, faults } = this.#network
     const nowMs = clock.nowMs()

@@ -18,7 +18,7 @@ export interface SimNetworkFaults {
   readonly reorderRate: number
   /** The rate of Raft messages that are refused for lack of capacity, which is reported to the sender. */
   readonly refusalRate: number
-  /** Requests, and answers, that vanish: the asker's time runs out. */
+  /** The rate of lost requests and responses, which make the sender time out. */
   readonly requestLossRate: number
   /** The bandwidth of each of a link's two channels. Excess data is queued. */
   readonly bytesPerSecond: number

@@ -1,8 +1,8 @@
 /**
  * A broker's side of the simulated peer network, in place of TcpPeers.
  *
- * Everything passes the codec of the real network, so nothing is shared by reference. A peer is up while both
- * directions work, as with TCP; a cut is noticed by a timeout, the end of a process at once.
+ * Everything passes through the real network's codec, so nothing is shared by reference. As with TCP, a peer is up
+ * while both directions work. A cut is detected by a timeout, and a process exit immediately.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -183,7 +183,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     return this.#network.isCut(this.brokerId, other.brokerId) || this.#network.isCut(other.brokerId, this.brokerId)
   }
 
-  /** Delivers a request and its answer, unless the network loses one. */
+  /** Delivers a request and its response, unless the network loses one. */
   ask(other: SimPeerEnd, request: string, body: Buffer, settle: (answer: Buffer | StratalogError) => void): void {
     const from = this.identity()
     const sent = overTheWire({ kind: 'request', id: 1, request, body })

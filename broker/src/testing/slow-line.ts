@@ -45,9 +45,9 @@ export class SlowLine implements AsyncDisposable {
   }
 
   /**
-   * Opens a port that leads over this line to another one of this host.
+   * Opens a port that forwards over this link to another port on this host.
    *
-   * @param target asked for each connection.
+   * @param target called for each connection.
    * @returns the port that was opened.
    */
   async leadTo(target: () => number): Promise<number> {
@@ -101,7 +101,7 @@ interface Packet {
   readonly leavesMs: number
 }
 
-/** One direction of the line. */
+/** One direction of the link. */
 class Lane {
   readonly #options: SlowLineOptions
   readonly #queue: Packet[] = []

@@ -27,7 +27,7 @@ export function spawnWithSmallDisks(
 }
 
 /**
- * Runs a file with this process's Node, with an empty disk of that size on a folder that exists. Other processes find the disk's files
+ * Runs a file with this process's Node, with an empty disk of that size on a directory that exists. Other processes find the disk's files
  * below {@link rootSeenBy}.
  */
 export function spawnOnSmallDisk(
@@ -40,12 +40,12 @@ export function spawnOnSmallDisk(
   return spawn('unshare', [...OWN_MOUNTS, ...command], options)
 }
 
-/** The root folder as a process sees it. */
+/** The root directory as a process sees it. */
 export function rootSeenBy({ pid }: ChildProcess): string {
   return `/proc/${pid}/root`
 }
 
-/** Mounts an empty disk of that size on a folder, which is made. */
+/** Mounts an empty disk of that size on a directory, which is made. */
 export async function mountSmallDisk(folder: string, bytes: number): Promise<void> {
   await mkdir(folder, { recursive: true })
   await run('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', folder])

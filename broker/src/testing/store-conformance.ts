@@ -29,7 +29,7 @@ export function storeConformance(name: string, open: () => Promise<StoreUnderTes
   failureConformance(name, open)
 }
 
-/** Registers what holds for every store: of one whose writes wait while they cannot be made, this is all. */
+/** Registers the tests that apply to every store, including one whose writes wait instead of failing. */
 export function keepingConformance(name: string, open: () => Promise<StoreUnderTest>): void {
   test(`${name}: values come back; missing ones are null`, async () => {
     const { store, dispose } = await open()

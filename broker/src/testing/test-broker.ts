@@ -20,7 +20,7 @@ export interface TestBrokerOptions {
   readonly dependencies?: BrokerDependencies
   /** Names, or names with options: created before the first call. */
   readonly topics?: readonly (string | InitialTopic)[]
-  /** Folder to use, and to leave in place; a temporary one by default. */
+  /** Directory to use, and to leave in place; a temporary one by default. */
   readonly dataDir?: string
 }
 
@@ -33,14 +33,14 @@ export interface TestBroker extends AsyncDisposable {
   readonly dataDir: string
   /** The broker that runs now; another one after a restart. */
   readonly broker: Broker
-  /** Stops it cleanly; the folder stays until disposal. */
+  /** Stops it cleanly; the directory stays until disposal. */
   stop(): Promise<void>
   /**
    * Stops the broker and removes its data directory, as disposal does.
    * @param options `timeoutMs`: how long calls in flight may continue before they are aborted; default 2,000.
    */
   close(options?: { readonly timeoutMs?: number | undefined }): Promise<void>
-  /** Stops it if it runs, and starts it again on the same folder and port. */
+  /** Stops it if it runs, and starts it again on the same directory and port. */
   restart(): Promise<void>
   /**
    * Moves its date ahead: delayed jobs and retries come due, jobs expire and records age. New delays, TTLs and record timestamps count
@@ -49,7 +49,7 @@ export interface TestBroker extends AsyncDisposable {
   passTime(ms: number): void
 }
 
-/** Starts a broker. Dispose of it (`await using`) to stop it and remove its folder. */
+/** Starts a broker. Dispose of it (`await using`) to stop it and remove its directory. */
 export async function startTestBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
   checkOptions('startTestBroker', options, OPTIONS, {
     port: `it is a setting: settings: { listen: '127.0.0.1:PORT' }`,

@@ -28,11 +28,11 @@ export interface TestCluster extends AsyncDisposable {
   readonly brokers: readonly TestBroker[]
   /** Cuts a broker off from others; clients still reach it. @param others by id; default: all. Errors: INVALID_CONFIG for an unknown id. */
   cut(brokerId: number, others?: readonly number[]): void
-  /** Repairs all lines. */
+  /** Restores all links. */
   heal(): void
   /** As that of each broker. */
   passTime(ms: number): void
-  /** Stops the brokers, those that are stopped already among them, and removes their folders. */
+  /** Stops the brokers that are still running, and removes all data directories. */
   close(): Promise<void>
 }
 
@@ -91,7 +91,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
 /** Between brokers. */
 class Lines {
   readonly #ids: readonly number[]
-  /** `1-2` for the line between these. */
+  /** The cut links, such as `1-2`. */
   readonly #cut = new Set<string>()
   /** By broker; that of its last start. */
   readonly #networks = new Map<number, CutPeers>()
@@ -131,7 +131,7 @@ function lineOf(a: number, b: number): string {
   return `${Math.min(a, b)}-${Math.max(a, b)}`
 }
 
-/** If another process takes it meanwhile, the broker says so. */
+/** If another process takes the port meanwhile, the broker reports that. */
 export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -156,7 +156,7 @@ export class WireClient implements Disposable {
     return new WireStream(this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata))
   }
 
-  /** Opens a stream of answers. */
+  /** Opens a server stream. */
   watch<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     request: RequestIn,

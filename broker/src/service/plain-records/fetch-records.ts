@@ -53,7 +53,7 @@ interface Call {
   readonly reservation: Reservation
   /** Aborts all waits when the client disconnects or the broker stops. */
   readonly signal: AbortSignal
-  /** A leader of an older release takes no forwarded requests: the client must ask it directly. */
+  /** A leader of an older release does not accept forwarded requests, so the client must contact it directly. */
   hasOlderLeader: boolean
 }
 

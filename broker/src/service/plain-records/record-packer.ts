@@ -35,7 +35,7 @@ export interface PackerOptions {
   readonly admit: (bytes: number) => boolean
 }
 
-/** The records of one partition in one answer. */
+/** The records of one partition in one response. */
 export class RecordPacker {
   /** The next offset to read: after the packed records, or at the record that did not fit. */
   position: number

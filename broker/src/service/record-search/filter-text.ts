@@ -54,7 +54,7 @@ export function parseFilter(text: string): Term[] {
       const [whole, name = '', comparison = ''] = condition
       const operand = contentAt(text, at + whole.length)
       if (operand.text === '' && !operand.isQuoted) {
-        throw refused(`${JSON.stringify(whole)} has nothing behind it`, 'write "" for an empty text')
+        throw refused(`${JSON.stringify(whole)} has no value after it`, 'write "" for an empty text')
       }
       terms.push({
         kind: 'condition',
@@ -72,7 +72,7 @@ export function parseFilter(text: string): Term[] {
 
 function subjectOf(name: string, whole: string): Subject {
   if (name === '') throw refused(`${JSON.stringify(whole)} has no name before it`, IN_QUOTES)
-  if (!NAME.test(name)) throw refused(`${JSON.stringify(name)} is no name of a field`, IN_QUOTES)
+  if (!NAME.test(name)) throw refused(`${JSON.stringify(name)} is not a valid field name`, IN_QUOTES)
   if (name === 'key' || name === 'offset') return { kind: name }
   if (name === 'p') return { kind: 'partition' }
   if (name.startsWith('header.')) return { kind: 'header', name: name.slice('header.'.length) }

@@ -102,7 +102,7 @@ async function readPiece(
   let bytes = 0
   let problem: PieceRead['problem'] = null
   const turn = { startMs: performance.now() }
-  // A piece that was begun is read to its end, as what was read of it would be read again.
+  // Once started, a range is read to its end, because a partial read would have to be repeated.
   for (let leftMs = waitMs; reader.position < endOffset; leftMs = Number.POSITIVE_INFINITY) {
     if (!(await mayRead(reader, leftMs))) return null
     const batches = await reader.read(reader.readBytesMax)

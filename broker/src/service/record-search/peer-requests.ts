@@ -1,4 +1,4 @@
-/** Requests between brokers about the records of a partition, which its leader answers. */
+/** Peer requests that query a partition's records on its leader. */
 import * as v from '@badrap/valita'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'

@@ -113,8 +113,8 @@ test('only partitions that can match are searched', () => {
 test('what makes no sense is refused with what to write', () => {
   for (const [filter, text] of [
     ['=5', /no name before it/],
-    ['http://x/?a=5', /no name of a field.*quotes/],
-    ['a=', /nothing behind it.*write ""/],
+    ['http://x/?a=5', /not a valid field name.*quotes/],
+    ['a=', /no value after it.*write ""/],
     ['"open', /do not enclose/],
     ['a"b', /do not enclose/],
     ['"a"b', /do not enclose/],

@@ -54,12 +54,12 @@ export class RecordQueries {
     )
   }
 
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION, and as of {@link TopicSearch.search}. */
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; those of {@link TopicSearch.search}. */
   async search(request: SearchRequest, signal: AbortSignal): Promise<SearchAnswer> {
     return await this.#search.search(this.#topic(request.topic), request, signal)
   }
 
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION, and as of {@link describeRecord}. */
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; those of {@link describeRecord}. */
   async describe(name: string, partition: number, offset: number): Promise<RecordFacts> {
     const topic = this.#topic(name)
     orThrow(findPartition(topic, partition))

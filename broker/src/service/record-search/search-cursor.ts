@@ -34,7 +34,7 @@ export function encodeCursor(subject: SearchSubject, { reachedMs, positions }: S
 export function decodeCursor(subject: SearchSubject, text: string): SearchPlace {
   const bytes = Buffer.from(text, 'base64url')
   const numbers = bytes.toString('base64url') === text ? varintsIn(bytes.subarray(SUBJECT_BYTES)) : null
-  if (numbers === null || numbers.length === 0) throw invalidField('cursor', 'cursor is not that of an earlier answer')
+  if (numbers === null || numbers.length === 0) throw invalidField('cursor', 'cursor is not from a previous response')
   if (!bytes.subarray(0, SUBJECT_BYTES).equals(markOf(subject))) {
     throw invalidField('cursor', 'cursor belongs to another search: topic, filter and before must stay the same')
   }

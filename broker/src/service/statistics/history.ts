@@ -140,7 +140,7 @@ export class History {
     return new Map(up.map((id, place) => [id, answers[place]!]))
   }
 
-  /** Whether a broker served clients in that minute, and does not say which topics. */
+  /** Whether a broker served clients in that minute but did not report which topics. */
   #isPartUnknown(minute: number, rows: BrokerRows): boolean {
     for (const [brokerId, ring] of this.#options.recorder.brokers) {
       const known = rows.get(brokerId)?.[RECORDS_IN] ?? null

@@ -40,7 +40,7 @@ export class MetadataChanges {
   /** Whether `#before` is as it was before the records that come now, and not as it is at their end. */
   #isExact = false
 
-  /** @param now what is known at the end of the log, for names that no record says any more. */
+  /** @param now the state at the end of the log, for names that no remaining record contains. */
   constructor(now: KnownBefore) {
     this.#before = now
   }
@@ -154,7 +154,7 @@ export class MetadataChanges {
         this.#topics.delete(topicId)
         return [[`${name}: deleted`]]
       case 'partitions-added': {
-        // The last of them says how many there are now.
+        // The last new partition gives the total count.
         const total = (record.partitions.at(-1)?.partition ?? 0) + 1
         this.#topics.set(topicId, { ...known, partitionCount: total })
         const before = partitionCount === 0 ? total - record.partitions.length : Math.min(partitionCount, total - 1)

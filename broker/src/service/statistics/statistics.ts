@@ -31,7 +31,7 @@ export interface StatisticsOptions extends OwnStatisticsOptions {
 }
 
 export interface TopicFigures {
-  /** Null while a broker that may lead some of it does not answer. */
+  /** Null if a broker that may lead some of its partitions does not respond. */
   readonly rates: Rates | null
   /** The size on the leaders; null if one of them is unknown. */
   readonly logBytes: number | null
@@ -97,7 +97,7 @@ export class Statistics {
     return new Map(Array.from(brokers, ([id, figures]) => [id, figures === null ? null : ratesOf(figures.rates)]))
   }
 
-  /** By partition; null while a broker does not answer that may know it. */
+  /** Rates by partition; null where a broker that may know them does not respond. */
   async partitions({ topicId, partitions }: TopicImage): Promise<readonly (Rates | null)[]> {
     const answers = await this.#askAll(PARTITION_RATES, { topicId })
     const sums = new Map<number, Rates>()
@@ -111,7 +111,7 @@ export class Statistics {
     })
   }
 
-  /** The log of a partition's leader; null when there is none, or it does not answer. */
+  /** The log of a partition's leader; null if there is no leader or it does not respond. */
   async leaderLog(topicId: string, partition: number): Promise<(LeaderLog & PartitionLeader) | null> {
     const { cluster } = this.#options
     const leader = cluster.leaderOf(topicId, partition)
@@ -168,7 +168,7 @@ export class Statistics {
     return gathered
   }
 
-  /** Asks every broker that is up; null for those that do not answer. */
+  /** Queries every live broker; null for those that do not respond. */
   async #askAll<Request, Answer>(
     type: PeerRequestType<Request, Answer>,
     request: Request,

@@ -22,7 +22,7 @@ export class TopicSum {
     this.#replicationFactor = image.topicsByName.get(topic)?.partitions[0]?.replicas.length ?? 0
   }
 
-  /** Whether there is nothing to tell: most topics are led by other brokers. */
+  /** Whether there is nothing to report, which is common because most topics are led by other brokers. */
   get isEmpty(): boolean {
     return this.#leaderCount === 0 && this.#recordsIn === 0 && this.#bytesOut === 0
   }

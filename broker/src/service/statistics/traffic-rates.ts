@@ -26,7 +26,7 @@ const PLACES: Readonly<Record<Mark, number>> = { minute: 0, recent: 3 }
 const COUNTS_OF_MARKS = 6
 /** Rates over a shorter span would be noisy. */
 const SPAN_MS_MIN = 2_000
-/** A new recent mark is made when both are as old. */
+/** A new recent mark is set when both marks are this old. */
 const RECENT_MS = 5_000
 
 export class TrafficRates {

@@ -15,7 +15,7 @@ import { seededRandom } from '../../testing/fake-disk.ts'
 import type { FakeFileSystem } from '../../testing/fake-file-system.ts'
 import { LogModel, RecentBatches } from '../../testing/log-model.ts'
 
-/** Folder of the partition in the fake file system. */
+/** Directory of the partition in the fake file system. */
 export const DIRECTORY = '/data/topics/t-0'
 
 /** Small enough that a hundred batches roll, checkpoint and index several times. */

@@ -125,7 +125,7 @@ const requests: FuzzTarget = {
     checkRequestLimits(method.path, bytes, CONTROL_REQUEST)
     return method.requestDeserialize(bytes)
   },
-  // The server answers whatever the decoder throws with INVALID_REQUEST; what is looked for are hangs and lost memory.
+  // The server turns any decoder exception into INVALID_REQUEST, so this target looks only for hangs and memory leaks.
   isRefusal: (error) => error instanceof Error && !(error instanceof InvariantError),
 }
 

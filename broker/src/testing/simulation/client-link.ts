@@ -28,7 +28,7 @@ export interface ClientCall<T> {
 const REFUSED_MS = 2
 
 export class ClientLink {
-  /** Probability that a call, or an answer, is lost. */
+  /** The probability that a request or a response is lost. */
   loss = 0
   readonly #cluster: SimCluster
   readonly #random: Random

@@ -110,7 +110,7 @@ export class CompactedLedger {
   }
 }
 
-/** Whole batches in the segments of a folder, from the segment with `offset` on. */
+/** Whole batches in the segments of a directory, from the segment with `offset` on. */
 function batchesFrom(fileSystem: FakeFileSystem, directory: string, offset: number): Buffer {
   const names = fileSystem.namesIn(directory).filter((name) => name.endsWith('.log'))
   const first = names.findLastIndex((name) => Number.parseInt(name, 10) <= offset)

@@ -31,7 +31,7 @@ export class GroupLedger {
     this.name = name
   }
 
-  /** Exclusive end of what the copies have added. */
+  /** The exclusive end of the batches that the replicas have added. */
   get end(): number {
     return this.batches.at(-1)?.end ?? 0
   }

@@ -47,7 +47,7 @@ export class Healing {
     const fromMs = world.now
     this.#mend()
     this.#operator.settleDown()
-    // With a damaged replica that is found later, the loss of another would leave no majority.
+    // If a corrupt replica is found later, the loss of another would leave no majority.
     await this.#await(() => this.#operator.problem() ?? this.#damageProblem() ?? this.#undecided())
     if (world.violation === null) await this.#loseOne()
     await this.#await(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#damageProblem())
@@ -169,7 +169,7 @@ export class Healing {
     }
   }
 
-  /** Replicas that were damaged on purpose and whose damage was not found yet, by reads or by the background check. */
+  /** Deliberately corrupted replicas that neither reads nor the scrubber have detected yet. */
   #damageProblem(): string | null {
     const open = this.#openGroups()
     for (const [broker, groups] of open) {

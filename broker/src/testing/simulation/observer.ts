@@ -29,7 +29,7 @@ export interface ObservedBroker {
   partitions(): Iterable<Partition>
   /** Its metadata image; null while it is down. */
   image(): MetadataImage | null
-  /** Folder of its replica in a Raft group. */
+  /** Directory of its replica in a Raft group. */
   directoryOf(group: string): string | null
   opened(partition: Partition): void
   isDamaged(group: string): boolean
@@ -62,7 +62,7 @@ interface CopyImages {
   readonly durable: LogImage
 }
 
-/** Errors of closed or abandoned replicas, whose folder may be gone. */
+/** Errors of closed or abandoned replicas, whose directory may be gone. */
 /** Time between two looks at what compaction has left of a replica, ms. */
 const COMPACTED_EVERY_MS = 1000
 
@@ -80,9 +80,9 @@ export class Observer {
   /** Brokers that may have other replicas than at the last look. */
   readonly #changed = new Set<ObservedBroker>()
   readonly #dirty = new Set<Watched>()
-  /** By group and term, who served. */
+  /** The serving leader, by group and term. */
   readonly #leaders = new Map<string, string>()
-  /** By broker and folder. */
+  /** By broker and directory. */
   readonly #copies = new Map<string, CopyImages>()
   /** The metadata that each broker showed last. */
   readonly #images = new Map<ObservedBroker, unknown>()
@@ -109,7 +109,7 @@ export class Observer {
     this.#changed.add(broker)
   }
 
-  /** The leader answers a producer that its batch is durable. */
+  /** Called when the leader acknowledges a batch as durable. */
   acknowledged(brokerId: number, partition: Partition, outcome: ProduceSuccess, bytes: Buffer): void {
     const group = groupOf(partition)
     const ledger = this.#ledger(group)
@@ -250,7 +250,7 @@ export class Observer {
     const { current } = this.#world
     if (current !== null) {
       const broker = this.#brokers.get(current.brokerId)!
-      // That of the metadata, of which the broker does not say when it is another one.
+      // The metadata replica, whose replacement the broker does not report.
       const [first] = broker.partitions()
       if (first !== undefined && !this.#watched.has(first)) this.#changed.add(broker)
       this.#followMetadata(broker)
@@ -398,7 +398,7 @@ export class Observer {
     committers: ConfState | null = null,
   ): { readonly enough: boolean; readonly text: string } {
     const group = groupOf(partition)
-    // Other brokers may delete the folder before this one learns that the topic is deleted.
+    // Other brokers may delete the directory before this one learns that the topic is deleted.
     if (this.deletedTopicIds.has(partition.topicId.toString('hex'))) return { enough: true, text: '' }
     const now = partition.members()
     const before = this.#watched.get(partition)?.members ?? now

@@ -217,7 +217,7 @@ export class Operator {
 
   #partitionProblem(topic: TopicImage, partition: number, replicas: readonly ReplicaId[]): string | null {
     const leader = this.#leaderOf(topic.name, topic.topicId, partition)
-    if (leader === null) return 'nobody leads'
+    if (leader === null) return 'there is no leader'
     const states = leader.partition.replicaStates()
     const lagging = states.find(({ isLive, isCaughtUp }) => !isLive || !isCaughtUp)
     if (lagging !== undefined) return `copy ${lagging.nodeId} is not level`

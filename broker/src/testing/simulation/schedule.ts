@@ -31,7 +31,7 @@ export class Schedule {
     return this.cluster.brokers.get(id)!
   }
 
-  /** Runs until `condition` holds, which is asked after every event. */
+  /** Runs until `condition` holds. It is checked after every event. */
   async until(condition: () => boolean, what: string): Promise<void> {
     const deadlineMs = this.world.now + LIMIT_MS
     await this.world.run(() => condition() || this.world.now > deadlineMs)

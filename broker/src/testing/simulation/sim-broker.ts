@@ -46,12 +46,12 @@ export class SimBroker implements CoreHost {
   failedSharedSyncCount = 0
   /** Whether it has registered since the last start. */
   isRegistered = false
-  /** Raft groups whose replica here was damaged on purpose. */
+  /** Raft groups whose replica here was deliberately corrupted. */
   readonly #damaged = new Set<string>()
-  /** Folders of the copies, by group. */
+  /** Replica directories, by group. */
   readonly #directories = new Map<string, string>()
   readonly #generations = new Map<string, number>()
-  /** Latest generation of each group whose copy was damaged on purpose. */
+  /** The latest generation of each group whose replica was deliberately corrupted. */
   readonly #damagedGenerations = new Map<string, number>()
   #stopping = false
 
@@ -156,12 +156,12 @@ export class SimBroker implements CoreHost {
     return [...this.partitions()].filter((partition) => partition.state().kind === 'serving').length
   }
 
-  /** Folder of the copy of a group; null when there is none. */
+  /** The directory of a group's replica; null if there is none. */
   directoryOf(group: string): string | null {
     return this.#directories.get(group) ?? null
   }
 
-  /** Folders of the copies by group. */
+  /** Replica directories, by group. */
   directories(): ReadonlyMap<string, string> {
     return this.#directories
   }
@@ -181,7 +181,7 @@ export class SimBroker implements CoreHost {
     return this.#damaged.has(group)
   }
 
-  /** Raft groups whose replica here is damaged. */
+  /** Raft groups whose replica here is corrupt. */
   get damagedGroups(): ReadonlySet<string> {
     return this.#damaged
   }
@@ -201,7 +201,7 @@ export class SimBroker implements CoreHost {
     return generation <= (this.#damagedGenerations.get(group) ?? -1)
   }
 
-  /** Whether it runs, is registered, and has no damaged replica. */
+  /** Whether it is running, is registered, and has no corrupt replica. */
   isWhole(): boolean {
     return this.core !== null && this.isRegistered && this.#damaged.size === 0
   }

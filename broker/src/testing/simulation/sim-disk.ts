@@ -14,7 +14,7 @@ import type { World } from './world.ts'
 /** Operation latencies in ms. */
 export interface DiskSpeed {
   readonly syncMaxMs: number
-  /** Probability that a read, or a change of names, is not answered at once. */
+  /** The probability that a read or a directory change is delayed. */
   readonly slowReads: number
 }
 
@@ -41,7 +41,7 @@ export class SimDisk {
   slowUntilMs = 0
   /** No sync completes before this time. */
   #hangsUntilMs = 0
-  /** Which part of the steps of the store fails for want of room, 0 = none. */
+  /** The fraction of store operations that fail for lack of space; 0 = none. */
   #storeFullRate = 0
   /** A step of the store that fails, until then. */
   #storeFault: { readonly step: StoreStep; readonly untilMs: number } | null = null
@@ -60,7 +60,7 @@ export class SimDisk {
     this.directoryId = this.#newId()
   }
 
-  /** Lets a process use it, whose files share syncs if so asked. */
+  /** Attaches a process, optionally with shared syncs. */
   serve(process: SimProcess, sharedSyncs: Omit<SyncQueueOptions, 'syncAll'> | null): void {
     if (sharedSyncs !== null) this.fileSystem.shareSyncs(sharedSyncs)
     this.failing = null
@@ -72,7 +72,7 @@ export class SimDisk {
     this.store.keptAfterFailedSync = () => this.#storeRandom.pick([0, 0.5, 1])
   }
 
-  /** Leaves `freeBytes` for files; the store still gets room for small writes now and then, or none. */
+  /** Leaves `freeBytes` for files. The store's small writes then succeed only occasionally, or never. */
   fill(freeBytes: number): void {
     this.fileSystem.diskFullAfterBytes(freeBytes)
     this.#storeFullRate = this.#storeRandom.pick([0.5, 1])

@@ -224,7 +224,7 @@ class ProcessPeers implements PeerNetwork {
     return this.#peers.close()
   }
 
-  /** The answer is an event of the process that asked. */
+  /** Delivers the response as an event of the requesting process. */
   #received<T>(answer: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       answer.then(

@@ -163,7 +163,7 @@ export class SimTransactions {
     return isStratalogError(found) ? { error: found, next: null } : (found?.ended[0] ?? null)
   }
 
-  /** Calls any broker. Resolves with null when there is no answer. */
+  /** Calls any broker. Resolves with null if there is no response. */
   #ask<Answer>(
     call: (core: BrokerCore, context: ReturnType<typeof memoryContext>) => Promise<Answer>,
   ): Promise<Answer | StratalogError | null> {
@@ -270,7 +270,7 @@ export class SimTransactions {
     })
   }
 
-  /** Resolves with null when there is no answer. */
+  /** Resolves with null if there is no response. */
   #call<T>(
     { number, topic, topicId, partition }: ClientPartition,
     ask: (place: Partition | StratalogError, respond: (answer: T) => void) => void,
