@@ -1,6 +1,6 @@
 /** Rules on the content of files. */
 import { existsSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { join } from 'node:path'
 import type { Layers } from './layers.ts'
 import { isTestFile, ROOT, type SourceFile } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
@@ -86,18 +86,6 @@ export function foreignContent(files: readonly SourceFile[]): string[] {
           ),
         ),
     )
-}
-
-export function brokenLinks(files: readonly SourceFile[]): string[] {
-  return files.flatMap(({ path, text }) =>
-    [...text.replace(/```[\s\S]*?```/g, '').matchAll(/\]\(([^)\s]+)\)/g)].flatMap(([, target = '']) => {
-      const file = target.split('#')[0] ?? ''
-      if (file === '' || /^[a-z]+:/.test(file)) return []
-      return existsSync(join(ROOT, posix.dirname(path), file))
-        ? []
-        : [`${path} links to ${target}, which does not exist`]
-    }),
-  )
 }
 
 const SHORT_FILE_LINES = 5

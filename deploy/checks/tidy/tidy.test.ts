@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import {
-  brokenLinks,
   foreignContent,
   headerless,
   impureCores,
@@ -23,6 +22,7 @@ import {
 } from './import-rules.ts'
 import { readLayers, readPackages } from './layers.ts'
 import { newerApis, newerLibraries } from './node-rules.ts'
+import { brokenLinks, nonstandardTerms } from './prose-rules.ts'
 import { isTestFile, ROOT, readTree } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
 
@@ -144,6 +144,22 @@ test('nothing of one machine and no unfinished note is in the repository', () =>
 
 test('links between documents lead somewhere', () => {
   none(brokenLinks(readTree(['.md'])))
+  const text = '# A `b`, c\n# A b c\n```\n# d\n```\n[](#a-b-c) [](x.md#a-b-c-1) [](#d) [](missing.md)'
+  assert.deepEqual(
+    brokenLinks([{ path: 'x.md', text }]).map((problem) => problem.split(' ')[3]),
+    ['#d,', 'missing.md,'],
+  )
+})
+
+test('docs and comments use standard terms', () => {
+  // The figures on that page are generated from stored runs, which keep the titles that they had.
+  const documents = readTree(['.md', '.proto', '.yaml']).filter(({ path }) => path !== 'bench/README.md')
+  none(nonstandardTerms([...sources, ...documents]))
+  const text = "/** Is opened\n * anew. */\nconst text = 'under way'\n// Whoever calls it\n"
+  assert.deepEqual(
+    nonstandardTerms([{ path: 'x.ts', text }]).map((problem) => problem.split(' ')[0]),
+    ['x.ts:2', 'x.ts:4'],
+  )
 })
 
 test('the rules themselves see what they should', () => {
