@@ -38,7 +38,7 @@ const stale = outputs.filter(([name, text]) => compared(readIfThere(join(root, n
 for (const [name, text] of stale) {
   const path = join(root, name)
   if (isCheck) {
-    console.error(`stale: ${relative(join(root, '..'), path)} (run pnpm generate)`)
+    console.error(`stale: ${relative(join(root, '..'), path)} (run npm run generate)`)
     process.exitCode = 1
   } else {
     mkdirSync(dirname(path), { recursive: true })

@@ -24254,4 +24254,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 4b2b11c7e4fa7dcb2c1a76023bb21df6152ee1772950960d29a0f89485d393fa
+// Seal: a350e97a18c9c535714a7f5b8bbb91b9b494d7ce368e040b446750a2e94c03c2

@@ -32946,4 +32946,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: e2dc9fd0484acfeb4898ad6cc1a00443e09fc62ccd69e9bfc5f4b8370df83d04
+// Seal: 51d2a0d77d5379ac9aba6c5c8afd6f7daa2988d66c67dbdf1f1846e6220e9875

@@ -59,7 +59,7 @@ async function readSteps(): Promise<readonly Settings[]> {
 /** The second half of a broker's settings file. */
 async function readSecurity(brokerId: number): Promise<Settings> {
   const own = join(files, `broker-${brokerId}`)
-  const [, security = ''] = (await readFile(join(own, 'broker.toml'), 'utf8')).split('# Who gets in')
+  const [, security = ''] = (await readFile(join(own, 'broker.toml'), 'utf8')).split('# Authentication and')
   const settings = [...security.matchAll(/^(\S+) = "(.*)"$/gm)]
   return Object.fromEntries(
     settings.map(([, name = '', value = '']) => [name, name.endsWith('.file') ? resolve(own, value) : value]),
@@ -156,7 +156,7 @@ test('an open cluster is secured by rolling restarts, and no client fails or mis
   await using client = openClient(administrator)
   const notices = async (): Promise<string> => (await client.admin.describeCluster()).notices.join('\n')
   assert.match(await notices(), /clients connected without TLS: 127\.0\.0\.1/)
-  assert.match(await notices(), /clients connected without a login: 127\.0\.0\.1/)
+  assert.match(await notices(), /clients connected without authentication: 127\.0\.0\.1/)
   const user = await addUser(client, administrator)
   for (const each of clients) {
     await each.stop()

@@ -21,7 +21,7 @@ const GO_PLUGINS = [
 const INSTALL_MS = 1_800_000
 
 export async function pythonGrpcProgram(): Promise<ClientProgram> {
-  const [program = '', connect = ''] = await blocksOf('python')
+  const [program = '', connect = ''] = await sourcesOf('python', 'worker.py')
   const text = program.replace(/^def connect\(.*\n(?: .*\n)+/m, () => connect)
   const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
   const folder = await generated('python', text, async (fresh) => {
@@ -33,7 +33,7 @@ export async function pythonGrpcProgram(): Promise<ClientProgram> {
 }
 
 export async function goGrpcProgram(): Promise<ClientProgram> {
-  const blocks = await blocksOf('go')
+  const blocks = await sourcesOf('go', 'main.go')
   const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
   const folder = await generated('go', blocks.join(), async (fresh) => {
     const options = { cwd: fresh, timeoutMs: INSTALL_MS }
@@ -52,10 +52,11 @@ export async function goGrpcProgram(): Promise<ClientProgram> {
 }
 
 /** The programs of one language in the page, in order. */
-async function blocksOf(language: string): Promise<string[]> {
+async function sourcesOf(language: string, fileName: string): Promise<string[]> {
   const page = await readFile(join(ROOT, 'docs/other-languages.md'), 'utf8')
   const blocks = page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))
-  return [...blocks].map(([, text = '']) => text)
+  const program = await readFile(join(ROOT, 'examples', language, fileName), 'utf8')
+  return [program, ...[...blocks].map(([, text = '']) => text)]
 }
 
 /** @returns the directory that was generated for this text. */

@@ -82,10 +82,7 @@ class Story {
   /** Checks that on a full disk the problem is reported, records can be read, and topics can be created. */
   async goesOn(newTopic: string): Promise<void> {
     const { brokers, problems } = await this.client.call(MetadataService.describeCluster, {})
-    assert.match(
-      problems.join('\n'),
-      /its disk has \d+ of \d+ MiB free, \d+ MiB of them in reserve: it takes no records/,
-    )
+    assert.match(problems.join('\n'), /its disk has \d+ of \d+ MiB free, \d+ MiB of them in reserve: it rejects writes/)
     const { diskFreeBytes, diskBytes } = brokers[0]!
     assert.equal(diskBytes, this.#diskBytes)
     assert.ok(diskFreeBytes! > 0 && diskFreeBytes! < diskBytes! / 3)

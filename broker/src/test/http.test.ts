@@ -67,7 +67,7 @@ test('web pages of others change nothing', async () => {
   // Behind a proxy on the broker's host: who looks at the page may be anywhere.
   const proxied = await upgrade({ origin: 'https://console.example', host: 'console.example' })
   assert.equal(proxied.status, 403)
-  assert.match(String(errorOf(proxied)['message']), /until somebody has logged in/)
+  assert.match(String(errorOf(proxied)['message']), /log in to make changes/)
   assert.equal((await upgrade({ origin: 'https://evil.example', 'sec-fetch-site': 'cross-site' })).status, 403)
   assert.equal((await upgrade({ origin: 'null' })).status, 403)
   const shownTo = async (origin: string) =>

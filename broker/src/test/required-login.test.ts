@@ -42,9 +42,9 @@ test('a broker does not start if no user could authenticate and manage the clust
       return true
     })
   }
-  await refused({}, /lock everybody out/)
-  await refused({ 'super.users': 'User:admin' }, /lock everybody out/)
-  await refused({ auth: 'off', rights: 'on' }, /leave nobody to manage the cluster/)
+  await refused({}, /lock out all users/)
+  await refused({ 'super.users': 'User:admin' }, /lock out all users/)
+  await refused({ auth: 'off', rights: 'on' }, /leave no user able to manage the cluster/)
   await refused({ 'super.password.file': '/dev/null' }, /first of super\.users/)
   await refused({ 'super.users': 'User:admin', 'super.password.file': '/dev/null' }, /is empty/)
   await refused({ 'super.users': 'User:admin', 'super.password.file': '/nowhere/file' }, /cannot be read/)

@@ -92,7 +92,7 @@ test('a new certificate that is bad shows in the problems of the cluster', async
   assert.equal(await problems(), '')
   folder.write({ cert: authority.certificate })
   await broker.broker.reloadCertificates()
-  assert.match(await problems(), /it goes on with its old TLS certificate: tls\.key\.file/)
+  assert.match(await problems(), /it keeps using its old TLS certificate: tls\.key\.file/)
   const soon = newServerCertificate(authority, 'soon', 3)
   folder.write({ cert: soon.certificate, key: soon.key })
   await broker.broker.reloadCertificates()

@@ -111,7 +111,7 @@ class SimMember {
   readonly #progress = new Map<number, 'revoke' | 'commit' | 'release'>()
   readonly outbox: Heartbeat[] = []
   isOver = false
-  /** Since it stood still; until it has heard of the coordinator. */
+  /** Since it was paused; until it has heard of the coordinator. */
   isSuspended = false
 
   constructor(id: string, random: () => number) {

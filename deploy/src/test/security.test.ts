@@ -137,7 +137,7 @@ test('what no certificate can be made for is refused before anything is written'
     [['init', '--broker', 'a.example'], /invalid value "a\.example" for --broker/],
     [['init', '--broker', '1=a', '--broker', '1=b'], /named twice/],
     [['init', '--broker', '1=a', '--broker', '2=a'], /two brokers have the address a:9400/],
-    [['init', '--broker', '1=a_b,x y'], /"x y" is no name of a host/],
+    [['init', '--broker', '1=a_b,x y'], /"x y" is not a valid host name/],
     [['init', '--broker', '1=a', '--cluster-id', 'x/y'], /invalid cluster id/],
     [['issue'], /nothing to issue/],
     [['issue', '--client', '../x'], /invalid value .* for --client/],

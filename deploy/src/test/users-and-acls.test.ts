@@ -86,7 +86,7 @@ test('options of acl add that leave something open are refused', async () => {
     ['--allow a --producer --topic t --group g', /no operation given for group g/],
     ['--deny a --producer --topic t', /require --allow/],
     ['--allow a --topic t --operation fly', /one of all, read/],
-    ['--allow a --topic t --operation read --host nowhere', /no address of a client/],
+    ['--allow a --topic t --operation read --host nowhere', /not a valid client address/],
   ] as const) {
     const { status, stderr } = await command(['acl', 'add', ...args.split(' ')])
     assert.ok(status === 1 || status === 2, args)

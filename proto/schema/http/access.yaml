@@ -185,7 +185,8 @@ schemas:
     type: object
     required: [key, value]
     properties:
-      user: { type: [string, "null"], description: "Null for the default quota, which applies to users without their own." }
+      user:
+        { type: [string, "null"], description: "Null for the default quota, which applies to users without their own." }
       clientId: { type: [string, "null"] }
       address: { type: [string, "null"] }
       key: { type: string }

@@ -53,7 +53,14 @@ components:
     partition: { name: partition, in: path, required: true, schema: { type: integer, minimum: 0 } }
     group: { name: group, in: path, required: true, schema: { type: string } }
     queue: { name: queue, in: path, required: true, schema: { type: string } }
-    job: { name: job, in: path, required: true, description: The job handle that was returned when the job was taken., schema: { type: string } }
+    job:
+      {
+        name: job,
+        in: path,
+        required: true,
+        description: The job handle that was returned when the job was taken.,
+        schema: { type: string },
+      }
     workers:
       {
         name: group,

@@ -67,6 +67,7 @@ schemas:
     properties:
       topic: { type: string }
       partition: { type: integer }
-      from: { type: array, description: "The replicas before the step, preferred leader first.", items: { type: integer } }
+      from:
+        { type: array, description: "The replicas before the step, preferred leader first.", items: { type: integer } }
       to: { type: array, items: { type: integer } }
       bytes: { type: integer, description: Bytes to copy; 0 if only the preferred leader changes. }

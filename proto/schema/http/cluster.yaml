@@ -93,7 +93,10 @@ schemas:
     properties:
       clusterId: { type: string }
       foundingId:
-        { type: string, description: A random id generated when the cluster was created. It distinguishes clusters with the same cluster id. }
+        {
+          type: string,
+          description: A random id generated when the cluster was created. It distinguishes clusters with the same cluster id.,
+        }
       name: { type: string, description: The `cluster.name` setting; empty if unset. }
       brokerId: { type: integer, description: The responding broker. }
       version: { type: string, description: The responding broker's version. }
@@ -210,8 +213,7 @@ schemas:
       endAtMs: { type: integer, description: The end of the last minute. }
       topics:
         { type: object, additionalProperties: { $ref: Values }, description: "Records written per second, by topic." }
-      groups:
-        { type: object, additionalProperties: { $ref: Values }, description: "Lag in records, by group." }
+      groups: { type: object, additionalProperties: { $ref: Values }, description: "Lag in records, by group." }
   Values:
     description: One value per minute, oldest first. Unknown values are null; the list is empty if the metric does not apply.
     type: array
@@ -239,7 +241,8 @@ schemas:
   UpgradeRequest:
     type: object
     properties:
-      featureLevel: { type: integer, minimum: 1, description: Defaults to the highest level that every broker supports. }
+      featureLevel:
+        { type: integer, minimum: 1, description: Defaults to the highest level that every broker supports. }
   Upgrade:
     type: object
     required: [featureLevel, previousFeatureLevel]

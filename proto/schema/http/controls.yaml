@@ -31,7 +31,8 @@ schemas:
       byKey: { type: boolean, description: Whether a job waits for the earlier jobs of its key. }
       priorities: { type: boolean }
       scheduledCount: { type: [integer, "null"], description: Delayed jobs and schedules. }
-      deadCount: { type: [integer, "null"], description: Dead letters. Also null if the queue has no dead-letter topic. }
+      deadCount:
+        { type: [integer, "null"], description: Dead letters. Also null if the queue has no dead-letter topic. }
       groups: { type: array, items: { $ref: QueueGroupSummary } }
   QueueGroupSummary:
     description: See QueueState. Counts are null while the coordinator or the leader of a partition is unavailable.

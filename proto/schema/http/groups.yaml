@@ -33,7 +33,12 @@ paths:
       parameters:
         - { $ref: group }
         - { name: topic, in: query, required: true, schema: { type: string } }
-        - { name: partition, in: query, description: Defaults to all partitions., schema: { type: integer, minimum: 0 } }
+        - {
+            name: partition,
+            in: query,
+            description: Defaults to all partitions.,
+            schema: { type: integer, minimum: 0 },
+          }
       responses: { "204": { description: The offsets are deleted. } }
 schemas:
   GroupList:
@@ -122,7 +127,11 @@ schemas:
           description: "An offset, `earliest`, `latest`, `+N` or `-N` relative to the committed offset, a time such as `2026-01-14T03:07:00Z`, or `group:NAME`.",
         }
       partitions:
-        { type: array, items: { $ref: TopicPartitions }, description: Defaults to all partitions with a committed offset. }
+        {
+          type: array,
+          items: { $ref: TopicPartitions },
+          description: Defaults to all partitions with a committed offset.,
+        }
   TopicPartitions:
     type: object
     required: [topic]

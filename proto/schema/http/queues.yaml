@@ -14,14 +14,24 @@ paths:
       x-own-body: true
       parameters:
         - { $ref: queue }
-        - { name: key, in: query, description: Jobs with the same key go to the same partition., schema: { type: string } }
+        - {
+            name: key,
+            in: query,
+            description: Jobs with the same key go to the same partition.,
+            schema: { type: string },
+          }
         - {
             name: priority,
             in: query,
             description: "If this job creates the queue, setting a priority creates it with priorities.",
             schema: { type: string, enum: [high, normal, low] },
           }
-        - { name: delayMs, in: query, description: The delay before the job is enqueued., schema: { type: integer, minimum: 0, default: 0 } }
+        - {
+            name: delayMs,
+            in: query,
+            description: The delay before the job is enqueued.,
+            schema: { type: integer, minimum: 0, default: 0 },
+          }
         - {
             name: everyMs,
             in: query,
@@ -86,7 +96,12 @@ paths:
       x-own-body: true
       parameters:
         - { $ref: queue }
-        - { name: key, in: query, description: Jobs with the same key go to the same partition., schema: { type: string } }
+        - {
+            name: key,
+            in: query,
+            description: Jobs with the same key go to the same partition.,
+            schema: { type: string },
+          }
         - {
             name: timeoutMs,
             in: query,
@@ -247,7 +262,10 @@ schemas:
     required: [id]
     properties:
       id:
-        { type: string, description: "The job's partition and offset or, for a delayed job, the id with which to cancel it." }
+        {
+          type: string,
+          description: "The job's partition and offset or, for a delayed job, the id with which to cancel it.",
+        }
       warnings:
         {
           type: array,

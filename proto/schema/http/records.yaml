@@ -130,7 +130,12 @@ paths:
       parameters:
         - { $ref: topic }
         - { $ref: filter }
-        - { name: cursor, in: query, description: The `cursor` of the previous response., schema: { type: string, maxLength: 15000 } }
+        - {
+            name: cursor,
+            in: query,
+            description: The `cursor` of the previous response.,
+            schema: { type: string, maxLength: 15000 },
+          }
         - {
             name: before,
             in: query,
@@ -195,7 +200,12 @@ schemas:
       null value, which deletes the key in a compacted topic. One of `value` and `valueBase64` is required.
     type: object
     properties:
-      partition: { type: [integer, "null"], minimum: 0, description: "Defaults to the key's partition, or to any partition without a key." }
+      partition:
+        {
+          type: [integer, "null"],
+          minimum: 0,
+          description: "Defaults to the key's partition, or to any partition without a key.",
+        }
       key: { description: Text or other JSON. }
       keyBase64: { type: string }
       value: { description: Text or other JSON. }
@@ -356,8 +366,7 @@ schemas:
           type: integer,
           description: "Records that were committed since the last event, whether they match the filter or not.",
         }
-      share:
-        { type: number, description: The fraction of matching records included; 1 unless they are sampled. }
+      share: { type: number, description: The fraction of matching records included; 1 unless they are sampled. }
   RecordDetails:
     type: object
     required: [record, batch, previousOffset, nextOffset, groups, problems]

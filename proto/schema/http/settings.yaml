@@ -45,14 +45,9 @@ schemas:
         }
       isChangeable: { type: boolean, description: Whether it can be changed while the broker runs. }
       text: { type: string, description: The description of the setting. }
-      allowed: { type: string, description: "The allowed values, such as \"1 to 65535\"." }
+      allowed: { type: string, description: 'The allowed values, such as "1 to 65535".' }
   ChangeBrokerSettingsRequest:
     type: object
     properties:
       set: { type: object, additionalProperties: { type: string } }
-      unset:
-        {
-          type: array,
-          items: { type: string },
-          description: Settings to revert to their startup values.,
-        }
+      unset: { type: array, items: { type: string }, description: Settings to revert to their startup values. }

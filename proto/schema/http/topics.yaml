@@ -164,7 +164,8 @@ schemas:
       isInternal: { type: boolean }
       partitionCount: { type: integer }
       replicationFactor: { type: integer }
-      recordsInPerSecond: { type: [number, "null"], description: The write rate. All rates are averaged over the last few seconds. }
+      recordsInPerSecond:
+        { type: [number, "null"], description: The write rate. All rates are averaged over the last few seconds. }
       bytesInPerSecond: { type: [number, "null"] }
       bytesOutPerSecond: { type: [number, "null"], description: Read by clients. }
       logBytes: { type: [integer, "null"], description: The size of the leader replicas only. }
@@ -220,7 +221,7 @@ schemas:
       text: { type: string, description: The description of the setting. }
       type: { enum: [boolean, choice, integer, decimal, text] }
       unit: { enum: [ms, bytes, null] }
-      allowed: { type: string, description: "The allowed values, such as \"an integer from 1 to 10\"." }
+      allowed: { type: string, description: 'The allowed values, such as "an integer from 1 to 10".' }
       choices: { type: array, items: { type: string }, description: Empty unless the setting is an enumeration. }
   ChangeSettingsRequest:
     type: object

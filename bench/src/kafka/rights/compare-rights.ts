@@ -19,13 +19,13 @@ const DIFFERENCES: Readonly<Record<string, string>> = {
   'rights: Produce, in a transaction': NOT_BEGUN,
   'rights: InitProducerId, with a transactional id': NOT_BEGUN,
   'rights: TxnOffsetCommit': NOT_BEGUN,
-  'rights: FindCoordinator, of a transactional id': NOT_BEGUN,
+  'rights: FindCoordinator, transactional id': NOT_BEGUN,
   'rights: WriteTxnMarkers': 'Alter on the cluster lets operators abort, ClusterAction does not',
   'rights: Fetch, as a follower': NO_FOLLOWERS,
   'rights: AlterShareGroupOffsets': TOPIC_FIRST,
   'rights: DeleteShareGroupOffsets': TOPIC_FIRST,
   'rights: OffsetForLeaderEpoch': NO_FOLLOWERS,
-  'rights: Metadata, that creates': 'the topic is created before the response is sent',
+  'rights: Metadata, with auto-creation': 'the topic is created before the response is sent',
 }
 
 type Row = (typeof KAFKA_ROWS)[number]

@@ -1,6 +1,6 @@
 /**
  * Counts, at committed offsets, the members that stopped sending heartbeats while they owned the partition: so a record that ends
- * every process that handles it is found. See "Records that end the process" in docs/error-handling.md.
+ * every process that handles it is found. See "Records that crash the process" in docs/error-handling.md.
  */
 
 import type { Interrupted } from './group-records.ts'

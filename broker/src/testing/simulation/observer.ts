@@ -62,10 +62,10 @@ interface CopyImages {
   readonly durable: LogImage
 }
 
-/** Errors of closed or abandoned replicas, whose directory may be gone. */
-/** Time between two looks at what compaction has left of a replica, ms. */
+/** Interval between checks of a compacted replica. */
 const COMPACTED_EVERY_MS = 1000
 
+/** Errors of closed or abandoned replicas, whose directory may be gone. */
 const ENDED: ReadonlySet<string> = new Set(['SHUTTING_DOWN', 'PARTITION_DAMAGED', 'UNKNOWN_TOPIC_OR_PARTITION'])
 
 export class Observer {

@@ -99,9 +99,9 @@ test('a broker whose disk is not mounted keeps out while its records are only th
   await cluster.brokers.restart(2)
   await cluster.healthy()
   const logs = await Promise.all(cluster.brokers.brokers.map(logOf))
-  assert.ok(logs[1]!.some(({ msg }) => /data folder that this broker had is gone/.test(String(msg))))
+  assert.ok(logs[1]!.some(({ msg }) => /previous data directory of this broker is gone/.test(String(msg))))
   const leaders = [logs[0]!, logs[2]!].filter((log) =>
-    log.some(({ msg }) => /a broker has started without the data folder/.test(String(msg))),
+    log.some(({ msg }) => /a broker has started without its previous data directory/.test(String(msg))),
   )
   assert.equal(leaders.length, 1, 'the leader of the controllers says so')
 })

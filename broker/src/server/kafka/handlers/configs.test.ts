@@ -109,7 +109,7 @@ test('settings are changed one by one, and lists by their items', async () => {
   for (const [name, operation, value, code, text] of [
     ['retention.ms', SET, 'long', KAFKA_ERRORS.INVALID_CONFIG, /retention\.ms is "long"/],
     ['retention.ms', SET, null, KAFKA_ERRORS.INVALID_REQUEST, /has no value/],
-    ['retention.ms', APPEND, '5', KAFKA_ERRORS.INVALID_CONFIG, /no list/],
+    ['retention.ms', APPEND, '5', KAFKA_ERRORS.INVALID_CONFIG, /not a list/],
     ['retention.ms', 7, '5', KAFKA_ERRORS.INVALID_REQUEST, /no operation 7/],
     ['compression.type', SET, 'LZ4', KAFKA_ERRORS.INVALID_CONFIG, /it must be producer or/],
     ['min.insync.replicas', SET, '0', KAFKA_ERRORS.INVALID_CONFIG, /an integer from 1/],
