@@ -164,7 +164,7 @@ export class LeaderStream {
   }
 
   /** Returns whether any data has arrived from the broker since the last call, while responses are outstanding. */
-  takeSignOfLife(): boolean {
+  takeKeepAlive(): boolean {
     const { receivedBytes = 0 } = this.#stream ?? {}
     const isNew = receivedBytes > 0 && receivedBytes !== this.#receivedBytes
     this.#receivedBytes = receivedBytes

@@ -383,7 +383,7 @@ export class Sender {
 
   #checkTimeouts(): void {
     const nowMs = this.#options.port.now()
-    for (const stream of this.#streams.values()) if (stream.takeSignOfLife()) this.#servedMs = nowMs
+    for (const stream of this.#streams.values()) if (stream.takeKeepAlive()) this.#servedMs = nowMs
     if (this.#closed || nowMs < this.#graceEndMs) return
     for (const stream of this.#streams.values()) stream.checkStall(nowMs)
     let hasExpired = false

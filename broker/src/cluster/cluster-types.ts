@@ -1,5 +1,5 @@
 /** Types for the cluster state that is not in the metadata: leaders, live brokers and replica status. */
-import type { RoomLevel } from '../storage/disk-room.ts'
+import type { DiskSpaceLevel } from '../storage/disk-space.ts'
 import type { DiskSpace } from '../storage/file-system.ts'
 
 /** Identifies a partition by topic id instead of name. */
@@ -89,7 +89,7 @@ export interface LostBroker {
 }
 
 export interface DiskOutlook {
-  readonly level: RoomLevel
+  readonly level: DiskSpaceLevel
   /** Since when the space level has been below `ample`, in ms since 1970; otherwise null. */
   readonly sinceMs: number | null
   /** Estimated time at which the broker will reject writes, in ms since 1970; null if the disk is not filling up. */

@@ -5,12 +5,12 @@
 import type { FileSystem, Shortage } from '../storage/file-system.ts'
 import { RetryingFileSystem } from '../storage/retrying-file-system.ts'
 import type { BrokerTroubles } from './broker-report.ts'
-import { ClusterRoom, type ClusterRoomOptions } from './cluster-room.ts'
+import { ClusterDiskSpace, type ClusterDiskSpaceOptions } from './cluster-disk-space.ts'
 import type { BrokerReport, DiskOutlook } from './cluster-types.ts'
 import { DiskForecast, SAMPLE_INTERVAL_MS } from './disk-forecast.ts'
-import { RoomMaker, type RoomMakerOptions } from './room-maker.ts'
+import { SpaceReclaimer, type SpaceReclaimerOptions } from './space-reclaimer.ts'
 
-export interface HostResourcesOptions extends ClusterRoomOptions {
+export interface HostResourcesOptions extends ClusterDiskSpaceOptions {
   /** Closes files that are kept open only as a cache. */
   readonly closeIdleFiles: () => void
 }
@@ -22,12 +22,12 @@ const SHORTAGES: Readonly<Record<Exclude<Shortage, 'disk'>, string>> = {
 
 export class HostResources {
   readonly files: FileSystem
-  readonly room: ClusterRoom
+  readonly room: ClusterDiskSpace
   readonly #options: HostResourcesOptions
   readonly #retryingFiles: RetryingFileSystem
   readonly #forecast = new DiskForecast()
   readonly #stopSampling: () => void
-  #maker: RoomMaker | null = null
+  #maker: SpaceReclaimer | null = null
   #shortage: string | null = null
 
   constructor(options: HostResourcesOptions) {
@@ -44,16 +44,16 @@ export class HostResources {
       },
     })
     this.files = this.#retryingFiles
-    this.room = new ClusterRoom(options)
+    this.room = new ClusterDiskSpace(options)
     this.#stopSampling = clock.every(SAMPLE_INTERVAL_MS, () => {
       const { space } = this.room
       if (space !== null) this.#forecast.add(clock.monotonicMs(), space.freeBytes)
     })
   }
 
-  startMakingRoom(options: Omit<RoomMakerOptions, 'hasRoom' | 'clock' | 'logger'>): void {
+  startMakingRoom(options: Omit<SpaceReclaimerOptions, 'hasRoom' | 'clock' | 'logger'>): void {
     const { brokerId, clock, logger } = this.#options
-    this.#maker = new RoomMaker({ ...options, clock, logger, hasRoom: () => this.room.takesRecords(brokerId) })
+    this.#maker = new SpaceReclaimer({ ...options, clock, logger, hasRoom: () => this.room.takesRecords(brokerId) })
   }
 
   get disk(): Pick<BrokerReport, 'disk'> {

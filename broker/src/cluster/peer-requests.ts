@@ -12,7 +12,7 @@ import type { DeletionOutcome } from '../partition/record-deletion.ts'
 import type { PeerRoute } from '../peer/peer-port.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import { ROOM_LEVELS, type RoomLevel } from '../storage/disk-room.ts'
+import { DISK_SPACE_LEVELS, type DiskSpaceLevel } from '../storage/disk-space.ts'
 import type {
   BrokerHealth,
   BrokerReport,
@@ -166,7 +166,7 @@ const brokerHealth: v.Type<BrokerHealth> = v.object({
   lost: list(v.object({ brokerId: count, sinceMs: number })),
   room: v
     .object({
-      level: v.union(...ROOM_LEVELS.map((level) => v.literal(level))),
+      level: v.union(...DISK_SPACE_LEVELS.map((level) => v.literal(level))),
       sinceMs: number.nullable(),
       fullAtMs: number.nullable(),
     })
@@ -269,10 +269,10 @@ export const METADATA_END: PeerRequestType<null, { readonly metadataOffset: numb
 }
 
 /** Reports the sender's disk space level. Release 0.1.0 does not support this request. */
-export const ROOM: PeerRequestType<{ readonly level: RoomLevel }, null> = {
+export const ROOM: PeerRequestType<{ readonly level: DiskSpaceLevel }, null> = {
   kind: 'room',
   timeoutMs: 2000,
-  request: jsonBody(v.object({ level: v.union(...ROOM_LEVELS.map((level) => v.literal(level))) })),
+  request: jsonBody(v.object({ level: v.union(...DISK_SPACE_LEVELS.map((level) => v.literal(level))) })),
   answer: jsonBody(nothing),
 }
 

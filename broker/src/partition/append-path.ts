@@ -10,7 +10,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
 import type { PartitionConfig } from '../config/partition-config.ts'
-import { canAcceptRecords } from '../replication/room.ts'
+import { canAcceptRecords } from '../replication/disk-space-gate.ts'
 import { InOrder } from '../runtime/in-order.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'

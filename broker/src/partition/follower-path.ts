@@ -7,29 +7,29 @@
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Listeners } from '../runtime/listeners.ts'
-import type { Isolation, ReplicaParts } from './partition-types.ts'
-import type { PartitionRead, PartitionReadOptions, ReadPath } from './read-path.ts'
 import {
   type EpochEnd,
-  RecordPath,
+  KafkaReadPath,
   type RecordRange,
   type RecordRead,
   type RecordReadOptions,
   type RecordReads,
-} from './record-path.ts'
+} from './kafka-read-path.ts'
+import type { Isolation, ReplicaParts } from './partition-types.ts'
+import type { PartitionRead, PartitionReadOptions, ReadPath } from './read-path.ts'
 
 export type FetchedRecords = Pick<RecordReads, 'range' | 'isBehind' | 'fault' | 'positionFault' | 'read' | 'endOfEpoch'>
 
 export class FollowerPath implements FetchedRecords {
   readonly #parts: ReplicaParts
-  readonly #records: RecordPath
+  readonly #records: KafkaReadPath
   readonly #readPath: ReadPath
   readonly #leaderEpoch: number
 
   /** @param leaderEpoch of the leader that has redirected the client. */
   constructor(parts: ReplicaParts, changes: Listeners, readPath: ReadPath, leaderEpoch: number) {
     this.#parts = parts
-    this.#records = new RecordPath(parts, changes, () => this.#refusal())
+    this.#records = new KafkaReadPath(parts, changes, () => this.#refusal())
     this.#readPath = readPath
     this.#leaderEpoch = leaderEpoch
   }
@@ -42,7 +42,7 @@ export class FollowerPath implements FetchedRecords {
     return this.#records.isBehind(offset, isolation)
   }
 
-  /** See RecordPath.fault. A follower that cannot serve does not compare epochs: clients would wait for it to learn theirs. */
+  /** See KafkaReadPath.fault. A follower that cannot serve does not compare epochs: clients would wait for it to learn theirs. */
   fault(knownEpoch = -1): StratalogError | null {
     return this.#refusal() ?? this.#records.fault(knownEpoch)
   }
@@ -64,7 +64,7 @@ export class FollowerPath implements FetchedRecords {
     return new StratalogError('OFFSET_NOT_AVAILABLE', text, { topic, partition })
   }
 
-  /** See RecordPath.read. */
+  /** See KafkaReadPath.read. */
   read(offset: number, maxBytes: number, options?: RecordReadOptions): Promise<RecordRead> {
     return this.#withinRange(offset, this.#records.read(offset, maxBytes, options))
   }

@@ -1,13 +1,13 @@
 /** Partitions with full disks on some of their brokers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Room } from '../replication/room.ts'
+import type { ReplicaDiskSpace } from '../replication/disk-space-gate.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { ReplicaSet } from '../testing/replica-set.ts'
 import type { ProduceOutcome } from './produce-outcome.ts'
 
 /** The room that a test gives each broker. */
-class Disks implements Room {
+class Disks implements ReplicaDiskSpace {
   /** Brokers that have only their reserve left. */
   readonly full = new Set<number>()
   /** Brokers whose reserve is nearly used. */

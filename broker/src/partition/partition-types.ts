@@ -6,11 +6,11 @@ import type { PartitionConfig } from '../config/partition-config.ts'
 import type { OpenFileCache } from '../log/open-file-cache.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { TailCacheBudget } from '../log/tail-cache.ts'
+import { AMPLE_DISK_SPACE } from '../replication/disk-space-gate.ts'
 import type { RaftGroup } from '../replication/raft-group.ts'
 import type { RaftGroupStateStore } from '../replication/raft-group-state-store.ts'
 import type { RaftGroupContext } from '../replication/raft-group-types.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import { AMPLE_ROOM } from '../replication/room.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { Semaphore } from '../runtime/semaphore.ts'
 import type { FileSystem } from '../storage/file-system.ts'
@@ -51,7 +51,7 @@ export interface PartitionContext extends RaftGroupContext {
 
 /** For partitions of internal topics: they may use the reserve of the disk, and their traffic is not that of clients. */
 export function forInternalTopic(context: PartitionContext): PartitionContext {
-  return { ...context, dormant: null, room: AMPLE_ROOM, traffic: context.internalTraffic }
+  return { ...context, dormant: null, room: AMPLE_DISK_SPACE, traffic: context.internalTraffic }
 }
 
 export interface CommittedReplica extends LedPartition {

@@ -23,6 +23,7 @@ import { Listeners } from '../runtime/listeners.ts'
 import { awaitAcknowledged } from './acknowledged-writes.ts'
 import { AppendPath } from './append-path.ts'
 import { FollowerPath } from './follower-path.ts'
+import { KafkaReadPath } from './kafka-read-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
 import { LogSettings } from './log-settings.ts'
 import type { ProduceCallback } from './offset-waiters.ts'
@@ -50,7 +51,6 @@ import type { ProduceOptions } from './produce-outcome.ts'
 import type { ProducerStateUpdater } from './producer-state-updater.ts'
 import { type PartitionRead, type PartitionReadOptions, ReadPath } from './read-path.ts'
 import { type DeletionListener, type DeletionOutcome, RecordDeletion } from './record-deletion.ts'
-import { RecordPath } from './record-path.ts'
 import { enforceRetention, logState, scrubReplica, trimLog } from './replica-maintenance.ts'
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
@@ -65,7 +65,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   readonly partition: number
   readonly compaction: PartitionCompaction
   /** For clients of the Kafka protocol. */
-  readonly records: RecordPath
+  readonly records: KafkaReadPath
   readonly transactions: TransactionPath
   readonly traffic: PartitionTraffic
   readonly inspection: ReplicaInspection
@@ -125,7 +125,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#parts = { topic, partition, log, group, producers: producers.state, errors, traffic, context }
     this.inspection = new ReplicaInspection(this.#parts)
     this.#readPath = new ReadPath(this.#parts)
-    this.records = new RecordPath(this.#parts, this.#listeners)
+    this.records = new KafkaReadPath(this.#parts, this.#listeners)
     this.transactions = new TransactionPath(this.#parts, this.#listeners)
     this.compaction = new PartitionCompaction(this.#parts, this.#readPath, config, this)
     this.#deletion = new RecordDeletion(this.#parts, this.#readPath, this.#listeners, this)

@@ -8,7 +8,7 @@ export interface TopicAssignment {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly config: PartitionConfig
-  /** Whether it takes records when the disk is nearly full, see disk-room.ts. Default false. */
+  /** Whether it takes records when the disk is nearly full, see disk-space.ts. Default false. */
   readonly usesReserve?: boolean
   /** The partition count of the whole topic. */
   readonly partitionCount: number

@@ -4,6 +4,7 @@ import type { Entry, NodeId } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { TickLoop } from '../runtime/tick-loop.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
+import type { ReplicaDiskSpace } from './disk-space-gate.ts'
 import type { DormantGroups } from './dormant-groups.ts'
 import type { ElectionLimiter } from './election-limiter.ts'
 import type { FlushedEndRecorder } from './flushed-end-recorder.ts'
@@ -11,7 +12,6 @@ import type { PeerTransport } from './peer-transport.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import type { RaftGroupTable } from './raft-group-table.ts'
 import type { RaftMeters } from './raft-meters.ts'
-import type { Room } from './room.ts'
 
 export interface RaftGroupListener {
   /** The high watermark (exclusive end of the committed entries) advanced. */
@@ -48,8 +48,8 @@ export interface RaftGroupContext {
   readonly ticks: TickLoop
   readonly flushedEnds: FlushedEndRecorder
   readonly meters: RaftMeters
-  /** Free disk space of the brokers; AMPLE_ROOM for partitions that must be writable to free space. */
-  readonly room: Room
+  /** Free disk space of the brokers; AMPLE_DISK_SPACE for partitions that must be writable to free space. */
+  readonly room: ReplicaDiskSpace
   /** Limits reads from files for lagging followers. */
   readonly catchUp: TokenBucket
   /** Returns numbers in [0, 1). */

@@ -28,6 +28,7 @@ import {
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
 import { Confirmations } from './confirmations.ts'
+import { DiskSpaceGate } from './disk-space-gate.ts'
 import { EarlyCampaign } from './early-campaign.ts'
 import type { Candidate } from './election-limiter.ts'
 import { EntryBatches, entriesDefect, stampEntry } from './entry-codec.ts'
@@ -44,7 +45,6 @@ import { brokerOfNode, endOffsetAt, leaderEpochOfTerm } from './raft-ids.ts'
 import { ELECTION_TICKS, raftSettings } from './raft-settings.ts'
 import { type LoadingNode, type LookUp, positionsToLookUp, RaftStorage } from './raft-storage.ts'
 import { ResignationNotice } from './resignation-notice.ts'
-import { RoomGate } from './room.ts'
 
 /** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
 const DRAIN_BYTES = 512 * 1024
@@ -75,7 +75,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   /** Null until a leader has sent an append. */
   #lag: FollowerLag | null = null
   #resignation: ResignationNotice | null = null
-  readonly #gate: RoomGate
+  readonly #gate: DiskSpaceGate
   #softState: SoftState
   #ready = false
   #highWatermark: Offset
@@ -119,7 +119,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#liveness = new ReplicaLiveness(ELECTION_TICKS, this.#node.endPosition)
     this.#members = new GroupMembers(this.#node, this.#liveness)
     this.#lostLogs = new LostLogDetector(ticks.clock)
-    this.#gate = new RoomGate(this.#node, context.room, context.transport, log)
+    this.#gate = new DiskSpaceGate(this.#node, context.room, context.transport, log)
     this.#earlyCampaign = new EarlyCampaign(state.isNew && this.isPreferred && this.#node.term === 0)
   }
 

@@ -16,7 +16,7 @@ import type { ErrorCallback, LeaderErrorDelay } from './leader-error-delay.ts'
 import { applyPassedTime } from './passed-time.ts'
 import type { Quotas } from './quotas.ts'
 import type { RequestContext } from './request-context.ts'
-import { TopicRights } from './topic-rights.ts'
+import { TopicAuthorizer } from './security/topic-authorizer.ts'
 
 export { INVALID_RECORDS_MAX, InvalidRecordsError } from '../partition/invalid-records-error.ts'
 export type { Acks, Durability, ProduceOptions, ProduceOutcome, ProduceSuccess } from '../partition/produce-outcome.ts'
@@ -55,7 +55,7 @@ const BATCH_OVERHEAD_BYTES = 256
 export class BatchAppender {
   readonly #context: RequestContext
   readonly #options: BatchAppenderOptions
-  readonly #rights: TopicRights
+  readonly #rights: TopicAuthorizer
   /** By partition. */
   readonly #delayed = new Map<string, DelayedErrors>()
   #isDraining = false
@@ -64,7 +64,7 @@ export class BatchAppender {
   constructor(context: RequestContext, options: BatchAppenderOptions) {
     this.#context = context
     this.#options = options
-    this.#rights = new TopicRights(options.access, context, 'write')
+    this.#rights = new TopicAuthorizer(options.access, context, 'write')
   }
 
   /** Whether the client should send no more until {@link whenUnderBudget}. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
-import { type EpochEnd, RecordRead, type RecordReadOptions, type RecordReads } from '../partition/record-path.ts'
+import { type EpochEnd, RecordRead, type RecordReadOptions, type RecordReads } from '../partition/kafka-read-path.ts'
 import { BrokerTraffic, PartitionTraffic } from '../partition/traffic.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
 import { Listeners } from '../runtime/listeners.ts'

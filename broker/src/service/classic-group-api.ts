@@ -27,7 +27,6 @@ import type {
 import { answer } from '../coordinator/consumer-groups/offsets.ts'
 import type { GroupCoordinator } from '../coordinator/group-coordinator.ts'
 import type { TransactionId } from '../coordinator/transactions/transaction-types.ts'
-import { type GroupRights, refusedOffsets } from './group-rights.ts'
 import {
   findPartitions,
   namedAssignment,
@@ -38,6 +37,7 @@ import {
 import { commitAllowed, type NamedOffset } from './offset-commits.ts'
 import type { RequestContext } from './request-context.ts'
 import { resultOrError } from './result-or-error.ts'
+import { type GroupAuthorizer, refusedOffsets } from './security/group-authorizer.ts'
 
 export type { ClassicDescription } from '../coordinator/classic-groups/classic-description.ts'
 export type {
@@ -67,7 +67,7 @@ export type SyncRequest = ClassicSync
 export interface ClassicGroupApiOptions {
   readonly coordinator: GroupCoordinator
   readonly positions: Pick<LogPositions, 'ask'>
-  readonly rights: GroupRights
+  readonly rights: GroupAuthorizer
 }
 
 /** Maximum length of the client id within a member id, where it is only informational. */

@@ -14,11 +14,11 @@ import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { ByteBudget } from '../runtime/byte-budget.ts'
 import type { CertificateExpiry } from '../runtime/certificate-files.ts'
 import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
+import { errorNamer } from '../runtime/client-error.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { Live } from '../runtime/live.ts'
-import { errorNamer } from '../runtime/name-error.ts'
 import { AccessControl, type RightsSettings } from '../security/access-control.ts'
 import { AuditLog } from '../security/audit-log.ts'
 import { BackupApi } from './backup/backup-api.ts'
@@ -186,7 +186,7 @@ export class ClientServices {
 
   constructor(options: ClientServicesOptions) {
     const { settings, registry, cluster, clock, logger, onInvariantBroken } = options
-    const nameError = errorNamer(logger, onInvariantBroken)
+    const toClientError = errorNamer(logger, onInvariantBroken)
     const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
     const audit = new AuditLog(clock, logger)
     this.login = new LoginApi({ ...options, rules: settings.login, audit })
@@ -230,7 +230,7 @@ export class ClientServices {
     this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
     const internalTopics = new InternalTopicReads(metadata)
     this.#internalTopics = internalTopics
-    this.fetch = new FetchApi({ ...shared, internalTopics, nameError: (error) => nameError(error, 'a read') })
+    this.fetch = new FetchApi({ ...shared, internalTopics, toClientError: (error) => toClientError(error, 'a read') })
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
     const answers = new JobAnswers({ ...options, access, quotas, produce: this.produce })
     this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })

@@ -1,7 +1,7 @@
 /** The client read API: batch streams, offset queries, splits and decoded records. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { EpochEnd } from '../partition/kafka-read-path.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { EpochEnd } from '../partition/record-path.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { FetchAccount, type FetchMemory, type Reservation } from '../runtime/fetch-memory.ts'
@@ -56,7 +56,7 @@ import {
   type SelectablePartition,
 } from './replica-selector.ts'
 import type { RequestContext } from './request-context.ts'
-import { TopicRights } from './topic-rights.ts'
+import { TopicAuthorizer } from './security/topic-authorizer.ts'
 
 type LocalPartition = ReadablePartition &
   SearchablePartition &
@@ -98,7 +98,7 @@ export class FetchApi {
   readonly #own: Reader['connection']
 
   constructor(options: FetchApiOptions) {
-    const { registry, errors, nameError, clock, writeCount } = options
+    const { registry, errors, toClientError, clock, writeCount } = options
     this.#options = options
     this.#own = {
       fetchBudget: new ByteBudget(Number.POSITIVE_INFINITY),
@@ -111,7 +111,7 @@ export class FetchApi {
       // Use monotonic time, so that setting the system clock back does not extend waits.
       clock: { nowMs: () => clock.monotonicMs(), schedule: (delayMs, task) => clock.schedule(delayMs, task) },
     })
-    const errorOf = (error: unknown): StratalogError => errors.of(nameError(error))
+    const errorOf = (error: unknown): StratalogError => errors.of(toClientError(error))
     const find = ({ topic, partition, topicId }: NamedPartition) => registry.get(topic, partition, topicId)
     this.#offsets = new OffsetQueries(registry.get.bind(registry), errorOf)
     this.#records = new RecordFetcher({ ...options, find: (start) => this.#find(start) })
@@ -159,7 +159,7 @@ export class FetchApi {
    * delay.
    */
   reportError(error: unknown, done: ErrorCallback): void {
-    this.#options.errorDelay.report(this.#options.nameError(error), done)
+    this.#options.errorDelay.report(this.#options.toClientError(error), done)
   }
 
   /** Request-level errors: INVALID_REQUEST. */
@@ -387,8 +387,8 @@ export class FetchApi {
     return isStratalogError(found) ? found : new PartitionReader(start, found, this.#throttle)
   }
 
-  #rightsTo(operation: 'read' | 'describe', context: RequestContext): TopicRights {
-    return new TopicRights(this.#options.access, context, operation)
+  #rightsTo(operation: 'read' | 'describe', context: RequestContext): TopicAuthorizer {
+    return new TopicAuthorizer(this.#options.access, context, operation)
   }
 }
 

@@ -26,7 +26,6 @@ import { GroupChanges } from './group-changes.ts'
 import type { GroupDetails, GroupList } from './group-descriptions.ts'
 import { GroupLocator, type GroupLocatorOptions, type GroupProgressList } from './group-locator.ts'
 import { type GroupProgressReader, visiblePart } from './group-progress.ts'
-import { GroupRights, type GroupRightsOptions, refusedOffsets } from './group-rights.ts'
 import {
   findPartitions,
   hexOf,
@@ -42,6 +41,7 @@ import { commitAllowed, type GroupCommit } from './offset-commits.ts'
 import { type OffsetResetResult, OffsetResets, type ResetOffsets } from './offset-resets.ts'
 import type { RequestContext } from './request-context.ts'
 import { resultOrError } from './result-or-error.ts'
+import { GroupAuthorizer, type GroupAuthorizerOptions, refusedOffsets } from './security/group-authorizer.ts'
 import { StableOffsets } from './stable-offsets.ts'
 
 export type { OffsetResult, TopicPartitions } from './group-topics.ts'
@@ -73,7 +73,7 @@ export interface CoordinatorLocation {
 
 export interface GroupApiOptions
   extends Omit<GroupLocatorOptions, 'positions'>,
-    Omit<GroupRightsOptions, 'coordinator'> {
+    Omit<GroupAuthorizerOptions, 'coordinator'> {
   readonly addresses: BrokerAddresses
 }
 
@@ -96,7 +96,7 @@ export class GroupApi {
   readonly #brokerId: number
   readonly #options: GroupApiOptions
   readonly #resets: OffsetResets
-  readonly #rights: GroupRights
+  readonly #rights: GroupAuthorizer
   readonly #stable: StableOffsets
 
   constructor(context: BrokerContext, options: GroupApiOptions) {
@@ -107,7 +107,7 @@ export class GroupApi {
     this.positions = positions
     this.locator = new GroupLocator(context, { ...options, positions })
     this.#resets = new OffsetResets(coordinator, this.locator, positions)
-    this.#rights = new GroupRights(options)
+    this.#rights = new GroupAuthorizer(options)
     this.#stable = new StableOffsets(context.clock)
     const parts = { locator: this.locator, resets: this.#resets, rights: this.#rights }
     this.changes = new GroupChanges({ ...options, ...parts, requests: context.requests })
@@ -312,7 +312,7 @@ export class GroupApi {
 
   /**
    * Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED; those of {@link
-   * GroupRights.assertVisible}.
+   * GroupAuthorizer.assertVisible}.
    */
   async describe(context: RequestContext, groupId: string): Promise<GroupDetails> {
     refuse(checkOptionalGroupId(groupId))

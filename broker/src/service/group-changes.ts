@@ -10,11 +10,11 @@ import type { GroupCoordinator } from '../coordinator/group-coordinator.ts'
 import { isUnknownRequest, type PeerRequests } from '../peer/peer-requests.ts'
 import { CHANGE_GROUP, type GroupChange, type GroupChangeResult } from './group-change-request.ts'
 import type { GroupLocator } from './group-locator.ts'
-import type { GroupRights } from './group-rights.ts'
 import { findTopic, hexOf } from './group-topics.ts'
 import { awaitTopics } from './known-topics.ts'
 import type { OffsetResets, ResetTarget } from './offset-resets.ts'
 import type { RequestContext } from './request-context.ts'
+import type { GroupAuthorizer } from './security/group-authorizer.ts'
 import type { TopicLookup } from './topic-lookup.ts'
 
 export interface GroupChangesOptions {
@@ -22,7 +22,7 @@ export interface GroupChangesOptions {
   readonly coordinator: GroupCoordinator
   readonly locator: GroupLocator
   readonly resets: OffsetResets
-  readonly rights: GroupRights
+  readonly rights: GroupAuthorizer
   readonly lookup: TopicLookup
 }
 

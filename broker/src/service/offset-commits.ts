@@ -4,8 +4,8 @@ import type { Interruption } from '../coordinator/consumer-groups/group-records.
 import type { CommittedOffset, MemberIdentity, OffsetCommit } from '../coordinator/consumer-groups/group-types.ts'
 import { checkPartition, type TopicCatalog } from '../coordinator/consumer-groups/topic-catalog.ts'
 import type { TransactionId } from '../coordinator/transactions/transaction-types.ts'
-import type { DividedTopics } from './group-rights.ts'
 import { failedOffset, findTopic, type OffsetResult, offsetResult } from './group-topics.ts'
+import type { DividedTopics } from './security/group-authorizer.ts'
 
 /** An offset to be committed. */
 export interface NamedOffset extends Omit<OffsetResult, 'committedAtMs' | 'interruption' | 'error'> {

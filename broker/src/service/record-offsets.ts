@@ -1,8 +1,8 @@
 /** Looks up offsets for Kafka clients by position, time or leader epoch. Each query fails independently. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { EpochEnd, RecordReads } from '../partition/kafka-read-path.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Isolation } from '../partition/partition-types.ts'
-import type { EpochEnd, RecordReads } from '../partition/record-path.ts'
 import { runBounded } from '../runtime/run-bounded.ts'
 import type { NamedPartition } from './batch-appender.ts'
 
@@ -59,7 +59,7 @@ export class RecordOffsets {
     return this.#all(queries, offsetAt)
   }
 
-  /** Returns the end offsets of leader epochs in query order (see RecordPath.endOfEpoch); null for future epochs. */
+  /** Returns the end offsets of leader epochs in query order (see KafkaReadPath.endOfEpoch); null for future epochs. */
   epochEnds(queries: readonly EpochEndQuery[]): Promise<(EpochEnd | null | StratalogError)[]> {
     return this.#all(queries, ({ records }, { epoch }) => records.endOfEpoch(epoch))
   }

@@ -22,9 +22,9 @@ import type { LeaderErrors } from './leader-errors.ts'
 import type { DeadLetterAccess } from './queues/dead-letter-access.ts'
 import type { Quotas } from './quotas.ts'
 import type { RequestContext } from './request-context.ts'
+import { TopicAuthorizer } from './security/topic-authorizer.ts'
 import type { TopicLookup } from './topic-lookup.ts'
 import { refusalById } from './topic-names.ts'
-import { TopicRights } from './topic-rights.ts'
 import { userOf } from './user-of.ts'
 
 export interface CreateTopic {
@@ -258,7 +258,7 @@ export class TopicApi {
     const isMissing = (name: string): boolean =>
       !controller().image.topicsByName.has(name) && access.allows(context, 'describe', 'topic', name)
     if (filter.topics.some(isMissing)) await lookup.catchUp()
-    return this.#describeKnown(context, filter, new TopicRights(access, context, 'describe'))
+    return this.#describeKnown(context, filter, new TopicAuthorizer(access, context, 'describe'))
   }
 
   /**
@@ -267,14 +267,14 @@ export class TopicApi {
    * all by name.
    */
   describer(context: RequestContext, filter: TopicFilter): () => TopicsDescription {
-    const rights = new TopicRights(this.#options.access, context, 'describe')
+    const rights = new TopicAuthorizer(this.#options.access, context, 'describe')
     return () => this.#describeKnown(context, filter, rights)
   }
 
   #describeKnown(
     context: RequestContext,
     { topics: names, includeInternal, partitions = [] }: TopicFilter,
-    rights: TopicRights,
+    rights: TopicAuthorizer,
   ): TopicsDescription {
     const { controller, addresses, access } = this.#options
     const { image } = controller()

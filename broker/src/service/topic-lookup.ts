@@ -3,15 +3,15 @@ import { StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { findPartition, findTopic } from '../controller/commands.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
-import { GatheredRuns } from '../runtime/gathered-runs.ts'
+import { CoalescedTask } from '../runtime/coalesced-task.ts'
 
 export class TopicLookup {
   readonly #image: () => MetadataImage
-  readonly #catchUps: GatheredRuns
+  readonly #catchUps: CoalescedTask
 
   constructor(image: () => MetadataImage, cluster: Pick<ClusterView, 'catchUp'>) {
     this.#image = image
-    this.#catchUps = new GatheredRuns(() => cluster.catchUp())
+    this.#catchUps = new CoalescedTask(() => cluster.catchUp())
   }
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */

@@ -6,7 +6,7 @@
  */
 import * as fs from 'node:fs'
 import { dirname } from 'node:path'
-import { GatheredRuns } from '../runtime/gathered-runs.ts'
+import { CoalescedTask } from '../runtime/coalesced-task.ts'
 import {
   type DiskSpace,
   type DropPages,
@@ -46,7 +46,7 @@ export class NodeFileSystem implements FileSystem {
   readonly dropPages: DropPages | undefined
   readonly #syncs: DeviceSyncs | null
   /** Directory syncs in progress, by path. */
-  readonly #folderSyncs = new Map<string, GatheredRuns>()
+  readonly #folderSyncs = new Map<string, CoalescedTask>()
 
   /** @param syncs null: every file is synced separately and immediately. */
   constructor(syncs: DeviceSyncs | null = null, dropPages?: DropPages) {
@@ -133,7 +133,7 @@ export class NodeFileSystem implements FileSystem {
    * directory.
    */
   async syncDirectory(path: string): Promise<void> {
-    const syncs = this.#folderSyncs.get(path) ?? new GatheredRuns(() => this.#syncFolder(path))
+    const syncs = this.#folderSyncs.get(path) ?? new CoalescedTask(() => this.#syncFolder(path))
     this.#folderSyncs.set(path, syncs)
     try {
       await syncs.run()

@@ -76,7 +76,7 @@ class TransactionalClient {
 }
 
 /** A pre-KIP-890 client, whose producer id and epoch stay the same and whose sequences continue. */
-class OlderClient extends TransactionalClient {
+class TransactionV1Client extends TransactionalClient {
   readonly #sequences = [0, 0]
 
   /** @returns the errors of the partitions. */
@@ -234,7 +234,7 @@ test('a batch of a transaction needs the id in its request', async (t) => {
 
 test('a client that keeps one epoch commits and aborts, one transaction after the other', async (t) => {
   const { kafka } = await start(t)
-  const client = new OlderClient(kafka)
+  const client = new TransactionV1Client(kafka)
   assert.equal(await client.init(), 0)
   assert.equal(await client.send(0, 'value-x'), INVALID_TXN_STATE, 'the partition has not joined')
   for (const value of ['value-a', 'value-b', 'value-c']) {
@@ -263,11 +263,11 @@ test('a client that keeps one epoch commits and aborts, one transaction after th
 
 test('a commit over a connection that its client has given up does not end the next transaction', async (t) => {
   const { kafka, connect } = await start(t)
-  const client = new OlderClient(kafka)
+  const client = new TransactionV1Client(kafka)
   await client.init()
   await client.add(0)
   await client.send(0, 'value-a')
-  const later = new OlderClient(await connect())
+  const later = new TransactionV1Client(await connect())
   later.identity = client.identity
   assert.equal(await later.finish(true), 0)
   assert.deepEqual(await later.add(1), [0])
@@ -279,7 +279,7 @@ test('a commit over a connection that its client has given up does not end the n
 test('a wrong producer id is INVALID_PRODUCER_ID_MAPPING, and a wrong epoch is fenced', async (t) => {
   const { client, kafka } = await start(t)
   const { producerId, producerEpoch } = client.identity
-  const older = new OlderClient(kafka)
+  const older = new TransactionV1Client(kafka)
   const codesFor = async (identity: Identity): Promise<readonly number[]> => {
     older.identity = identity
     return [...(await older.add(0)), await older.finish(false), await older.end(false), await older.stage(1)]

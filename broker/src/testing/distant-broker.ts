@@ -1,5 +1,5 @@
 /** A test broker behind a slow link. Clients know only the link's address. */
-import { SlowLine, type SlowLineOptions } from './slow-line.ts'
+import { SlowLine, type SlowLineOptions } from './slow-link.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 
 export interface DistantBroker extends AsyncDisposable {

@@ -188,7 +188,7 @@ export function open(
     selectsReplicas: true,
     errors: { of: (error) => error, otherLeaderOf: () => null },
     errorDelay: { report },
-    nameError: (error) =>
+    toClientError: (error) =>
       error instanceof StratalogError ? error : new StratalogError('UNKNOWN_SERVER_ERROR', String(error)),
     requests: new LinkedRequests().add(rawIdentity(1)),
     assertStarted: () => undefined,

@@ -35,7 +35,7 @@ export {
   TOPIC,
 } from './rights/right-rows.ts'
 export { type ServerEvent, serverEvents } from './server-events.ts'
-export { SlowLine, type SlowLineOptions } from './slow-line.ts'
+export { SlowLine, type SlowLineOptions } from './slow-link.ts'
 export {
   mountSmallDisk,
   rootSeenBy,

@@ -16,6 +16,7 @@ import type { LostReplica, PartitionContext, PartitionSpec } from '../partition/
 import type { Acks, ProduceOutcome } from '../partition/produce-outcome.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
+import { AMPLE_DISK_SPACE, type ReplicaDiskSpace } from '../replication/disk-space-gate.ts'
 import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
 import { entriesIn } from '../replication/entry-codec.ts'
@@ -24,7 +25,6 @@ import { RaftGroupStateStore } from '../replication/raft-group-state-store.ts'
 import { RaftGroupTable } from '../replication/raft-group-table.ts'
 import { brokerOfNode, type ReplicaId } from '../replication/raft-ids.ts'
 import { RaftMeters } from '../replication/raft-meters.ts'
-import { AMPLE_ROOM, type Room } from '../replication/room.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { TickLoop } from '../runtime/tick-loop.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
@@ -49,7 +49,7 @@ export interface ReplicaSetOptions {
   readonly seed?: number
   readonly config?: Partial<PartitionConfig>
   /** On the disks of all hosts, as each of them knows it. Default: ample. */
-  readonly room?: Room
+  readonly room?: ReplicaDiskSpace
   /** Memory for the newest batches, per broker. */
   readonly tailBytes?: number
   /** Limit for reading back, per broker; 0 for none. */
@@ -388,7 +388,7 @@ export class ReplicaSet {
       ticks,
       flushedEnds: new FlushedEndRecorder(this.clock),
       meters: new RaftMeters(this.clock),
-      room: this.#options.room ?? AMPLE_ROOM,
+      room: this.#options.room ?? AMPLE_DISK_SPACE,
       transport: { send },
       random: this.random,
       catchUp: new TokenBucket(this.clock, this.#options.catchUpBytesPerSecond ?? 0),

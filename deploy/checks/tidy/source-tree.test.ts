@@ -8,7 +8,7 @@ import { readTree } from './source-tree.ts'
 test('output directories are skipped by their full path, so sources in a directory of the same name are found', (t) => {
   const root = mkdtempSync(join(tmpdir(), 'stratalog-tree-'))
   t.after(() => rmSync(root, { recursive: true }))
-  const found = ['broker/src/generated/a.ts', 'broker/src/out/a.ts', 'broker/src/server/data/a.test.ts']
+  const found = ['broker/src/generated/a.ts', 'broker/src/out/a.ts', 'broker/src/server/data-connection/a.test.ts']
   const skipped = [
     'data/a.ts',
     'bench/out/a.ts',

@@ -17,8 +17,8 @@ import type { ProducerConfig } from '../config.ts'
 import type { EncodedBatch } from '../producer-batch.ts'
 import type { AtomicBatches } from './atomic-batches.ts'
 import { BatchWriter, OUTDATED_ERRORS, type WriterContext } from './batch-writer.ts'
-import { type Ending, type TransactionIdentity, transactionOf } from './coordinator-calls.ts'
-import type { Endings } from './endings.ts'
+import { type EndRequest, type TransactionIdentity, transactionOf } from './coordinator-calls.ts'
+import type { EndRequests } from './end-transaction.ts'
 import type { IdentityPool } from './identity-pool.ts'
 import type { TransactionOffsets } from './offset-source.ts'
 import {
@@ -34,7 +34,7 @@ export interface CommitterOptions {
   readonly writers: WriterContext
   readonly atomicBatches: Pick<AtomicBatches, 'write'>
   readonly identities: IdentityPool
-  readonly endings: Endings
+  readonly endings: EndRequests
   readonly config: Pick<ProducerConfig, 'deliveryTimeoutMs'>
   readonly logger: Logger
 }
@@ -139,7 +139,7 @@ export class Committer {
       return
     }
     if (this.#aborts.size >= ABORTS_MAX) return
-    const ending: Ending = { identity, commit: false, partitions, groupIds }
+    const ending: EndRequest = { identity, commit: false, partitions, groupIds }
     const aborting = endings.end(ending, ABORT_TIMEOUT_MS).then(({ error, next }) => {
       this.#aborts.delete(aborting)
       if (error !== null) logger.debug({ err: error }, 'a transaction is left to the cluster to abort')
@@ -168,7 +168,7 @@ export class Committer {
       throw notCommitted(failure)
     }
     writer.end()
-    const ending: Ending = { identity, commit: true, partitions: writer.partitions, groupIds }
+    const ending: EndRequest = { identity, commit: true, partitions: writer.partitions, groupIds }
     const askedMs = writers.port.now()
     const timeoutMs = Math.max(END_TIMEOUT_MS_MIN, startedMs + config.deliveryTimeoutMs - askedMs)
     const { error, next, isUncertain } = await endings.end(ending, timeoutMs)
@@ -205,7 +205,11 @@ export class Committer {
     await independent
   }
 
-  async #outcome(ending: Ending, offsets: readonly TransactionOffsets[], askedMs: number): Promise<TransactionOutcome> {
+  async #outcome(
+    ending: EndRequest,
+    offsets: readonly TransactionOffsets[],
+    askedMs: number,
+  ): Promise<TransactionOutcome> {
     const { endings, config } = this.#options
     const { error } = await endings.end(ending, config.deliveryTimeoutMs)
     if (error === null) {

@@ -10,7 +10,7 @@ import {
 } from '@stratalog/proto'
 import type { ProducerIdentity } from '../idempotence.ts'
 
-/** Identifies one transaction. Ending it returns the identity for the next one. */
+/** Identifies one transaction. EndRequest it returns the identity for the next one. */
 export interface TransactionIdentity extends ProducerIdentity {
   readonly transactional: true
   /** How long the transaction may stay open after its first batch. */
@@ -19,7 +19,7 @@ export interface TransactionIdentity extends ProducerIdentity {
   readonly coordinatorId: number | null
 }
 
-export interface Ending {
+export interface EndRequest {
   readonly identity: TransactionIdentity
   /** False = abort. */
   readonly commit: boolean
@@ -43,7 +43,7 @@ export interface CoordinatorCalls {
    * Ends transactions and returns one result for each, in order. @param coordinatorId the broker to call; `null` = any.
    */
   readonly end: (
-    endings: readonly Ending[],
+    endings: readonly EndRequest[],
     coordinatorId: number | null,
     timeoutMs: number,
   ) => Promise<readonly EndAnswer[]>
@@ -96,7 +96,7 @@ function toIdentity(
 
 function toMessage(
   client: Client,
-  { identity, commit, partitions, groupIds }: Ending,
+  { identity, commit, partitions, groupIds }: EndRequest,
 ): stratalog.v1.TransactionEnding.$Properties {
   return {
     transaction: transactionOf(identity),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { PARTITION_COUNT, TOPIC, TransactionWorld, type WorldOptions } from '../test/transaction-world.ts'
-import type { Ending } from './coordinator-calls.ts'
+import type { EndRequest } from './coordinator-calls.ts'
 import type { OffsetSource } from './offset-source.ts'
 import type { Transaction } from './transaction.ts'
 import { TransactionOutcomeError } from './transaction-errors.ts'
@@ -12,10 +12,10 @@ type Work = (tx: Transaction<string, string>) => unknown
 /** A world that notes the calls to coordinators. */
 function watched(options: WorldOptions = {}): {
   readonly world: TransactionWorld
-  readonly endings: (readonly Ending[])[]
+  readonly endings: (readonly EndRequest[])[]
   readonly inits: number[]
 } {
-  const endings: (readonly Ending[])[] = []
+  const endings: (readonly EndRequest[])[] = []
   const inits: number[] = []
   const world = new TransactionWorld({
     ...options,

@@ -20,7 +20,7 @@ import { AtomicBatches } from './atomic-batches.ts'
 import type { WriterContext } from './batch-writer.ts'
 import { Committer } from './committer.ts'
 import { type CoordinatorCalls, coordinatorCalls } from './coordinator-calls.ts'
-import { Endings } from './endings.ts'
+import { EndRequests } from './end-transaction.ts'
 import { IdentityPool } from './identity-pool.ts'
 import type { OutputRecord } from './input-outputs.ts'
 import type { TransactionOffsets } from './offset-source.ts'
@@ -66,7 +66,7 @@ export interface TransactionsOptions<K, V> {
 export class Transactions<K, V> {
   readonly #context: TransactionContext<K, V>
   readonly #sender: Sender
-  readonly #endings: Endings
+  readonly #endings: EndRequests
   readonly #atomicBatches: AtomicBatches
   readonly #running = new Map<OpenTransaction<K, V>, Promise<unknown>>()
   #closed: StratalogError | null = null
@@ -89,7 +89,7 @@ export class Transactions<K, V> {
     })
     const writers: WriterContext = { port, sender: this.#sender, queues, pool, drainRate, config }
     const identities = new IdentityPool({ calls, port, logger })
-    this.#endings = new Endings({ calls, port })
+    this.#endings = new EndRequests({ calls, port })
     this.#atomicBatches = new AtomicBatches({ writers, calls, logger })
     const committer = new Committer({
       ...{ writers, identities, config, logger },

@@ -243,7 +243,13 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     LEADERS,
   ),
-  plant('freed-while-sent', 'this project (frame-memory.ts)', 'replication/room.ts', '      holdSent(message)\n', ''),
+  plant(
+    'freed-while-sent',
+    'this project (frame-memory.ts)',
+    'replication/disk-space-gate.ts',
+    '      holdSent(message)\n',
+    '',
+  ),
   plant('freed-while-cached', 'this project (frame-memory.ts)', 'log/tail-cache.ts', '    holdMemory(batch)\n', ''),
   plant(
     'dedupe-state-not-followed',

@@ -91,7 +91,7 @@ export class Backlog {
   }
 
   /** The dead letter of a job that is not open was written. */
-  buried({ partition, offset }: JobPlace): void {
+  deadLettered({ partition, offset }: JobPlace): void {
     for (const job of this.#expiring) {
       if (job.partition !== partition || job.offset !== offset) continue
       this.#expiring.delete(job)

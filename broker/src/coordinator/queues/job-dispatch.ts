@@ -330,10 +330,10 @@ export class JobDispatch {
   }
 
   /** The dead letter of the job was written. */
-  buried({ delivery }: DeadJob): void {
+  deadLettered({ delivery }: DeadJob): void {
     this.#deadLetteredCount++
     const known = this.#open.get(delivery)
-    if (known === undefined) this.#backlog.buried(delivery)
+    if (known === undefined) this.#backlog.deadLettered(delivery)
     else this.#transitions.finish(known)
   }
 

@@ -7,7 +7,7 @@ import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
 import { concurrent, fenced } from './refusals.ts'
 import type { ProducerValue, Registration, TransactionRecord } from './transaction-records.ts'
-import type { Change, EndAnswer, Ending, Result, TransactionConfig } from './transaction-requests.ts'
+import type { Change, EndAnswer, EndRequest, Result, TransactionConfig } from './transaction-requests.ts'
 import { distinctParticipants, markersOf, type Participant, type TransactionId } from './transaction-types.ts'
 
 /** A change without a response. */
@@ -33,7 +33,7 @@ export class Decisions {
   }
 
   /** Ends the open transaction and responds with the producer's next transaction id. Errors: as for {@link decide}. */
-  end(producer: Producer, ending: Omit<Ending, 'principal'>, nowMs: number): Result<EndAnswer> {
+  end(producer: Producer, ending: Omit<EndRequest, 'principal'>, nowMs: number): Result<EndAnswer> {
     const decision = this.decide(producer, ending, nowMs)
     return isStratalogError(decision) ? decision : this.answer(producer, { ...decision, error: null }, nowMs)
   }
@@ -45,7 +45,7 @@ export class Decisions {
    */
   decide(
     producer: Producer,
-    { transaction, outcome, participants }: Omit<Ending, 'principal'>,
+    { transaction, outcome, participants }: Omit<EndRequest, 'principal'>,
     nowMs: number,
   ): Decision | StratalogError {
     const { transaction: own } = producer
@@ -78,7 +78,7 @@ export class Decisions {
    */
   answerAgain(
     producer: Producer,
-    { transaction, outcome, participants }: Omit<Ending, 'principal'>,
+    { transaction, outcome, participants }: Omit<EndRequest, 'principal'>,
     nowMs: number,
   ): Result<EndAnswer> {
     const { producerEpoch } = transaction

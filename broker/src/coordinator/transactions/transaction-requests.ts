@@ -82,7 +82,7 @@ export interface Translation {
   readonly firstSequence: number
 }
 
-export interface Ending {
+export interface EndRequest {
   readonly transaction: TransactionId
   readonly principal: string
   readonly outcome: Outcome

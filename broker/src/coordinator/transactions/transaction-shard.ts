@@ -15,7 +15,6 @@
  */
 import { invariant } from '@stratalog/proto'
 import { Decisions } from './decisions.ts'
-import { OlderClients } from './older-clients.ts'
 import { ProducerTable } from './producer-table.ts'
 import { notOpen, ownedByAnother, unknownTransaction } from './refusals.ts'
 import { RegisteredProducers } from './registered-producers.ts'
@@ -24,7 +23,7 @@ import type { TransactionRecord } from './transaction-records.ts'
 import type {
   Change,
   EndAnswer,
-  Ending,
+  EndRequest,
   InitRequest,
   Question,
   Result,
@@ -40,12 +39,13 @@ import {
   type Participant,
   type TransactionId,
 } from './transaction-types.ts'
+import { TransactionV1Clients } from './transaction-v1-clients.ts'
 
 export class TransactionShard {
   /** The producers with a `transactional.id`. */
   readonly registered: RegisteredProducers
   /** The registered producers whose clients keep one epoch for all transactions. */
-  readonly older: OlderClients
+  readonly older: TransactionV1Clients
   readonly #config: TransactionConfig
   readonly #table: ProducerTable
   readonly #decisions: Decisions
@@ -56,7 +56,7 @@ export class TransactionShard {
     this.#table = new ProducerTable(config)
     this.#decisions = new Decisions(config, this.#table)
     this.registered = new RegisteredProducers(config, this.#table, this.#decisions)
-    this.older = new OlderClients(this.#table, this.#decisions)
+    this.older = new TransactionV1Clients(this.#table, this.#decisions)
   }
 
   /** Estimate of the bytes of all live records. */
@@ -138,7 +138,7 @@ export class TransactionShard {
    * Errors: INVALID_REQUEST, INVALID_GROUP_ID, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS while a
    * participant has not confirmed an earlier commit. The answer has those that come with a change.
    */
-  end(ending: Ending, nowMs: number): Result<EndAnswer> {
+  end(ending: EndRequest, nowMs: number): Result<EndAnswer> {
     const { transaction, principal } = ending
     const error = checkTransaction(transaction) ?? checkParticipants(ending.participants)
     if (error !== null) return error

@@ -24,7 +24,7 @@ export function bindFetchCalls(server: GrpcServer, fetch: FetchApi, assertServin
   // Sends the single response as a stream. The wire format is the same, and the broker learns when it was flushed.
   server.serverStream(FetchService.fetchRecords, (request, stream) => {
     assertServing()
-    fetchRecords(fetch, request, stream).catch((error: unknown) => stream.fail(server.nameError(error, 'a read')))
+    fetchRecords(fetch, request, stream).catch((error: unknown) => stream.fail(server.toClientError(error, 'a read')))
   })
   server.unary(FetchService.listOffsets, async ({ queries }, context) => {
     const answers = await fetch.listOffsets(context, queries.map(offsetQueryOf))

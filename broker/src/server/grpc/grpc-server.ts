@@ -21,9 +21,9 @@ import {
   StratalogError,
 } from '@stratalog/proto'
 import { type CallMeter, CallMeters } from '../../runtime/call-meter.ts'
+import { errorNamer, type NameError } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import { errorNamer, type NameError } from '../../runtime/name-error.ts'
 import type { LoginApi } from '../../service/login-api.ts'
 import type { ClientConnection, RequestContext } from '../../service/request-context.ts'
 import type { ClientPort } from '../port/client-port.ts'
@@ -37,7 +37,7 @@ import { GrpcOutboundStream, GrpcStreamCall, type Guard } from './grpc-stream-ca
 import { configureConnections, openStreamWindows } from './http2-options.ts'
 import { LocalServerCall } from './local-call.ts'
 import { LocalChannel, type LocalMethod, LocalUnaryCall } from './local-channel.ts'
-import { newcomerCalls } from './newcomer-calls.ts'
+import { preAuthInterceptor } from './pre-auth-interceptor.ts'
 import { CONTROL_REQUEST, checkRequestLimits, type RequestLimits } from './request-limits.ts'
 
 export interface GrpcServerOptions {
@@ -69,7 +69,7 @@ class MalformedRequest {
 export class GrpcServer {
   /** For services that register themselves (reflection). */
   readonly server: Server
-  readonly nameError: NameError
+  readonly toClientError: NameError
   readonly #port: ClientPort
   readonly #logins: CallLogins
   readonly #clock: Pick<Clock, 'monotonicMs'>
@@ -85,9 +85,9 @@ export class GrpcServer {
     this.#clock = clock
     this.#calls = calls ?? new CallMeters()
     this.#logins = new CallLogins(logins, clock)
-    this.nameError = errorNamer(logger, onInvariantBroken)
+    this.toClientError = errorNamer(logger, onInvariantBroken)
     const connectionOf = (ends: ConnectionEnds): ClientConnection => port.find(ends)
-    const interceptors = [newcomerCalls({ logins: this.#logins, connectionOf, nameError: this.nameError })]
+    const interceptors = [preAuthInterceptor({ logins: this.#logins, connectionOf, toClientError: this.toClientError })]
     this.server = new Server({
       ...(logins.isOff ? {} : { interceptors }),
       'grpc.max_receive_message_length': limits.messageBytesMax,
@@ -149,7 +149,7 @@ export class GrpcServer {
         if (login !== null) await login
         callback(null, await handler(wellFormed<RequestOut>(call.request), context))
       } catch (error) {
-        const named = this.nameError(error, method.path)
+        const named = this.toClientError(error, method.path)
         meter.failed(named.code)
         callback(statusOf(errorForClient(context.connection, named)))
       }
@@ -261,7 +261,7 @@ export class GrpcServer {
     try {
       work()
     } catch (error) {
-      stream.fail(this.nameError(error, path))
+      stream.fail(this.toClientError(error, path))
     }
   }
 }

@@ -20,7 +20,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     QueuesService.work,
     (call) => {
       assertServing()
-      new WorkStreamHandler(call, queues, (error) => server.nameError(error, QueuesService.work.path))
+      new WorkStreamHandler(call, queues, (error) => server.toClientError(error, QueuesService.work.path))
     },
     RESULTS,
   )

@@ -17,7 +17,7 @@ const DELIVERY_BYTES = 40
 export class WorkStreamHandler {
   readonly #call: StreamCall<WorkRequest, WorkResponse>
   readonly #queues: QueueApi
-  readonly #nameError: (error: unknown) => StratalogError
+  readonly #toClientError: (error: unknown) => StratalogError
   /** Null until the queue is open. */
   #session: WorkSession | null = null
   #early: WorkRequest[] | null = null
@@ -32,11 +32,11 @@ export class WorkStreamHandler {
   constructor(
     call: StreamCall<WorkRequest, WorkResponse>,
     queues: QueueApi,
-    nameError: (error: unknown) => StratalogError,
+    toClientError: (error: unknown) => StratalogError,
   ) {
     this.#call = call
     this.#queues = queues
-    this.#nameError = nameError
+    this.#toClientError = toClientError
     this.#outbox = new WorkOutbox(chargeWrites(call))
     call.onMessage((request) => this.#onRequest(request))
     call.onHalfClose(() => {
@@ -56,7 +56,7 @@ export class WorkStreamHandler {
     else {
       if (!request.start) throw invalidField('start', 'the first message has no `start`: it names the queue')
       this.#early = [request]
-      this.#begin(request.start).catch((error: unknown) => this.#fail(this.#nameError(error)))
+      this.#begin(request.start).catch((error: unknown) => this.#fail(this.#toClientError(error)))
     }
   }
 
@@ -132,10 +132,10 @@ export class WorkStreamHandler {
       try {
         const errors = await settled
         // Wait, so that a subsequent lookup finds the job among the dead letters.
-        if (hasFailed) await queue.whenBuried()
+        if (hasFailed) await queue.whenDeadLettered()
         this.#outbox.addSettled(errors)
       } catch (error) {
-        if (!isStratalogError(error)) this.#fail(this.#nameError(error))
+        if (!isStratalogError(error)) this.#fail(this.#toClientError(error))
       }
     })
   }

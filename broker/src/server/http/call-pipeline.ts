@@ -1,8 +1,8 @@
 /** The steps that every HTTP request passes, however it was routed: host check, authentication, metrics and error responses. */
 import { type InvariantError, StratalogError } from '@stratalog/proto'
+import { errorNamer, type NameError } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import { errorNamer, type NameError } from '../../runtime/name-error.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
 import { type BrowserRules, isFromBrowser, isKnownHost } from './browser-guard.ts'
@@ -27,13 +27,13 @@ const BEARER_CHALLENGE = 'Bearer realm="stratalog"'
 export class CallPipeline {
   readonly logins: HttpLogins
   readonly #options: HttpServerOptions
-  readonly #nameError: NameError
+  readonly #toClientError: NameError
   #isDraining = false
 
   constructor(options: HttpServerOptions) {
     this.#options = options
     this.logins = new HttpLogins(options.services, options.clock)
-    this.#nameError = errorNamer(options.logger, options.onInvariantBroken)
+    this.#toClientError = errorNamer(options.logger, options.onInvariantBroken)
   }
 
   /** Rejects all further requests with SHUTTING_DOWN. */
@@ -49,7 +49,7 @@ export class CallPipeline {
       this.#admit(call)
       await handle()
     } catch (error) {
-      const named = this.#nameError(error, `${call.request.method} ${call.path}`)
+      const named = this.#toClientError(error, `${call.request.method} ${call.path}`)
       call.meter?.failed(named.code)
       this.#sendError(call, named)
     }

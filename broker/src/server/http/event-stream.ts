@@ -2,10 +2,10 @@
 import type { ServerResponse } from 'node:http'
 import type { StratalogError } from '@stratalog/proto'
 import { apiErrorOf } from './error-answer.ts'
-import { LastingAnswer } from './lasting-answer.ts'
+import { StreamingResponse } from './streaming-response.ts'
 import type { UnsentBytes } from './unsent-bytes.ts'
 
-export class EventStream extends LastingAnswer {
+export class EventStream extends StreamingResponse {
   constructor(response: ServerResponse, unsent: UnsentBytes) {
     super(response, ':\n\n', unsent)
   }

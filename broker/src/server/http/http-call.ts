@@ -13,8 +13,8 @@ import {
 } from '../../service/request-context.ts'
 import type { Session } from '../../service/session.ts'
 import { EventStream } from './event-stream.ts'
-import { LastingAnswer } from './lasting-answer.ts'
 import { RequestBody } from './request-body.ts'
+import { StreamingResponse } from './streaming-response.ts'
 import { UnsentBytes } from './unsent-bytes.ts'
 import type { OpenWebSocket } from './web-sockets.ts'
 
@@ -155,10 +155,10 @@ export class HttpCall implements RequestContext {
   }
 
   /** Starts a newline-delimited JSON response. It is complete only if it ends normally. */
-  openLines(): LastingAnswer {
+  openLines(): StreamingResponse {
     const type = { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' }
     this.response.writeHead(200, { ...SAFETY_HEADERS, ...type })
-    const lines = new LastingAnswer(this.response, '\n', this.unsent)
+    const lines = new StreamingResponse(this.response, '\n', this.unsent)
     this.onEnd(() => lines.breakOff())
     return lines
   }

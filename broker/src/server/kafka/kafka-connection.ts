@@ -10,9 +10,9 @@
 import type { Socket } from 'node:net'
 import { KafkaReader, type RequestHeader, readRequestHeader } from '@stratalog/kafka'
 import { messageOf } from '@stratalog/proto'
+import type { NameError } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import type { NameError } from '../../runtime/name-error.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import { endConnection } from '../port/end-connection.ts'
@@ -39,7 +39,7 @@ export interface KafkaConnectionOptions extends Omit<KafkaLoginOptions, 'connect
   readonly arrivals: ArrivalMemory
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
   readonly logger: Pick<Logger, 'debug'>
-  readonly nameError: NameError
+  readonly toClientError: NameError
   /** Called when a request is rejected by closing its connection. */
   readonly onRefused: (details: { readonly peer: string; readonly clientId: string; readonly reason: string }) => void
 }
@@ -97,9 +97,9 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     this.#socket = socket
     this.#connection = connection
     this.#options = options
-    const { limits, arrivals, clock, nameError } = options
+    const { limits, arrivals, clock, toClientError } = options
     this.#quotaPause = new QuotaPause(clock, () => this.#goOn())
-    this.#queue = new RequestQueue(this, nameError)
+    this.#queue = new RequestQueue(this, toClientError)
     const mayBeGenerous = (): boolean => !arrivals.isOver
     this.#login = new KafkaLogin({ ...options, connection })
     this.#isNewcomer = this.#login.isNeeded
@@ -261,7 +261,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
       this.#goOn()
     }
     this.#login.bareMessage(bytes).then(answered, (error: unknown) => {
-      answered({ closeReason: this.#options.nameError(error, 'a login').message })
+      answered({ closeReason: this.#options.toClientError(error, 'a login').message })
     })
     this.#queue.add(request)
     return true

@@ -6,10 +6,10 @@
  */
 import type { Socket } from 'node:net'
 import type { InvariantError } from '@stratalog/proto'
+import { errorNamer } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Live } from '../../runtime/live.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import { errorNamer } from '../../runtime/name-error.ts'
 import type { LoginApi } from '../../service/login-api.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import type { ProtocolServer } from '../broker-server.ts'
@@ -40,7 +40,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
 
   constructor({ port, handlers, logins, limits, clock, logger, onInvariantBroken }: KafkaProtocolOptions) {
     this.#arrivals = new ArrivalMemory(limits.arrivingBytesMax, clock)
-    const nameError = errorNamer(logger, onInvariantBroken)
+    const toClientError = errorNamer(logger, onInvariantBroken)
     const onRefused: KafkaConnectionOptions['onRefused'] = (details) => {
       this.#refusedCount++
       // Log only at powers of two, because clients retry without limit.
@@ -48,7 +48,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
       logger.warn({ ...details, refusedCount: this.#refusedCount }, 'refused a request of a Kafka client')
     }
     this.#options = {
-      ...{ apis: new ApiTable(handlers), logins, clock, limits, logger, nameError, onRefused },
+      ...{ apis: new ApiTable(handlers), logins, clock, limits, logger, toClientError, onRefused },
       arrivals: this.#arrivals,
     }
     port.serve('kafka', this)

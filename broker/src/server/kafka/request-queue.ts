@@ -6,7 +6,7 @@
  */
 import { encodeResponse, KafkaMessageError, readRequest } from '@stratalog/kafka'
 import { isStratalogError, messageOf } from '@stratalog/proto'
-import type { NameError } from '../../runtime/name-error.ts'
+import type { NameError } from '../../runtime/client-error.ts'
 import type { KafkaHandler } from './handler.ts'
 import type { KafkaRequest } from './kafka-request.ts'
 
@@ -33,15 +33,15 @@ export interface AnswerSink {
 
 export class RequestQueue {
   readonly #sink: AnswerSink
-  readonly #nameError: NameError
+  readonly #toClientError: NameError
   #requests: KafkaRequest[] = []
   #waitingBytes = 0
   #isAdvancing = false
   #isClosed = false
 
-  constructor(sink: AnswerSink, nameError: NameError) {
+  constructor(sink: AnswerSink, toClientError: NameError) {
     this.#sink = sink
-    this.#nameError = nameError
+    this.#toClientError = toClientError
   }
 
   /** Number of requests in flight. */
@@ -132,13 +132,13 @@ export class RequestQueue {
     try {
       request.answer = message === null ? null : encodeResponse(api, request.apiVersion, request.correlationId, message)
     } catch (error) {
-      request.answer = { closeReason: this.#nameError(error, `encoding the answer to ${api.name}`).message }
+      request.answer = { closeReason: this.#toClientError(error, `encoding the answer to ${api.name}`).message }
     }
   }
 
   #fail(request: KafkaRequest, { api }: KafkaHandler, error: unknown): void {
     const isExpected = error instanceof KafkaMessageError || isStratalogError(error)
-    const reason = isExpected ? messageOf(error) : this.#nameError(error, `Kafka's ${api.name}`).message
+    const reason = isExpected ? messageOf(error) : this.#toClientError(error, `Kafka's ${api.name}`).message
     if (this.#isClosed) request.sent()
     else request.answer = { closeReason: `${api.name}: ${reason}` }
   }

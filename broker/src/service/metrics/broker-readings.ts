@@ -5,7 +5,7 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { FetchMemory } from '../../runtime/fetch-memory.ts'
-import { roomLimits } from '../../storage/disk-room.ts'
+import { diskSpaceLimits } from '../../storage/disk-space.ts'
 import type { SessionFetcher } from '../fetch-sessions/session-fetcher.ts'
 import type { Quotas } from '../quotas.ts'
 import { type CertificateExpiry, certificateReadings } from './certificate-readings.ts'
@@ -49,7 +49,10 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
   if (disk !== null) {
     yield reading('stratalog_disk_size_bytes', disk.totalBytes)
     yield reading('stratalog_disk_free_bytes', disk.freeBytes)
-    yield reading('stratalog_disk_reserve_bytes', roomLimits(disk.totalBytes, settings.diskReserveBytes).reserveBytes)
+    yield reading(
+      'stratalog_disk_reserve_bytes',
+      diskSpaceLimits(disk.totalBytes, settings.diskReserveBytes).reserveBytes,
+    )
   }
   yield* workReadings(environment)
 }

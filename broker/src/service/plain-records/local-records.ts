@@ -26,7 +26,7 @@ export interface LocalRecordsOptions {
   /** Returns a reader whose position is not yet validated, or an error if the partition cannot be read here. */
   readonly find: (start: FetchPosition) => PartitionReader | StratalogError
   /** Converts a read error for the client, and logs unexpected ones. */
-  readonly nameError: (error: unknown) => StratalogError
+  readonly toClientError: (error: unknown) => StratalogError
   readonly errorDelay: Pick<LeaderErrorDelay, 'report'>
 }
 
@@ -132,7 +132,7 @@ class QueryRead {
       if (offset === null) await this.reader.seek(timestampMs ?? anchor ?? 'latest')
       this.#error = this.reader.startFault()
     } catch (error) {
-      this.#error = this.#options.nameError(error)
+      this.#error = this.#options.toClientError(error)
     }
   }
 
@@ -187,7 +187,7 @@ class QueryRead {
         }
       }
     } catch (error) {
-      if (packer.recordCount === 0) this.#error = this.#options.nameError(error)
+      if (packer.recordCount === 0) this.#error = this.#options.toClientError(error)
     }
     reader.position = packer.position
     return packer

@@ -31,7 +31,7 @@ const THROTTLE = new ReplayThrottle({
   clock: { nowMs: () => 0, schedule: () => () => undefined },
 })
 const OPTIONS = {
-  nameError: (error: unknown) => error as StratalogError,
+  toClientError: (error: unknown) => error as StratalogError,
   errorDelay: { report: (error: StratalogError, done: ErrorCallback) => done(error) },
 }
 const BUDGET_BYTES = 1 << 20

@@ -14,7 +14,7 @@ import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { GatheredRuns } from '../../runtime/gathered-runs.ts'
+import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 import type { GroupLocator } from '../group-locator.ts'
 import type { DetailedBacklog } from './backlog.ts'
 import { type BacklogReaderOptions, type GroupOnQueue, readBacklogs } from './backlog-reader.ts'
@@ -42,7 +42,7 @@ const NO_OUTCOMES: OutcomeCounts = { completed: 0, retried: 0, deadLettered: 0 }
 export class QueueBacklogs {
   readonly #options: QueueBacklogsOptions
   #latest: readonly DetailedBacklog[] = []
-  readonly #reads = new GatheredRuns(async () => {
+  readonly #reads = new CoalescedTask(async () => {
     const begun = this.#begun()
     const partitions = new Set(this.#options.coordinator.activePartitions())
     const awaited = await this.#awaited(begun, (topic) => this.#isReportedHere(topic, partitions))

@@ -146,7 +146,7 @@ export class QueueHost {
       rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
       savesDeliveries: this.#options.savesDeliveries ?? false,
-      bury: async (dead, content) => {
+      writeDeadLetter: async (dead, content) => {
         const { partition, offset } = dead.delivery
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })
         // Only the queue's own group responds to callers; other groups process copies of the job.

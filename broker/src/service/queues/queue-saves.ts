@@ -1,5 +1,5 @@
 /** Writes a queue's changes to its group's log. Saves may overlap, and complete in the order in which they started. */
-import { GatheredRuns } from '../../runtime/gathered-runs.ts'
+import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 
 /** Allows a second save in flight, so that new changes need not wait for the previous write. */
 const UNDER_WAY_MAX = 2
@@ -7,7 +7,7 @@ const UNDER_WAY_MAX = 2
 export class QueueSaves {
   readonly #write: () => Promise<void>
   readonly #onSaved: () => void
-  readonly #runs = new GatheredRuns(() => this.#save(), UNDER_WAY_MAX)
+  readonly #runs = new CoalescedTask(() => this.#save(), UNDER_WAY_MAX)
   #last: Promise<void> = Promise.resolve()
 
   /**

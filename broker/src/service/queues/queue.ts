@@ -33,13 +33,13 @@ import type {
 } from '../../coordinator/queues/queue-types.ts'
 import { Worker } from '../../coordinator/queues/waiting-workers.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { Burials, type BurialsOptions } from './burials.ts'
-import { ConfirmedLead } from './confirmed-lead.ts'
+import { DeadLetterWriter, type DeadLetterWriterOptions } from './dead-letter-writer.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import { JobFeed } from './job-feed.ts'
 import { JobListing } from './job-listing.ts'
 import { JobReader, type JobReaderOptions, type QueueTopic, type ReadRecords } from './job-reader.ts'
 import { type WaitingQueue, waitForJobs } from './job-waits.ts'
+import { LeadershipLease } from './leadership-lease.ts'
 import { QueueSaves } from './queue-saves.ts'
 import type { JobsWanted, PartitionProgress, QueueSnapshot, QueueStats } from './queue-stats.ts'
 import { QueueTimer } from './queue-timer.ts'
@@ -47,7 +47,9 @@ import { QueueView } from './queue-view.ts'
 
 export type { PartitionProgress, QueueStats } from './queue-stats.ts'
 
-export interface QueueOptions extends Pick<BurialsOptions, 'bury'>, Pick<JobReaderOptions, 'isolation'> {
+export interface QueueOptions
+  extends Pick<DeadLetterWriterOptions, 'writeDeadLetter'>,
+    Pick<JobReaderOptions, 'isolation'> {
   readonly topic: QueueTopic
   readonly groupId: string
   readonly active: ActiveCoordinator
@@ -67,7 +69,7 @@ export interface QueueOptions extends Pick<BurialsOptions, 'bury'>, Pick<JobRead
   readonly warn: (error: unknown, text: string) => void
 }
 
-const BURY_WAIT_MS = 1000
+const DEAD_LETTER_WAIT_MS = 1000
 
 export class Queue {
   readonly #options: QueueOptions
@@ -81,10 +83,10 @@ export class Queue {
     () => this.#onSaved(),
   )
   readonly #closing = new AbortController()
-  readonly #burials: Burials
+  readonly #deadLetterWriter: DeadLetterWriter
   readonly #view: QueueView
   readonly #listing: JobListing
-  readonly #lead: ConfirmedLead
+  readonly #lead: LeadershipLease
   readonly #waits: WaitingQueue
   #isGathering = false
   /** False until {@link begin}, so that inspecting a queue writes nothing. */
@@ -133,13 +135,13 @@ export class Queue {
     const onLogStart = (partition: number, offset: number): void => this.#onLogStart(partition, offset)
     this.#view = new QueueView({ dispatch, reader, nowMs, onLogStart })
     this.#listing = new JobListing({ dispatch, reader, epoch, nowMs })
-    this.#lead = new ConfirmedLead((confirmed) => active.confirmLeadership(confirmed), clock, run)
+    this.#lead = new LeadershipLease((confirmed) => active.confirmLeadership(confirmed), clock, run)
     this.#waits = { dispatch, clock, run, hasLooked: () => this.#hasLooked(), isClosed }
-    this.#burials = new Burials({
+    this.#deadLetterWriter = new DeadLetterWriter({
       ...options,
       read: (place) => this.#feed.contentAt(place),
-      onBuried: (dead) => {
-        dispatch.buried(dead)
+      onWritten: (dead) => {
+        dispatch.deadLettered(dead)
         run()
       },
       pause,
@@ -309,8 +311,8 @@ export class Queue {
    * Resolves when failed jobs are written to the dead-letter topic, or after a timeout, in which case the writes
    * continue.
    */
-  whenBuried(): Promise<void> {
-    return this.#burials.settled(BURY_WAIT_MS)
+  whenDeadLettered(): Promise<void> {
+    return this.#deadLetterWriter.settled(DEAD_LETTER_WAIT_MS)
   }
 
   /** For backlogs. Does no I/O. */
@@ -444,7 +446,7 @@ export class Queue {
     this.#awaitsLead = !this.#lead.isCertain()
     if (this.#awaitsLead) return
     const { dead, discarded, missing, confirmation } = this.#dispatch.run(this.#timer.nowMs())
-    for (const job of dead) this.#burials.begin(job)
+    for (const job of dead) this.#deadLetterWriter.begin(job)
     for (const job of discarded) this.#options.onDiscarded?.(job)
     const { active, groupId } = this.#options
     for (const each of this.#dispatch.staged.takeAbandoned()) active.stagedJobs.abandon(groupId, each)

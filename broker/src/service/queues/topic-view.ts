@@ -2,7 +2,7 @@
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
-import { GatheredRuns } from '../../runtime/gathered-runs.ts'
+import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 import type { TopicLookup } from '../topic-lookup.ts'
 
 export interface QueueLayout {
@@ -30,7 +30,7 @@ export interface TopicViewOptions {
 }
 
 export function topicViewOf({ image, lookup, controller, topicDefaults }: TopicViewOptions): TopicView {
-  const barriers = new GatheredRuns(async () => await controller().catchUp())
+  const barriers = new CoalescedTask(async () => await controller().catchUp())
   return {
     topicIdOf: (queue) => image().topicsByName.get(queue)?.topicId ?? null,
     layoutOf: (queue) => layoutOf(image().topicsByName.get(queue)!, topicDefaults),

@@ -1,6 +1,6 @@
 /** Reads the batches of a partition that hold certain records, and none of those between. */
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
-import type { RecordReads } from '../../partition/record-path.ts'
+import type { RecordReads } from '../../partition/kafka-read-path.ts'
 import type { ReadCharge } from '../../runtime/read-charge.ts'
 
 export interface JobBatches {

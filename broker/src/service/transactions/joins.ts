@@ -19,13 +19,13 @@ import {
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { GatheredRequests } from './gathered-requests.ts'
-import { hold } from './hold.ts'
 import { JOIN_TRANSACTIONS, TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
 import { identityFault } from './producer-identity.ts'
-import type { TransactionPlaces } from './transaction-places.ts'
+import { retryTransient } from './retry-transient.ts'
+import type { TransactionLocator } from './transaction-locator.ts'
 
 export interface JoinsOptions {
-  readonly places: TransactionPlaces
+  readonly places: TransactionLocator
   readonly requests: Pick<PeerRequests, 'ask'>
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
 }
@@ -108,6 +108,6 @@ export class Joins {
     const ask = async (): Promise<Answer | StratalogError> => {
       return await requests.ask(places.coordinatorOf(item.transaction.producerId), item)
     }
-    return hold(clock, ask, ({ retriable }) => retriable)
+    return retryTransient(clock, ask, ({ retriable }) => retriable)
   }
 }

@@ -17,13 +17,13 @@ import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { resultOrError } from '../result-or-error.ts'
 import { WRITE_MARKERS } from './peer-requests.ts'
-import type { TransactionPlaces } from './transaction-places.ts'
+import type { TransactionLocator } from './transaction-locator.ts'
 
 /** The coordinator term that decided the transaction. */
 export type MarkerSource = Pick<ActiveTransactions, 'epoch' | 'isOver' | 'run' | 'together'>
 
 export interface MarkerSenderOptions {
-  readonly places: Pick<TransactionPlaces, 'brokerOf' | 'isMissing'>
+  readonly places: Pick<TransactionLocator, 'brokerOf' | 'isMissing'>
   readonly requests: Pick<PeerRequests, 'ask'>
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
 }

@@ -14,7 +14,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import { resultOrError } from '../result-or-error.ts'
 import type { Participants } from './participants.ts'
 import { ASK_OUTCOMES } from './peer-requests.ts'
-import type { TransactionPlaces } from './transaction-places.ts'
+import type { TransactionLocator } from './transaction-locator.ts'
 import type { TransactionsTopic } from './transactions-topic.ts'
 
 export interface OpenTransactionsOptions {
@@ -22,7 +22,7 @@ export interface OpenTransactionsOptions {
   readonly partitions: Set<Partition>
   readonly coordinator: GroupCoordinator
   readonly participants: Participants
-  readonly places: TransactionPlaces
+  readonly places: TransactionLocator
   readonly topic: Pick<TransactionsTopic, 'ready'>
   readonly requests: Pick<PeerRequests, 'ask'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'every'>

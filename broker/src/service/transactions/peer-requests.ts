@@ -6,7 +6,7 @@ import * as v from '@badrap/valita'
 import { ERRORS, type ErrorName, StratalogError } from '@stratalog/proto'
 import type {
   EndAnswer,
-  Ending,
+  EndRequest,
   InitRequest,
   Joining,
   Question,
@@ -76,10 +76,10 @@ interface StoredAnswer {
 const endAnswer: v.Type<EndAnswer> = v.object({ error: error.nullable(), next: transaction.nullable() })
 
 /** The response is sent after the commit. */
-export const END_TRANSACTIONS: PeerRequestType<readonly Ending[], Results<EndAnswer>> = {
+export const END_TRANSACTIONS: PeerRequestType<readonly EndRequest[], Results<EndAnswer>> = {
   kind: 'end-transactions',
   timeoutMs: TIMEOUT_MS,
-  request: jsonBody<readonly Ending[]>(
+  request: jsonBody<readonly EndRequest[]>(
     v.array(v.object({ transaction, principal: v.string(), outcome, participants: list(participant) })),
   ),
   answer: {

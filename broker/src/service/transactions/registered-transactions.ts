@@ -13,18 +13,18 @@ import type { AccessControl } from '../../security/access-control.ts'
 import type { BrokerAddresses, LeaderEndpoint } from '../broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
 import { userOf } from '../user-of.ts'
-import { hold } from './hold.ts'
 import type { Joins } from './joins.ts'
 import type { LatestConnections } from './latest-connections.ts'
 import { JOIN_TRANSACTIONS } from './peer-requests.ts'
 import { identityFault } from './producer-identity.ts'
+import { retryTransient } from './retry-transient.ts'
 import { runEach } from './run-each.ts'
-import type { TransactionPlaces } from './transaction-places.ts'
+import type { TransactionLocator } from './transaction-locator.ts'
 import type { TransactionsTopic } from './transactions-topic.ts'
 
 export interface RegisteredTransactionsOptions {
   readonly transactions: TransactionCoordinator
-  readonly places: TransactionPlaces
+  readonly places: TransactionLocator
   readonly topic: TransactionsTopic
   readonly joins: Joins
   readonly connections: LatestConnections
@@ -98,7 +98,7 @@ export class RegisteredTransactions {
       return active.run((shard, nowMs) => shard.registered.end({ transactionalId, transaction, outcome }, nowMs))
     }
     // Retry here, because the client's retry backoff is longer than writing the markers takes.
-    const answer = await hold(this.#options.clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
+    const answer = await retryTransient(this.#options.clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
     const { error, next } = accepted(answer)
     if (error !== null) throw error
     if (next !== null) return next

@@ -6,7 +6,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
 import type {
   EndAnswer,
-  Ending,
+  EndRequest,
   InitRequest,
   Question,
   TransactionSummary,
@@ -32,7 +32,7 @@ import {
   WRITE_MARKERS,
 } from './peer-requests.ts'
 import { runEach } from './run-each.ts'
-import type { TransactionPlaces } from './transaction-places.ts'
+import type { TransactionLocator } from './transaction-locator.ts'
 import type { TransactionsTopic } from './transactions-topic.ts'
 
 export type { TransactionId, TransactionSummary }
@@ -42,7 +42,7 @@ export interface TransactionApiOptions {
   readonly image: () => MetadataImage
   readonly transactions: TransactionCoordinator
   readonly participants: Participants
-  readonly places: TransactionPlaces
+  readonly places: TransactionLocator
   readonly topic: TransactionsTopic
   readonly requests: PeerRequests
   readonly access: AccessControl
@@ -118,7 +118,7 @@ export class TransactionApi {
       throw invalidField('endings', `endings has ${endings.length} entries; it must have 1 to ${ENDINGS_MAX}`)
     }
     const ended: EndAnswer[] = []
-    const byBroker = new Map<number, { readonly place: number; readonly ending: Ending }[]>()
+    const byBroker = new Map<number, { readonly place: number; readonly ending: EndRequest }[]>()
     for (const [place, ending] of endings.entries()) {
       try {
         const checked = await this.#check(context, ending)
@@ -172,7 +172,7 @@ export class TransactionApi {
   }
 
   /** Checks that the caller may write to every participant of the transaction that it ends. */
-  async #check(context: RequestContext, ending: TransactionEnding): Promise<Ending> {
+  async #check(context: RequestContext, ending: TransactionEnding): Promise<EndRequest> {
     const { access } = this.#options
     const participants: Participant[] = []
     for (const named of ending.partitions) participants.push(await this.#partitionOf(context, named))
@@ -206,7 +206,7 @@ export class TransactionApi {
     return { kind: 'partition', topicId, partition }
   }
 
-  async #askEach(coordinatorId: number, endings: readonly Ending[]): Promise<readonly EndAnswer[]> {
+  async #askEach(coordinatorId: number, endings: readonly EndRequest[]): Promise<readonly EndAnswer[]> {
     try {
       const answers = await this.#options.requests.ask(coordinatorId, END_TRANSACTIONS, endings)
       return answers.map((answer) => (isStratalogError(answer) ? failed(answer) : answer))
@@ -224,7 +224,7 @@ export class TransactionApi {
   }
 
   /** Ends transactions on this coordinator. Those in the same state partition are committed together. */
-  #endHere(endings: readonly Ending[]): Promise<Results<EndAnswer>> {
+  #endHere(endings: readonly EndRequest[]): Promise<Results<EndAnswer>> {
     return runEach(this.#options.transactions, endings, (ending, active) =>
       active.run((shard, nowMs) => shard.end(ending, nowMs)),
     )

@@ -9,19 +9,19 @@ import { BatchGate } from './batch-gate.ts'
 import { Joins } from './joins.ts'
 import { LatestConnections } from './latest-connections.ts'
 import { MarkerSender } from './marker-sender.ts'
-import { OlderTransactions } from './older-transactions.ts'
 import { OpenTransactions } from './open-transactions.ts'
 import { Participants } from './participants.ts'
 import { RegisteredTransactions } from './registered-transactions.ts'
 import { TransactionApi, type TransactionApiOptions } from './transaction-api.ts'
 import { TransactionDescriptions } from './transaction-descriptions.ts'
-import { TransactionPlaces, type TransactionPlacesOptions } from './transaction-places.ts'
+import { TransactionLocator, type TransactionLocatorOptions } from './transaction-locator.ts'
 import { TransactionsTopic, type TransactionsTopicOptions } from './transactions-topic.ts'
+import { TransactionsV1 } from './transactions-v1.ts'
 
 export interface TransactionServicesOptions
   extends Omit<TransactionApiOptions, 'participants' | 'places' | 'topic'>,
     Omit<TransactionsTopicOptions, 'places' | 'clock'>,
-    Pick<TransactionPlacesOptions, 'locator'> {
+    Pick<TransactionLocatorOptions, 'locator'> {
   readonly registry: ReplicaRegistry
   readonly coordinator: GroupCoordinator
   readonly queues: Pick<QueueHost, 'openToWork'>
@@ -35,14 +35,14 @@ export class TransactionServices {
   readonly api: TransactionApi
   /** For clients of the Kafka protocol. */
   readonly registered: RegisteredTransactions
-  readonly older: OlderTransactions
+  readonly older: TransactionsV1
   readonly connections: LatestConnections = new LatestConnections()
   readonly descriptions: TransactionDescriptions
   readonly batches: BatchGate
   readonly #open: OpenTransactions
 
   constructor(options: TransactionServicesOptions) {
-    const places = new TransactionPlaces(options)
+    const places = new TransactionLocator(options)
     const participants = new Participants(options)
     const sender = new MarkerSender({ ...options, places })
     options.transactions.sendWith((markers, from) => sender.send(markers, from))
@@ -50,7 +50,7 @@ export class TransactionServices {
     const joins = new Joins(shared)
     this.api = new TransactionApi({ ...shared, participants })
     this.registered = new RegisteredTransactions({ ...shared, joins, connections: this.connections })
-    this.older = new OlderTransactions({ ...shared, joins, connections: this.connections })
+    this.older = new TransactionsV1({ ...shared, joins, connections: this.connections })
     this.descriptions = new TransactionDescriptions(options)
     this.batches = new BatchGate({ ...options, joins })
     this.#open = new OpenTransactions({ ...shared, partitions: options.withTransactions, participants })

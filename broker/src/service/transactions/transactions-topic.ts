@@ -6,12 +6,12 @@ import { featureGate, featureRefusal } from '../../config/feature-levels.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { TransactionPlaces } from './transaction-places.ts'
+import type { TransactionLocator } from './transaction-locator.ts'
 
 export interface TransactionsTopicOptions {
   readonly image: () => MetadataImage
   readonly controller: () => Pick<ControllerClient, 'ensureTransactionsTopic'>
-  readonly places: TransactionPlaces
+  readonly places: TransactionLocator
   readonly cluster: PartitionLeaders
   readonly clock: Pick<Clock, 'schedule'>
 }

@@ -131,7 +131,7 @@ export class RightsCluster implements KafkaTarget, GrpcTarget {
   #recordingServer() {
     type Outbound = OutboundStream<unknown>
     return {
-      nameError: (error: unknown) => error,
+      toClientError: (error: unknown) => error,
       unary: ({ path }: AnyMethod, handle: (request: unknown, context: RequestContext) => unknown) => {
         this.#grpc.set(path, async (request) => await handle(request, contextOf(ALICE)))
       },

@@ -19,10 +19,10 @@ import type { PoisonedEvent } from '../../subscription-events.ts'
 import type { GroupPartition } from '../group-partition.ts'
 import type { GroupSession } from '../group-session.ts'
 import type { DeliveredEntry } from '../offset-tracker.ts'
-import { CrashSearch } from './crash-search.ts'
 import { DeadLetterTopics, sendDeadLetter, toDeadLetter } from './dead-letter.ts'
 import { decide, type FinalPolicy, isEnd, isWorthRetrying } from './error-policy.ts'
 import { KeyedTasks } from './keyed-tasks.ts'
+import { PoisonRecordSearch } from './poison-record-search.ts'
 import { callHandler } from './process-tracing.ts'
 import { openRecordSeries, type RecordOutputs, type RecordSeries } from './record-series.ts'
 import type { ResolvedRunOptions } from './run-options.ts'
@@ -53,7 +53,7 @@ export class RecordRunner<K, V> {
   /** null = the run has no transactions. */
   #series: RecordSeries<Task<K, V>> | null = null
   readonly #tasks: KeyedTasks<Task<K, V>>
-  readonly #crashSearch: CrashSearch<Task<K, V>>
+  readonly #crashSearch: PoisonRecordSearch<Task<K, V>>
   readonly #deadLetterTopics: DeadLetterTopics
   readonly #stopping = new AbortController()
   #failure: { readonly error: unknown } | null = null
@@ -76,7 +76,7 @@ export class RecordRunner<K, V> {
       task.onSettled === undefined ? this.#work(task) : this.#work(task).then(() => this.#reportSettled(task)),
     )
     const { commits, member } = session
-    this.#crashSearch = new CrashSearch({
+    this.#crashSearch = new PoisonRecordSearch({
       work: (task, endedCount) =>
         new Promise((resolve) => this.#begin({ ...task, endedCount, onSettled: () => resolve() })),
       release: (task) => this.#begin(task),

@@ -137,7 +137,7 @@ export class QueueSimulation implements TransactionsQueue {
     else if (what < 149) this.#speak()
     else if (what < 179) this.#endSave()
     else if (what < 185) this.#leave()
-    else if (what < 191) this.#bury()
+    else if (what < 191) this.#writeDeadLetter()
     else if (what < 193) this.#nowMs += LOCK_MS
     else if (what < 196) this.#drop(this.#random.below(PARTITIONS))
     else if (what < 200) this.#failOver()
@@ -155,7 +155,7 @@ export class QueueSimulation implements TransactionsQueue {
     else this.#say(held, { kind: 'done' })
     this.#transact()
     this.#endSave()
-    this.#bury()
+    this.#writeDeadLetter()
     this.#react()
   }
 
@@ -576,7 +576,7 @@ export class QueueSimulation implements TransactionsQueue {
     return Array.from({ length: PARTITIONS }, (_, partition) => starts[partition] ?? 0)
   }
 
-  #bury(): void {
+  #writeDeadLetter(): void {
     for (const dead of this.#dying.splice(0)) {
       const job = this.#jobs.at(dead.delivery)
       job.hasLetter = true
@@ -586,7 +586,7 @@ export class QueueSimulation implements TransactionsQueue {
         return
       }
       if (!job.hasEnded) this.#end(job)
-      this.#coordinator.dispatch.buried(dead)
+      this.#coordinator.dispatch.deadLettered(dead)
     }
   }
 

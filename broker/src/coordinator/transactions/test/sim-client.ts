@@ -4,7 +4,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
-import type { EndAnswer, Ending, InitRequest } from '../transaction-requests.ts'
+import type { EndAnswer, EndRequest, InitRequest } from '../transaction-requests.ts'
 import type { Outcome, TransactionId } from '../transaction-types.ts'
 import type { SimParticipant, WriteAnswer } from './sim-participant.ts'
 import { refusal, SimProcess } from './sim-process.ts'
@@ -21,7 +21,7 @@ export interface ClientWorld {
   /** The rest may be lost, late, or come again. */
   init(request: InitRequest, answer: (response: readonly TransactionId[] | StratalogError) => void): void
   write(participant: SimParticipant, transaction: SimTransaction, answer: (response: WriteAnswer) => void): void
-  end(ending: Ending, answer: (response: EndAnswer | StratalogError) => void): void
+  end(ending: EndRequest, answer: (response: EndAnswer | StratalogError) => void): void
   began(transaction: SimTransaction): void
 }
 
@@ -98,7 +98,7 @@ export class SimClient extends SimProcess {
   #end(transaction: SimTransaction, participants: readonly SimParticipant[], outcome: Outcome): void {
     const { timeline } = this.#world
     const askedMs = timeline.now
-    const ending: Ending = {
+    const ending: EndRequest = {
       ...{ transaction: transaction.id, principal: this.#principal, outcome },
       participants: participants.map(({ participant }) => participant),
     }

@@ -32,7 +32,7 @@ export interface OlderWorld extends Omit<ClientWorld, 'init' | 'write' | 'end' |
 
 const RESTART_MS_MAX = 2000
 
-export class SimOlderClient extends SimProcess {
+export class SimV1Client extends SimProcess {
   readonly #world: OlderWorld
   readonly #transactionalId: string
 

@@ -14,7 +14,7 @@ import { invariant, StratalogError } from '@stratalog/proto'
 import { Random, Timeline } from 'raft-ts/testing'
 import type {
   EndAnswer,
-  Ending,
+  EndRequest,
   InitRequest,
   Joining,
   Question,
@@ -30,7 +30,7 @@ import type { Marker, Participant, TransactionId } from '../transaction-types.ts
 import { participantKey } from '../transaction-types.ts'
 import { SimClient } from './sim-client.ts'
 import { type CoordinatorWorld, SimCoordinator } from './sim-coordinator.ts'
-import { type OlderWorld, type OlderWrite, SimOlderClient } from './sim-older-client.ts'
+import { type OlderWorld, type OlderWrite, SimV1Client } from './sim-older-client.ts'
 import { type ParticipantWorld, SimParticipant, type WriteAnswer } from './sim-participant.ts'
 import type { SimProcess } from './sim-process.ts'
 import { type RegisteredWorld, SimRegisteredClient } from './sim-registered-client.ts'
@@ -53,7 +53,7 @@ const CLIENTS: readonly ((world: TransactionSimulation) => SimProcess)[] = [
   ...Array.from({ length: 2 }, () => (world: TransactionSimulation) => {
     return new SimRegisteredClient(world, world.random.pick(TRANSACTIONAL_IDS))
   }),
-  (world) => new SimOlderClient(world, world.random.pick(TRANSACTIONAL_IDS)),
+  (world) => new SimV1Client(world, world.random.pick(TRANSACTIONAL_IDS)),
 ]
 const CONFIG: TransactionConfig = {
   timeoutDefaultMs: 10_000,
@@ -125,7 +125,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.init(request, nowMs), reply))
   }
 
-  end(ending: Ending, answer: (response: EndAnswer | StratalogError) => void): void {
+  end(ending: EndRequest, answer: (response: EndAnswer | StratalogError) => void): void {
     this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.end(ending, nowMs), reply))
   }
 

@@ -43,7 +43,7 @@ async function openQueue(options: Partial<QueueOptions> = {}): Promise<OpenQueue
   const queue = await Queue.open({
     ...{ topic: { name: 'orders', topicId: TOPIC_ID, partitionCount: 1 }, groupId: 'orders', read, clock },
     ...{ active: active(replica.partition), rules: RULES, random: () => 0.5 },
-    bury: async () => assert.fail('no job is dead'),
+    writeDeadLetter: async () => assert.fail('no job is dead'),
     warn: (error) => assert.fail(String(error)),
     ...options,
   })
@@ -111,13 +111,13 @@ test('the log does not grow while a job is released again and again', async () =
 
 // rabbitmq-server#8495
 test('a job waits for room among the dead letters, and holds up no other', async () => {
-  const buried: string[] = []
+  const deadLettered: string[] = []
   const warnings: string[] = []
   let isFull = true
   const { clock, queue, worker } = await openQueue({
-    bury: async (_, { value }) => {
+    writeDeadLetter: async (_, { value }) => {
       if (isFull) throw new StratalogError('QUEUE_FULL')
-      buried.push(String(value))
+      deadLettered.push(String(value))
     },
     warn: (_, text) => warnings.push(text),
   })
@@ -127,9 +127,9 @@ test('a job waits for room among the dead letters, and holds up no other', async
   const [good] = await queue.take(worker, 1, 1000, signal)
   await queue.settle([{ delivery: good!, outcome: { kind: 'done' } }])
   await clock.advance(10 * 60_000, turn)
-  assert.deepEqual([buried, queue.firstOpenOffsets()], [[], [0]])
+  assert.deepEqual([deadLettered, queue.firstOpenOffsets()], [[], [0]])
   assert.ok(warnings.length > 0)
   isFull = false
   await clock.advance(60_000, turn)
-  assert.deepEqual([buried, queue.firstOpenOffsets()], [['a'], [JOBS.length]])
+  assert.deepEqual([deadLettered, queue.firstOpenOffsets()], [['a'], [JOBS.length]])
 })

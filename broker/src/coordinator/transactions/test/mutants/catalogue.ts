@@ -144,7 +144,7 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
   ),
   plant(
     'answers-older-clients-without-leading',
-    'this project (older-clients.ts)',
+    'this project (transaction-v1-clients.ts)',
     COORDINATOR,
     '    if (needsLead && leader.isDeposed) return\n',
     '',

@@ -4,7 +4,7 @@ import type { Gap, Record as JsonRecord, TailMessage } from '@stratalog/proto/ht
 import type { WebSocket } from 'ws'
 import { apiErrorOf } from '../../error-answer.ts'
 import type { EventStream } from '../../event-stream.ts'
-import type { LastingAnswer } from '../../lasting-answer.ts'
+import type { StreamingResponse } from '../../streaming-response.ts'
 import type { UnsentBytes } from '../../unsent-bytes.ts'
 
 /** Records of one partition, or a notice that records were deleted. */
@@ -56,9 +56,9 @@ export class TailEvents implements TailOutput {
 }
 
 export class TailLines implements TailOutput {
-  readonly #lines: LastingAnswer
+  readonly #lines: StreamingResponse
 
-  constructor(lines: LastingAnswer) {
+  constructor(lines: StreamingResponse) {
     this.#lines = lines
   }
 

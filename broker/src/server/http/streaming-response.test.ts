@@ -4,7 +4,7 @@ import { createServer, type ServerResponse } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { test } from 'node:test'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
-import { LastingAnswer } from './lasting-answer.ts'
+import { StreamingResponse } from './streaming-response.ts'
 import { UnsentBytes } from './unsent-bytes.ts'
 
 test('write() after an external end() resolves and isOpen is false', async (t) => {
@@ -18,7 +18,7 @@ test('write() after an external end() resolves and isOpen is false', async (t) =
   client.write('GET / HTTP/1.1\r\nhost: localhost\r\n\r\n')
   const [, response] = (await once(server, 'request')) as [unknown, ServerResponse]
   const memory = new FetchMemory(1024)
-  const answer = new LastingAnswer(response, '\n', new UnsentBytes(new FetchAccount(memory), t.signal))
+  const answer = new StreamingResponse(response, '\n', new UnsentBytes(new FetchAccount(memory), t.signal))
   // More than the socket buffers hold for a client that does not read.
   const taken = answer.write('x'.repeat(20_000_000))
   assert.equal(answer.isOpen, true)

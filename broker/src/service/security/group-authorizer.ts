@@ -4,8 +4,8 @@
  * Unauthorized topics are rejected before their existence is checked.
  */
 import { StratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../coordinator/group-coordinator.ts'
-import { type AccessControl, CLUSTER } from '../security/access-control.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import {
   failedOffset,
   findTopic,
@@ -13,13 +13,13 @@ import {
   type OffsetResult,
   type TopicName,
   type TopicPartitions,
-} from './group-topics.ts'
-import { awaitTopics } from './known-topics.ts'
-import type { RequestContext } from './request-context.ts'
-import type { TopicLookup } from './topic-lookup.ts'
-import { refusalById } from './topic-names.ts'
+} from '../group-topics.ts'
+import { awaitTopics } from '../known-topics.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topic-lookup.ts'
+import { refusalById } from '../topic-names.ts'
 
-export interface GroupRightsOptions {
+export interface GroupAuthorizerOptions {
   readonly access: AccessControl
   readonly coordinator: Pick<GroupCoordinator, 'topics'>
   readonly lookup: TopicLookup
@@ -30,10 +30,10 @@ export interface DividedTopics<Named> {
   readonly refused: ReadonlyMap<Named, StratalogError>
 }
 
-export class GroupRights {
-  readonly #options: GroupRightsOptions
+export class GroupAuthorizer {
+  readonly #options: GroupAuthorizerOptions
 
-  constructor(options: GroupRightsOptions) {
+  constructor(options: GroupAuthorizerOptions) {
     this.#options = options
   }
 

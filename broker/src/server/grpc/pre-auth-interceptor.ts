@@ -15,17 +15,21 @@ import { type CallLogins, isOpenToAll } from './call-logins.ts'
 import { statusOf } from './call-status.ts'
 import { errorForClient } from './error-for-client.ts'
 
-export interface NewcomerCallsOptions {
+export interface PreAuthInterceptorOptions {
   readonly logins: CallLogins
   readonly connectionOf: (ends: ConnectionEnds) => ClientConnection
-  readonly nameError: (error: unknown, path: string) => StratalogError
+  readonly toClientError: (error: unknown, path: string) => StratalogError
 }
 
 type Call = Parameters<ServerInterceptor>[1]
 
 const OPEN_REQUEST_BYTES_MAX = 4096
 
-export function newcomerCalls({ logins, connectionOf, nameError }: NewcomerCallsOptions): ServerInterceptor {
+export function preAuthInterceptor({
+  logins,
+  connectionOf,
+  toClientError,
+}: PreAuthInterceptorOptions): ServerInterceptor {
   return ({ path, requestStream }, call) => {
     const connection = connectionOf(call.getConnectionInfo())
     if (connection.newcomer !== null && isOpenToAll(path)) limitRequests(call, OPEN_REQUEST_BYTES_MAX)
@@ -40,7 +44,7 @@ export function newcomerCalls({ logins, connectionOf, nameError }: NewcomerCalls
           () => undefined,
         )
         const refuse = (error: unknown): void => {
-          guarded.sendStatus(statusOf(errorForClient(connection, nameError(error, path))))
+          guarded.sendStatus(statusOf(errorForClient(connection, toClientError(error, path))))
         }
         const login = logins.authenticate(path, context, metadata)
         if (login === null) pass(metadata)
@@ -59,7 +63,7 @@ function limitRequests(call: Call, bytesMax: number): void {
   const { decoder } = internals
   invariant(
     typeof internals.maxReceiveMessageSize === 'number' && typeof decoder?.maxReadMessageLength === 'number',
-    'this version of grpc-js keeps its limits elsewhere: adapt newcomer-calls.ts',
+    'this version of grpc-js keeps its limits elsewhere: adapt pre-auth-interceptor.ts',
   )
   internals.maxReceiveMessageSize = bytesMax
   decoder.maxReadMessageLength = bytesMax

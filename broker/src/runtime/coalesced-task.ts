@@ -1,5 +1,5 @@
 /** Coalesces calls to an async task. A limited number of runs are in flight; further callers share one queued run. */
-export class GatheredRuns {
+export class CoalescedTask {
   readonly #work: () => Promise<void>
   readonly #underWayMax: number
   /** In the order of their beginnings. */

@@ -11,7 +11,7 @@ import { holdSent } from './entry-memory.ts'
 import type { PeerTransport } from './peer-transport.ts'
 import { brokerOfNode } from './raft-ids.ts'
 
-export interface Room {
+export interface ReplicaDiskSpace {
   /** True if no broker is low on disk space. */
   readonly isAmple: boolean
   /** Reserves space for bytes that this broker has accepted. */
@@ -25,7 +25,7 @@ export interface Room {
 }
 
 /** For logs that may use the reserve: metadata and consumer groups. */
-export const AMPLE_ROOM: Room = {
+export const AMPLE_DISK_SPACE: ReplicaDiskSpace = {
   isAmple: true,
   spend: () => undefined,
   written: () => undefined,
@@ -34,12 +34,12 @@ export const AMPLE_ROOM: Room = {
 }
 
 /** Whether the receiver has disk space for the message's entries. */
-function hasRoomFor(message: Message<Buffer>, room: Room): boolean {
+function hasRoomFor(message: Message<Buffer>, room: ReplicaDiskSpace): boolean {
   return room.isAmple || room.takesReplicatedRecords(brokerOfNode(message.to)) || !carriesRecords(message)
 }
 
 /** Whether `self` and most of the voters accept client records. */
-export function canAcceptRecords(room: Room, self: NodeId, voters: readonly NodeId[]): boolean {
+export function canAcceptRecords(room: ReplicaDiskSpace, self: NodeId, voters: readonly NodeId[]): boolean {
   const withRoom = voters.filter((node) => room.takesRecords(brokerOfNode(node)))
   return room.takesRecords(brokerOfNode(self)) && 2 * withRoom.length > voters.length
 }
@@ -68,15 +68,20 @@ const NONE: readonly NodeId[] = []
  * anyway, which Raft treats as lost messages. Records therefore do not accumulate in memory, and a replica with a full
  * disk still votes, learns of commits and counts as live.
  */
-export class RoomGate {
+export class DiskSpaceGate {
   readonly #node: RawNode<Buffer>
-  readonly #room: Room
+  readonly #room: ReplicaDiskSpace
   readonly #transport: PeerTransport
   readonly #log: Pick<PartitionLog, 'state'>
   /** Followers that get no entries for lack of disk space. */
   #heldOff: readonly NodeId[] = NONE
 
-  constructor(node: RawNode<Buffer>, room: Room, transport: PeerTransport, log: Pick<PartitionLog, 'state'>) {
+  constructor(
+    node: RawNode<Buffer>,
+    room: ReplicaDiskSpace,
+    transport: PeerTransport,
+    log: Pick<PartitionLog, 'state'>,
+  ) {
     this.#node = node
     this.#room = room
     this.#transport = transport

@@ -1,34 +1,34 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DiskRoom, type RoomLevel, roomLevel, roomLimits } from './disk-room.ts'
+import { type DiskSpaceLevel, DiskSpaceMonitor, diskSpaceLevel, diskSpaceLimits } from './disk-space.ts'
 import type { DiskSpace } from './file-system.ts'
 
 const MIB = 1024 * 1024
 const GIB = 1024 * MIB
 
 test('the reserve is a twentieth of the disk, within 8 MiB and 1 GiB, and never more than a quarter', () => {
-  const reserveOf = (totalBytes: number): number => roomLimits(totalBytes, null).reserveBytes
+  const reserveOf = (totalBytes: number): number => diskSpaceLimits(totalBytes, null).reserveBytes
   assert.equal(reserveOf(4000 * GIB), GIB)
   assert.equal(reserveOf(10 * GIB), 10 * GIB * 0.05)
   assert.equal(reserveOf(60 * MIB), 8 * MIB)
   assert.equal(reserveOf(16 * MIB), 4 * MIB)
-  assert.equal(roomLimits(4000 * GIB, 5 * GIB).reserveBytes, 5 * GIB)
-  assert.equal(roomLimits(4000 * GIB, 0).reserveBytes, 0)
+  assert.equal(diskSpaceLimits(4000 * GIB, 5 * GIB).reserveBytes, 5 * GIB)
+  assert.equal(diskSpaceLimits(4000 * GIB, 0).reserveBytes, 0)
 })
 
 test('the warning begins well above the reserve on disks of any size', () => {
   for (const totalBytes of [16 * MIB, 60 * MIB, 10 * GIB, 250 * GIB, 4000 * GIB]) {
-    const { lowBytes, reserveBytes, exhaustedBytes } = roomLimits(totalBytes, null)
+    const { lowBytes, reserveBytes, exhaustedBytes } = diskSpaceLimits(totalBytes, null)
     assert.ok(lowBytes >= 1.5 * reserveBytes && lowBytes < totalBytes)
     assert.ok(exhaustedBytes <= reserveBytes / 2)
   }
-  assert.equal(roomLimits(250 * GIB, null).lowBytes, 5 * GIB)
+  assert.equal(diskSpaceLimits(250 * GIB, null).lowBytes, 5 * GIB)
 })
 
 test('levels begin at their limits and end a little above them', () => {
   const limits = { lowBytes: 2000, reserveBytes: 1000, exhaustedBytes: 250 }
-  const levels = (before: RoomLevel, ...frees: number[]): RoomLevel[] =>
-    frees.map((freeBytes) => roomLevel(freeBytes, limits, before))
+  const levels = (before: DiskSpaceLevel, ...frees: number[]): DiskSpaceLevel[] =>
+    frees.map((freeBytes) => diskSpaceLevel(freeBytes, limits, before))
   assert.deepEqual(levels('ample', 2000, 1999, 999, 249), ['ample', 'low', 'reserve', 'exhausted'])
   assert.deepEqual(levels('reserve', 1000, 1124, 1125, 2000, 2250), ['reserve', 'reserve', 'low', 'low', 'ample'])
   assert.deepEqual(levels('exhausted', 0, 281, 282), ['exhausted', 'exhausted', 'reserve'])
@@ -36,11 +36,11 @@ test('levels begin at their limits and end a little above them', () => {
 
 class Disk {
   space: DiskSpace | null | Error = { freeBytes: 1000 * MIB, totalBytes: 1000 * MIB }
-  readonly levels: RoomLevel[] = []
+  readonly levels: DiskSpaceLevel[] = []
   readonly failures: unknown[] = []
   queryCount = 0
   tick: () => void = () => undefined
-  readonly room = new DiskRoom({
+  readonly room = new DiskSpaceMonitor({
     query: async () => {
       this.queryCount++
       const { space } = this

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { test } from 'node:test'
-import { SlowLine } from './slow-line.ts'
+import { SlowLine } from './slow-link.ts'
 
 /** Sends back what it gets, and keeps its connections until disposed. */
 async function startEcho(): Promise<{ port: number } & AsyncDisposable> {

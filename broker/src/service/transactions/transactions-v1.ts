@@ -13,14 +13,14 @@ import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
 import { resultOrError } from '../result-or-error.ts'
 import type { TopicLookup } from '../topic-lookup.ts'
-import { hold } from './hold.ts'
 import type { Joins } from './joins.ts'
 import type { LatestConnections } from './latest-connections.ts'
 import { TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
 import { identityFault } from './producer-identity.ts'
+import { retryTransient } from './retry-transient.ts'
 import { runEach } from './run-each.ts'
 
-export interface OlderTransactionsOptions {
+export interface TransactionsV1Options {
   readonly transactions: TransactionCoordinator
   readonly joins: Joins
   readonly connections: LatestConnections
@@ -31,16 +31,16 @@ export interface OlderTransactionsOptions {
 }
 
 /** A client's request about one of its transactions. */
-export interface OlderRequest {
+export interface V1Request {
   readonly transactionalId: string
   /** The producer id and epoch as the client knows them. */
   readonly transaction: TransactionId
 }
 
-export class OlderTransactions {
-  readonly #options: OlderTransactionsOptions
+export class TransactionsV1 {
+  readonly #options: TransactionsV1Options
 
-  constructor(options: OlderTransactionsOptions) {
+  constructor(options: TransactionsV1Options) {
     this.#options = options
     const { requests, transactions } = options
     requests.serve(TRANSLATE_TRANSACTIONS, (all) =>
@@ -59,7 +59,7 @@ export class OlderTransactions {
    */
   async addPartitions(
     context: RequestContext,
-    request: OlderRequest,
+    request: V1Request,
     partitions: readonly { readonly topic: string; readonly partition: number }[],
   ): Promise<readonly (StratalogError | null)[]> {
     this.#assertUsable(context, request)
@@ -72,14 +72,14 @@ export class OlderTransactions {
   }
 
   /** Errors: as for {@link addPartitions}, GROUP_AUTHORIZATION_FAILED. */
-  async addGroup(context: RequestContext, request: OlderRequest, groupId: string): Promise<void> {
+  async addGroup(context: RequestContext, request: V1Request, groupId: string): Promise<void> {
     this.#assertUsable(context, request)
     this.#options.access.assert(context, 'read', 'group', groupId)
     await this.#join(request, [{ kind: 'group', groupId }])
   }
 
   /** Errors: as for {@link addPartitions}, INVALID_TXN_STATE. */
-  async end(context: RequestContext, request: OlderRequest, outcome: Outcome): Promise<void> {
+  async end(context: RequestContext, request: V1Request, outcome: Outcome): Promise<void> {
     this.#assertUsable(context, request)
     await this.#run(request, (shard, nowMs) => shard.older.end({ ...request, outcome }, nowMs))
   }
@@ -88,14 +88,14 @@ export class OlderTransactions {
    * Returns the internal transaction id for a group's offset commit. Errors: INVALID_TXN_STATE if the group has not
    * joined, and others.
    */
-  async nameFor(groupId: string, request: OlderRequest): Promise<TransactionId> {
+  async nameFor(groupId: string, request: V1Request): Promise<TransactionId> {
     const translating = { ...request, participant: { kind: 'group', groupId }, baseSequence: 0 } as const
     const answer = await this.#options.joins.translate(translating)
     if (isStratalogError(answer)) throw answer
     return answer.transaction
   }
 
-  #assertUsable(context: RequestContext, { transactionalId }: OlderRequest): void {
+  #assertUsable(context: RequestContext, { transactionalId }: V1Request): void {
     const { access, connections } = this.#options
     access.assert(context, 'write', 'transactional-id', transactionalId)
     connections.note(context, transactionalId)
@@ -114,12 +114,12 @@ export class OlderTransactions {
     return isStratalogError(found) ? found : { kind: 'partition', topicId: found.topicId, partition }
   }
 
-  #join(request: OlderRequest, participants: readonly Participant[]): Promise<void> {
+  #join(request: V1Request, participants: readonly Participant[]): Promise<void> {
     return this.#run(request, (shard, nowMs) => shard.older.join({ ...request, participants }, nowMs))
   }
 
   async #run(
-    { transactionalId, transaction }: OlderRequest,
+    { transactionalId, transaction }: V1Request,
     command: TransactionCommand<StratalogError | null>,
   ): Promise<void> {
     const { transactions, clock } = this.#options
@@ -130,7 +130,7 @@ export class OlderTransactions {
       await active.prepare(1)
       return await active.run(command)
     }
-    const refusal = await hold(clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
+    const refusal = await retryTransient(clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
     if (refusal !== null) throw refusal
   }
 }

@@ -5,15 +5,15 @@ import type { UnsentBytes } from './unsent-bytes.ts'
 /** Keep-alive interval. It stops proxies from closing an idle response and detects disconnected clients. */
 const SIGN_OF_LIFE_MS = 15_000
 
-export class LastingAnswer {
+export class StreamingResponse {
   readonly #response: ServerResponse
   readonly #unsent: UnsentBytes
 
-  /** @param signOfLife keep-alive text that clients ignore. */
-  constructor(response: ServerResponse, signOfLife: string, unsent: UnsentBytes) {
+  /** @param keepAlive keep-alive text that clients ignore. */
+  constructor(response: ServerResponse, keepAlive: string, unsent: UnsentBytes) {
     this.#response = response
     this.#unsent = unsent
-    const timer = setInterval(() => void this.write(signOfLife), SIGN_OF_LIFE_MS).unref()
+    const timer = setInterval(() => void this.write(keepAlive), SIGN_OF_LIFE_MS).unref()
     response.once('close', () => clearInterval(timer))
     // The response to HEAD is complete with its headers.
     if (response.req.method === 'HEAD') response.end()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LineRate, type UnderWay } from './line-rate.ts'
+import { LineRate, type UnderWay } from './link-rate.ts'
 
 interface Line {
   readonly bytesPerMs: number

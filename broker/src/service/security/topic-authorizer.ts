@@ -3,9 +3,9 @@
  * authorized on first use, and again only after an ACL change.
  */
 import type { StratalogError } from '@stratalog/proto'
-import type { AccessControl } from '../security/access-control.ts'
-import { type Interruption, interruptionOf } from '../security/call-authorization.ts'
-import type { RequestContext } from './request-context.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { type Interruption, interruptionOf } from '../../security/call-authorization.ts'
+import type { RequestContext } from '../request-context.ts'
 
 interface TopicQuery {
   readonly topic: string
@@ -14,7 +14,7 @@ interface TopicQuery {
 /** Maximum cached topics. Beyond that the cache is cleared. */
 const TOPICS_MAX = 1000
 
-export class TopicRights {
+export class TopicAuthorizer {
   readonly #access: AccessControl
   readonly #context: RequestContext
   readonly #operation: 'read' | 'write' | 'describe'

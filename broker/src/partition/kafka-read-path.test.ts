@@ -15,8 +15,8 @@ import { clientBatch, keyedClientBatch } from '../testing/client-batches.ts'
 import { FakeFileSystem } from '../testing/fake-file-system.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { ReplicaSet } from '../testing/replica-set.ts'
+import { readRecordBatches } from './kafka-read-path.ts'
 import type { Partition } from './partition.ts'
-import { readRecordBatches } from './record-path.ts'
 
 type Kind = 'data' | 'control' | 'emptied'
 

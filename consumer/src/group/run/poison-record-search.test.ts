@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GroupPartition } from '../group-partition.ts'
-import { CrashSearch, type SearchedTask } from './crash-search.ts'
+import { PoisonRecordSearch, type SearchedTask } from './poison-record-search.ts'
 
 type Interruption = GroupPartition['interrupted']
 
@@ -17,7 +17,7 @@ function partitionWith(number: number, visibleEnd: number, interrupted: Interrup
 class Search {
   readonly log: string[] = []
   underWay = 0
-  readonly suspects: CrashSearch<SearchedTask> = new CrashSearch({
+  readonly suspects: PoisonRecordSearch<SearchedTask> = new PoisonRecordSearch({
     work: async ({ record, partition }, endedCount) => {
       this.underWay++
       await new Promise((resolve) => setImmediate(resolve))

@@ -3,15 +3,15 @@ import { InvariantError } from '@stratalog/proto'
 import type { DeadJob, JobContent, JobPlace } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
-export interface BurialsOptions {
+export interface DeadLetterWriterOptions {
   /** Writes a job to the dead-letter topic. Rejects if the write may have failed. */
-  readonly bury: (dead: DeadJob, content: JobContent) => Promise<void>
+  readonly writeDeadLetter: (dead: DeadJob, content: JobContent) => Promise<void>
   /**
    * Reads a job that is not in memory. Returns undefined if it cannot be read now, and null if it is no longer in the
    * log.
    */
   readonly read: (place: JobPlace) => Promise<JobContent | null | undefined>
-  readonly onBuried: (dead: DeadJob) => void
+  readonly onWritten: (dead: DeadJob) => void
   /** Ends early when {@link isOver} becomes true. */
   readonly pause: (ms: number) => Promise<void>
   readonly isOver: () => boolean
@@ -25,20 +25,20 @@ const WARNING_INTERVAL_MS = 60_000
 const PAUSE_MIN_MS = 1000
 const PAUSE_MAX_MS = 60_000
 
-export class Burials {
-  readonly #options: BurialsOptions
+export class DeadLetterWriter {
+  readonly #options: DeadLetterWriterOptions
   readonly #running = new Set<Promise<void>>()
   /** Starts the writes that wait for a slot, oldest first. */
   readonly #waiting = new Set<() => void>()
   #inFlightCount = 0
   #nextWarningMs = Number.NEGATIVE_INFINITY
 
-  constructor(options: BurialsOptions) {
+  constructor(options: DeadLetterWriterOptions) {
     this.#options = options
   }
 
   begin(dead: DeadJob): void {
-    const burial = this.#bury(dead).finally(() => this.#running.delete(burial))
+    const burial = this.#writeDeadLetter(dead).finally(() => this.#running.delete(burial))
     this.#running.add(burial)
   }
 
@@ -47,8 +47,8 @@ export class Burials {
     if (this.#running.size > 0) await Promise.race([Promise.all(this.#running), this.#options.pause(timeoutMs)])
   }
 
-  async #bury(dead: DeadJob): Promise<void> {
-    const { bury, read, onBuried, pause, isOver } = this.#options
+  async #writeDeadLetter(dead: DeadJob): Promise<void> {
+    const { writeDeadLetter, read, onWritten, pause, isOver } = this.#options
     for (let pauseMs = PAUSE_MIN_MS; !isOver(); pauseMs = Math.min(PAUSE_MAX_MS, 2 * pauseMs)) {
       if (this.#inFlightCount < WRITES_IN_FLIGHT_MAX) this.#inFlightCount++
       else await new Promise<void>((resolve) => this.#waiting.add(resolve))
@@ -56,9 +56,9 @@ export class Burials {
         if (isOver()) return
         const content = dead.content ?? (await read(dead.delivery))
         // Null means that retention has already deleted the job.
-        if (content) await bury(dead, content)
+        if (content) await writeDeadLetter(dead, content)
         if (content !== undefined) {
-          onBuried(dead)
+          onWritten(dead)
           return
         }
       } catch (error) {

@@ -61,13 +61,13 @@ export interface EpochEnd {
   readonly endOffset: number
 }
 
-export type RecordReads = Pick<RecordPath, keyof RecordPath>
+export type RecordReads = Pick<KafkaReadPath, keyof KafkaReadPath>
 
 /** How long a leader asks its followers whether it still is one. */
 const CONFIRMATION_MS = 1000
 const SEARCH_BYTES = 64 * 1024
 
-export class RecordPath {
+export class KafkaReadPath {
   readonly #parts: ReplicaParts
   readonly #changes: Listeners
   readonly #refusal: (() => StratalogError | null) | null
@@ -225,7 +225,7 @@ export class RecordPath {
   }
 }
 
-/** See {@link RecordPath.read}. Errors: those of PartitionLog.read. */
+/** See {@link KafkaReadPath.read}. Errors: those of PartitionLog.read. */
 export async function readRecordBatches(
   log: PartitionLog,
   from: Offset,

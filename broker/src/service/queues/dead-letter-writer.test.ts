@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pauseOn } from '../../runtime/clock.ts'
 import { ManualClock, turn } from '../../testing/manual-clock.ts'
-import { Burials, WRITES_IN_FLIGHT_MAX } from './burials.ts'
+import { DeadLetterWriter, WRITES_IN_FLIGHT_MAX } from './dead-letter-writer.ts'
 
 const CONTENT = { timestampMs: 0, key: null, value: null, headers: [] }
 const WRITE_MS = 10
@@ -12,21 +12,25 @@ const OFFSETS = Array.from({ length: 3 * WRITES_IN_FLIGHT_MAX }, (_, offset) => 
 function beginAll(fails: (offset: number) => boolean) {
   const clock = new ManualClock()
   const state = { started: [] as number[], written: [] as number[], warningCount: 0, isOver: false }
-  const burials = new Burials({
+  const deadLetterWriter = new DeadLetterWriter({
     clock,
-    bury: async ({ delivery: { offset } }) => {
+    writeDeadLetter: async ({ delivery: { offset } }) => {
       state.started.push(offset)
       await pauseOn(clock, WRITE_MS)
       if (fails(offset)) throw new Error('unavailable')
     },
     read: async () => CONTENT,
-    onBuried: ({ delivery }) => state.written.push(delivery.offset),
+    onWritten: ({ delivery }) => state.written.push(delivery.offset),
     pause: (ms) => pauseOn(clock, ms),
     isOver: () => state.isOver,
     warn: () => state.warningCount++,
   })
   for (const offset of OFFSETS) {
-    burials.begin({ delivery: { partition: 0, offset, attempt: 1, epoch: 1 }, content: CONTENT, reason: 'rejected' })
+    deadLetterWriter.begin({
+      delivery: { partition: 0, offset, attempt: 1, epoch: 1 },
+      content: CONTENT,
+      reason: 'rejected',
+    })
   }
   return { state, advance: (ms: number) => clock.advance(ms, turn) }
 }

@@ -11,7 +11,7 @@
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { asStratalogError, type ErrorName, type StratalogError } from '@stratalog/proto'
 import type { SenderPort } from '../sender-port.ts'
-import type { CoordinatorCalls, EndAnswer, Ending } from './coordinator-calls.ts'
+import type { CoordinatorCalls, EndAnswer, EndRequest } from './coordinator-calls.ts'
 
 export interface Ended extends EndAnswer {
   /** Whether the transaction may have ended as requested despite the error. */
@@ -19,7 +19,7 @@ export interface Ended extends EndAnswer {
 }
 
 interface PendingEnding {
-  readonly ending: Ending
+  readonly ending: EndRequest
   readonly sinceMs: number
   readonly deadlineMs: number
   failureCount: number
@@ -56,19 +56,19 @@ const WAITING_ERRORS: ReadonlySet<ErrorName> = new Set([
 /** Errors that report the final outcome of the transaction. */
 const OUTCOMES: ReadonlySet<ErrorName> = new Set(['PRODUCER_FENCED', 'TRANSACTION_ABORTED'] as const)
 
-export interface EndingsOptions {
+export interface EndRequestsOptions {
   readonly calls: Pick<CoordinatorCalls, 'end'>
   readonly port: Pick<SenderPort, 'now' | 'soon' | 'after' | 'random'>
 }
 
-export class Endings {
-  readonly #options: EndingsOptions
+export class EndRequests {
+  readonly #options: EndRequestsOptions
   readonly #lanes = new Map<number | null, Lane>()
   readonly #pending = new Set<PendingEnding>()
   #answeredMs = 0
   #closed: StratalogError | null = null
 
-  constructor(options: EndingsOptions) {
+  constructor(options: EndRequestsOptions) {
     this.#options = options
   }
 
@@ -81,7 +81,7 @@ export class Endings {
   /**
    * Ends a transaction. Never rejects. After `close`, only commits are sent, because a caller waits for their outcome.
    */
-  end(ending: Ending, timeoutMs: number): Promise<Ended> {
+  end(ending: EndRequest, timeoutMs: number): Promise<Ended> {
     if (this.#closed !== null && !ending.commit) {
       return Promise.resolve({ error: this.#closed, next: null, isUncertain: true })
     }

@@ -8,7 +8,7 @@ const RETRY_MS = 1
 const RETRY_MS_MAX = 10
 
 /** @returns the result or the error. A transient error is returned only after 1 s of retries. */
-export async function hold<Answer>(
+export async function retryTransient<Answer>(
   clock: Pick<Clock, 'schedule' | 'monotonicMs'>,
   ask: () => Promise<Answer>,
   isMomentary: (error: StratalogError) => boolean,

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ManualClock, turn } from '../../testing/manual-clock.ts'
-import { ConfirmedLead } from './confirmed-lead.ts'
+import { LeadershipLease } from './leadership-lease.ts'
 
 test('a coordinator is certain for a moment after a majority has said so, and not after it stood still', async () => {
   const clock = new ManualClock()
   const questions: (() => void)[] = []
   let certainCount = 0
-  const lead = new ConfirmedLead(
+  const lead = new LeadershipLease(
     (confirmed) => questions.push(confirmed),
     clock,
     () => certainCount++,
@@ -31,7 +31,7 @@ test('on slow lines each answer is good for one step', async () => {
   const clock = new ManualClock()
   const questions: (() => void)[] = []
   const steps: boolean[] = []
-  const lead: ConfirmedLead = new ConfirmedLead(
+  const lead: LeadershipLease = new LeadershipLease(
     (confirmed) => questions.push(confirmed),
     clock,
     () => steps.push(lead.isCertain()),
@@ -47,7 +47,7 @@ test('on slow lines each answer is good for one step', async () => {
 test('it asks again when there is no answer', async () => {
   const clock = new ManualClock()
   let askedCount = 0
-  const lead: ConfirmedLead = new ConfirmedLead(
+  const lead: LeadershipLease = new LeadershipLease(
     () => askedCount++,
     clock,
     () => lead.isCertain(),

@@ -16,7 +16,7 @@ const FRESH_MS = 700
 /** Retry interval, because confirmation requests can be dropped. */
 const RETRY_MS = 500
 
-export class ConfirmedLead {
+export class LeadershipLease {
   readonly #ask: (confirmed: () => void) => void
   readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>
   readonly #onCertain: () => void

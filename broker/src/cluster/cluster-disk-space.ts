@@ -9,14 +9,14 @@
 import { isStratalogError } from '@stratalog/proto'
 import type { Peers } from '../peer/peer-port.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
-import type { Room } from '../replication/room.ts'
+import type { ReplicaDiskSpace } from '../replication/disk-space-gate.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
-import { DiskRoom, ROOM_LEVELS, type RoomLevel } from '../storage/disk-room.ts'
+import { DISK_SPACE_LEVELS, type DiskSpaceLevel, DiskSpaceMonitor } from '../storage/disk-space.ts'
 import type { DiskSpace, FileSystem } from '../storage/file-system.ts'
 import { ROOM } from './peer-requests.ts'
 
-export interface ClusterRoomOptions {
+export interface ClusterDiskSpaceOptions {
   readonly brokerId: number
   readonly fileSystem: FileSystem
   /** A directory on the disk to measure. */
@@ -35,22 +35,22 @@ const REPORT_INTERVAL_MS = 2000
 const REPORT_VALID_MS = 7000
 
 interface RoomReport {
-  readonly level: RoomLevel
+  readonly level: DiskSpaceLevel
   readonly validUntilMs: number
 }
 
-export class ClusterRoom implements Room {
-  readonly #options: ClusterRoomOptions
-  readonly #own: DiskRoom
+export class ClusterDiskSpace implements ReplicaDiskSpace {
+  readonly #options: ClusterDiskSpaceOptions
+  readonly #own: DiskSpaceMonitor
   readonly #others = new Map<number, RoomReport>()
   readonly #cancel: () => void
   #isAmple = true
   #shortSinceMs: number | null = null
 
-  constructor(options: ClusterRoomOptions) {
+  constructor(options: ClusterDiskSpaceOptions) {
     const { fileSystem, directory, reserveBytes, clock, logger, requests } = options
     this.#options = options
-    this.#own = new DiskRoom({
+    this.#own = new DiskSpaceMonitor({
       query: async () => (await fileSystem.space?.(directory)) ?? null,
       clock,
       reserveBytes,
@@ -77,7 +77,7 @@ export class ClusterRoom implements Room {
   }
 
   /** The space level of this broker's disk, and since when it has been below `ample`, in ms since 1970. */
-  get level(): { readonly level: RoomLevel; readonly sinceMs: number | null } {
+  get level(): { readonly level: DiskSpaceLevel; readonly sinceMs: number | null } {
     return { level: this.#own.level, sinceMs: this.#shortSinceMs }
   }
 
@@ -118,16 +118,16 @@ export class ClusterRoom implements Room {
     return level === 'ample' ? [] : [`${this.#figures()}: ${MEANINGS[level]}`]
   }
 
-  #levelOf(brokerId: number): RoomLevel {
+  #levelOf(brokerId: number): DiskSpaceLevel {
     return brokerId === this.#options.brokerId ? this.#own.level : (this.#others.get(brokerId)?.level ?? 'ample')
   }
 
-  #onLevel(level: RoomLevel, before: RoomLevel): void {
+  #onLevel(level: DiskSpaceLevel, before: DiskSpaceLevel): void {
     const { logger, onChange } = this.#options
     const { space, unclaimedBytes, limits } = this.#own
     const fields = { freeBytes: unclaimedBytes, totalBytes: space?.totalBytes, reserveBytes: limits?.reserveBytes }
     this.#shortSinceMs = level === 'ample' ? null : (this.#shortSinceMs ?? this.#options.clock.nowMs())
-    const isWorse = ROOM_LEVELS.indexOf(level) > ROOM_LEVELS.indexOf(before)
+    const isWorse = DISK_SPACE_LEVELS.indexOf(level) > DISK_SPACE_LEVELS.indexOf(before)
     if (!isWorse) logger.info(fields, isShort(level) ? 'the disk has a little more space' : 'the disk has space again')
     else if (level === 'low') logger.warn({ ...fields, hint: HINT }, 'the disk is nearly full')
     else logger.error({ ...fields, hint: HINT }, `the disk is full: ${MEANINGS[level]}`)
@@ -147,7 +147,7 @@ export class ClusterRoom implements Room {
     }
   }
 
-  #receive(brokerId: number, level: RoomLevel): void {
+  #receive(brokerId: number, level: DiskSpaceLevel): void {
     if (isShort(level)) this.#others.set(brokerId, { level, validUntilMs: this.#nowMs + REPORT_VALID_MS })
     else this.#others.delete(brokerId)
     this.#updateIsAmple()
@@ -178,14 +178,14 @@ export class ClusterRoom implements Room {
 
 const HINT = 'Delete records or topics, lower retention, or add space; see docs/operations.md, "A full disk".'
 
-const MEANINGS: Readonly<Record<RoomLevel, string>> = {
+const MEANINGS: Readonly<Record<DiskSpaceLevel, string>> = {
   ample: 'it accepts writes',
   low: 'it will reject writes once only the reserve is left',
   reserve: 'it rejects writes until space is freed',
   exhausted: 'it rejects writes and replication until space is freed',
 }
 
-function isShort(level: RoomLevel): boolean {
+function isShort(level: DiskSpaceLevel): boolean {
   return level === 'reserve' || level === 'exhausted'
 }
 

@@ -13,7 +13,7 @@ const BYTES_PER_SECOND = 300_000
 const VALUE_BYTES = 1_000
 const KIB = 1024
 
-// line-rate.test.ts checks utilization and latency on a manual clock.
+// link-rate.test.ts checks utilization and latency on a manual clock.
 test('a slow link carries each byte once, without a retry', async () => {
   await using broker = await startDistantBroker({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 })
   await using client = createClient({ bootstrap: broker.bootstrap })

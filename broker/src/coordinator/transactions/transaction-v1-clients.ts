@@ -18,7 +18,7 @@ import { checkTransaction } from './transaction-limits.ts'
 import type { Joining, RegisteredEnding, Result, Translating, Translation } from './transaction-requests.ts'
 import { participantKey, type TransactionId } from './transaction-types.ts'
 
-export class OlderClients {
+export class TransactionV1Clients {
   readonly #table: ProducerTable
   readonly #decisions: Decisions
 

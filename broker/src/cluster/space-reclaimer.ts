@@ -11,7 +11,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { PartitionStatus } from './cluster-types.ts'
 
-export interface RoomMakerOptions {
+export interface SpaceReclaimerOptions {
   readonly clock: Clock
   readonly hasRoom: () => boolean
   readonly retain: () => void
@@ -24,13 +24,13 @@ export interface RoomMakerOptions {
 
 const INTERVAL_MS = 5000
 
-export class RoomMaker {
-  readonly #options: RoomMakerOptions
+export class SpaceReclaimer {
+  readonly #options: SpaceReclaimerOptions
   readonly #cancel: () => void
   #running: Promise<void> | null = null
   #isStopped = false
 
-  constructor(options: RoomMakerOptions) {
+  constructor(options: SpaceReclaimerOptions) {
     this.#options = options
     this.#cancel = options.clock.every(INTERVAL_MS, () => this.#run())
   }

@@ -5,14 +5,14 @@ import { FakeFileSystem } from '../testing/fake-file-system.ts'
 import { LinkedRequests } from '../testing/linked-requests.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { rawIdentity } from '../testing/raw-peer.ts'
-import { ClusterRoom } from './cluster-room.ts'
+import { ClusterDiskSpace } from './cluster-disk-space.ts'
 
 const GIB = 1024 ** 3
 
 /** Brokers that report to each other how full their disks are. */
 class Brokers {
   readonly clock = new ManualClock()
-  readonly rooms = new Map<number, ClusterRoom>()
+  readonly rooms = new Map<number, ClusterDiskSpace>()
   readonly disks = new Map<number, FakeFileSystem>()
   readonly logged: string[] = []
   /** Brokers that do not support the request or are unreachable. */
@@ -26,7 +26,7 @@ class Brokers {
       const fileSystem = new FakeFileSystem()
       this.disks.set(brokerId, fileSystem)
       const log = (_fields: object, message: string): void => void this.logged.push(`${brokerId}: ${message}`)
-      const room = new ClusterRoom({
+      const room = new ClusterDiskSpace({
         brokerId,
         fileSystem,
         directory: '/',

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { memoryConnection, memoryContext } from '../testing/memory-stream-call.ts'
-import { TestAcls } from '../testing/open-access.ts'
-import { TopicRights } from './topic-rights.ts'
+import { memoryConnection, memoryContext } from '../../testing/memory-stream-call.ts'
+import { TestAcls } from '../../testing/open-access.ts'
+import { TopicAuthorizer } from './topic-authorizer.ts'
 
 function open() {
   const acls = new TestAcls()
-  const rights = new TopicRights(acls.access, memoryContext(memoryConnection(1)), 'read')
+  const rights = new TopicAuthorizer(acls.access, memoryContext(memoryConnection(1)), 'read')
   const ask = (...topics: string[]) =>
     rights.answerAllowed(
       topics.map((topic) => ({ topic })),

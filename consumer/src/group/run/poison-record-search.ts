@@ -23,7 +23,7 @@ export interface SearchedTask {
   readonly partition: GroupPartition
 }
 
-export interface CrashSearchOptions<Task extends SearchedTask> {
+export interface PoisonRecordSearchOptions<Task extends SearchedTask> {
   /**
    * Resolves when the record is processed or abandoned; never rejects. @param endedCount the number of processes that
    * it has crashed.
@@ -52,15 +52,15 @@ interface Suspect<Task> {
   readonly waiting: Task[]
 }
 
-export class CrashSearch<Task extends SearchedTask> {
-  readonly #options: CrashSearchOptions<Task>
+export class PoisonRecordSearch<Task extends SearchedTask> {
+  readonly #options: PoisonRecordSearchOptions<Task>
   readonly #suspects = new Map<GroupPartition, Suspect<Task>>()
   readonly #changed = new ChangeSignal()
   #waitingCount = 0
   #isRunning = false
   #windowPartition: GroupPartition | null = null
 
-  constructor(options: CrashSearchOptions<Task>) {
+  constructor(options: PoisonRecordSearchOptions<Task>) {
     this.#options = options
   }
 

@@ -13,24 +13,24 @@
 import type { DiskSpace } from './file-system.ts'
 
 /** From most to least free space. */
-export const ROOM_LEVELS = ['ample', 'low', 'reserve', 'exhausted'] as const
-export type RoomLevel = (typeof ROOM_LEVELS)[number]
+export const DISK_SPACE_LEVELS = ['ample', 'low', 'reserve', 'exhausted'] as const
+export type DiskSpaceLevel = (typeof DISK_SPACE_LEVELS)[number]
 
 /** Free bytes below which each level begins. */
-export interface RoomLimits {
+export interface DiskSpaceLimits {
   readonly lowBytes: number
   readonly reserveBytes: number
   readonly exhaustedBytes: number
 }
 
-export interface DiskRoomOptions {
+export interface DiskSpaceMonitorOptions {
   /** Null if the file system does not report it. May reject. */
   readonly query: () => Promise<DiskSpace | null>
   readonly clock: { every(intervalMs: number, task: () => void): () => void }
   /** From the configuration; null: depends on the size of the disk. */
   readonly reserveBytes: number | null
   /** Called synchronously. */
-  readonly onLevel: (level: RoomLevel, before: RoomLevel) => void
+  readonly onLevel: (level: DiskSpaceLevel, before: DiskSpaceLevel) => void
   /** Called once until a query succeeds again. */
   readonly onQueryFailed: (error: unknown) => void
 }
@@ -53,7 +53,7 @@ const EXHAUSTED_SHARE = 0.5
 const RETURN_FACTOR = 1.125
 
 /** @param reserveBytes from the configuration; null: 5 %, within 8 MiB to 1 GiB. */
-export function roomLimits(totalBytes: number, reserveBytes: number | null): RoomLimits {
+export function diskSpaceLimits(totalBytes: number, reserveBytes: number | null): DiskSpaceLimits {
   const share = Math.min(RESERVE_BYTES_MAX, Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_SHARE))
   const reserve = Math.floor(reserveBytes ?? Math.min(share, totalBytes * RESERVE_SHARE_MAX))
   const low = Math.max(LOW_RESERVES * reserve, Math.min(LOW_BYTES_MAX, totalBytes * LOW_SHARE))
@@ -61,21 +61,21 @@ export function roomLimits(totalBytes: number, reserveBytes: number | null): Roo
 }
 
 /** @param before the current level. */
-export function roomLevel(freeBytes: number, limits: RoomLimits, before: RoomLevel): RoomLevel {
-  const from = ROOM_LEVELS.indexOf(before)
-  const isBelow = (limitBytes: number, level: RoomLevel): boolean =>
-    freeBytes < limitBytes * (from >= ROOM_LEVELS.indexOf(level) ? RETURN_FACTOR : 1)
+export function diskSpaceLevel(freeBytes: number, limits: DiskSpaceLimits, before: DiskSpaceLevel): DiskSpaceLevel {
+  const from = DISK_SPACE_LEVELS.indexOf(before)
+  const isBelow = (limitBytes: number, level: DiskSpaceLevel): boolean =>
+    freeBytes < limitBytes * (from >= DISK_SPACE_LEVELS.indexOf(level) ? RETURN_FACTOR : 1)
   if (isBelow(limits.exhaustedBytes, 'exhausted')) return 'exhausted'
   if (isBelow(limits.reserveBytes, 'reserve')) return 'reserve'
   return isBelow(limits.lowBytes, 'low') ? 'low' : 'ample'
 }
 
-export class DiskRoom {
-  readonly #options: DiskRoomOptions
+export class DiskSpaceMonitor {
+  readonly #options: DiskSpaceMonitorOptions
   readonly #cancel: () => void
-  #level: RoomLevel = 'ample'
+  #level: DiskSpaceLevel = 'ample'
   #space: DiskSpace | null = null
-  #limits: RoomLimits | null = null
+  #limits: DiskSpaceLimits | null = null
   /** Accepted and possibly not written. */
   #outstandingBytes = 0
   /** Bytes accepted in this and the last interval: an upper bound of the outstanding bytes. */
@@ -88,12 +88,12 @@ export class DiskRoom {
   #querying: Promise<void> | null = null
   #hasFailed = false
 
-  constructor(options: DiskRoomOptions) {
+  constructor(options: DiskSpaceMonitorOptions) {
     this.#options = options
     this.#cancel = options.clock.every(QUERY_INTERVAL_MS, () => this.#tick())
   }
 
-  get level(): RoomLevel {
+  get level(): DiskSpaceLevel {
     return this.#level
   }
 
@@ -108,7 +108,7 @@ export class DiskRoom {
   }
 
   /** Null before the first query. */
-  get limits(): RoomLimits | null {
+  get limits(): DiskSpaceLimits | null {
     return this.#limits
   }
 
@@ -158,7 +158,7 @@ export class DiskRoom {
     }
     this.#spentBytes -= settledBytes
     this.#space = space
-    this.#limits = space === null ? null : roomLimits(space.totalBytes, this.#options.reserveBytes)
+    this.#limits = space === null ? null : diskSpaceLimits(space.totalBytes, this.#options.reserveBytes)
     this.#updateLevel()
   }
 
@@ -169,7 +169,7 @@ export class DiskRoom {
       this.#allowanceBytes = Number.POSITIVE_INFINITY
     } else {
       const { freeBytes } = this.#space
-      this.#level = roomLevel(freeBytes - this.#spentBytes, this.#limits, before)
+      this.#level = diskSpaceLevel(freeBytes - this.#spentBytes, this.#limits, before)
       this.#allowanceBytes = freeBytes - nextLimit(this.#limits, this.#level)
     }
     if (this.#level !== before) this.#options.onLevel(this.#level, before)
@@ -177,7 +177,7 @@ export class DiskRoom {
 }
 
 /** Free bytes at which the next level begins. */
-function nextLimit(limits: RoomLimits, level: RoomLevel): number {
+function nextLimit(limits: DiskSpaceLimits, level: DiskSpaceLevel): number {
   const { lowBytes, reserveBytes, exhaustedBytes } = limits
   return { ample: lowBytes, low: reserveBytes, reserve: exhaustedBytes, exhausted: Number.NEGATIVE_INFINITY }[level]
 }

@@ -7,16 +7,16 @@ import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
 import type { CoordinatorPlace } from '../group-locator.ts'
 
-export interface TransactionPlacesOptions {
+export interface TransactionLocatorOptions {
   readonly image: () => MetadataImage
   readonly cluster: PartitionLeaders
   readonly locator: { placeOf(groupId: string): CoordinatorPlace | null }
 }
 
-export class TransactionPlaces {
-  readonly #options: TransactionPlacesOptions
+export class TransactionLocator {
+  readonly #options: TransactionLocatorOptions
 
-  constructor(options: TransactionPlacesOptions) {
+  constructor(options: TransactionLocatorOptions) {
     this.#options = options
   }
 
