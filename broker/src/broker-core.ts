@@ -64,7 +64,7 @@ import { TickLoop } from './runtime/tick-loop.ts'
 import { TokenBucket } from './runtime/token-bucket.ts'
 import { aclNotices } from './security/acl-notices.ts'
 import { ClientServices } from './service/client-services.ts'
-import type { GroupApi } from './service/group-api.ts'
+import type { GroupApi } from './service/groups/group-api.ts'
 import { coreStore, isOfStore, type RecoveringStore, storeProblems } from './storage/recovering-store.ts'
 
 const RAFT_TICK_MS = 100

@@ -8,7 +8,7 @@ import { StartupError } from './runtime/startup-error.ts'
 import type { Mechanism } from './security/login-exchange.ts'
 import { newCredential } from './security/new-credential.ts'
 import { readTokenKeySource } from './security/token-key-source.ts'
-import type { LoginRules } from './service/login-api.ts'
+import type { LoginRules } from './service/security/login-api.ts'
 
 /** Errors: StartupError CONFIG_INVALID. */
 export function loginRules(settings: SecuritySettings): LoginRules {

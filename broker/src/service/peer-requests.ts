@@ -15,8 +15,8 @@ import type { Isolation } from '../partition/partition-types.ts'
 import type { Acks, Durability } from '../partition/produce-outcome.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
 import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
-import type { GroupDetails, GroupList } from './group-descriptions.ts'
-import type { OffsetResult } from './group-topics.ts'
+import type { GroupDetails, GroupList } from './groups/group-descriptions.ts'
+import type { OffsetResult } from './groups/group-topics.ts'
 import { invalidField } from './invalid-field.ts'
 import type {
   PartitionRecords,

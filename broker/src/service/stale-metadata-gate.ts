@@ -1,7 +1,7 @@
 /** Refuses clients in every protocol while the metadata is stale. Only the operations that diagnose the cluster are still served. */
 import type { StratalogError } from '@stratalog/proto'
 import type { MetadataFreshness } from '../cluster/metadata-freshness.ts'
-import type { Reauthorizer } from './reauthorizer.ts'
+import type { Reauthorizer } from './security/reauthorizer.ts'
 
 /** gRPC methods by path, and HTTP operations by id. None reads records or changes the cluster. */
 const DIAGNOSTIC_OPERATIONS: ReadonlySet<string> = new Set([

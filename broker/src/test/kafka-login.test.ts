@@ -13,7 +13,7 @@ import { saslHandlers } from '../server/kafka/handlers/sasl.ts'
 import { KafkaProtocol } from '../server/kafka/kafka-protocol.ts'
 import { ClientPort } from '../server/port/client-port.ts'
 import { Newcomers } from '../server/port/newcomers.ts'
-import type { LoginRules } from '../service/login-api.ts'
+import type { LoginRules } from '../service/security/login-api.ts'
 import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
 import { TestLogins } from '../testing/logins.ts'
 

@@ -4,7 +4,7 @@ import { credentialKey, EMPTY_SECURITY } from '../metadata/security-image.ts'
 import { type Clock, SYSTEM_CLOCK } from '../runtime/clock.ts'
 import type { AuditEvent } from '../security/audit-log.ts'
 import { newCredential } from '../security/new-credential.ts'
-import { LoginApi, type LoginRules } from '../service/login-api.ts'
+import { LoginApi, type LoginRules } from '../service/security/login-api.ts'
 
 /** Authentication is disabled. */
 export const NO_LOGINS: LoginRules = {

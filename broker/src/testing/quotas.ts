@@ -1,7 +1,7 @@
 /** Quotas for tests: none at first. */
 import { EMPTY_SECURITY, type QuotaEntity, quotaKey } from '../metadata/security-image.ts'
 import type { QuotaKey } from '../security/quota-check.ts'
-import { Quotas, type QuotasOptions } from '../service/quotas.ts'
+import { Quotas, type QuotasOptions } from '../service/security/quotas.ts'
 
 export class TestQuotas extends Quotas {
   readonly #metadata: { security: typeof EMPTY_SECURITY }

@@ -7,8 +7,8 @@ import type {
   PartitionProblemKind,
   QuorumStatus,
   ReplicaStatus,
-} from '../../service/cluster-api.ts'
-import type { TopicApi } from '../../service/topic-api.ts'
+} from '../../service/cluster/cluster-api.ts'
+import type { TopicApi } from '../../service/topics/topic-api.ts'
 import { brokerMessage, topicMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 

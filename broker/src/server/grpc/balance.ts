@@ -1,6 +1,6 @@
 /** The part of the Admin service that balances the cluster. */
 import { AdminService, stratalog } from '@stratalog/proto'
-import type { BalanceApi, BalanceDescription, BalanceState } from '../../service/balance-api.ts'
+import type { BalanceApi, BalanceDescription, BalanceState } from '../../service/cluster/balance-api.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { GrpcServer } from './grpc-server.ts'
 

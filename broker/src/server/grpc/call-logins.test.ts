@@ -11,7 +11,7 @@ import {
 } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { createLogger } from '../../runtime/logger.ts'
-import type { LoginRules } from '../../service/login-api.ts'
+import type { LoginRules } from '../../service/security/login-api.ts'
 import { TestLogins } from '../../testing/logins.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { GrpcServer } from './grpc-server.ts'

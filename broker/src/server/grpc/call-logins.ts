@@ -5,10 +5,10 @@
 import { Metadata } from '@grpc/grpc-js'
 import { asStratalogError, REAUTHENTICATE_HEADER, SESSION_HEADER } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
-import { HeaderLogins } from '../../service/header-logins.ts'
-import type { LoginApi } from '../../service/login-api.ts'
 import { assertAuthorized, type CallAuthorization } from '../../service/request-context.ts'
-import type { Session } from '../../service/session.ts'
+import { HeaderLogins } from '../../service/security/header-logins.ts'
+import type { LoginApi } from '../../service/security/login-api.ts'
+import type { Session } from '../../service/security/session.ts'
 import type { OutboundStream } from '../stream-call.ts'
 import type { CallContext } from './call-context.ts'
 

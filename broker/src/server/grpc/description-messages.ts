@@ -1,8 +1,8 @@
 /** Descriptions of topics and brokers as protobuf messages. */
 import { type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
-import type { BrokerDescription, Problem } from '../../service/cluster-api.ts'
+import type { BrokerDescription, Problem } from '../../service/cluster/cluster-api.ts'
 import type { HostsDescription } from '../../service/health/host-api.ts'
-import type { TopicDescription, TopicsDescription } from '../../service/topic-api.ts'
+import type { TopicDescription, TopicsDescription } from '../../service/topics/topic-api.ts'
 
 const { BrokerState, ProblemSeverity } = stratalog.v1
 

@@ -1,7 +1,7 @@
 /** The unary calls of the Fetch service. */
 import { FetchService, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
-import type { FetchApi } from '../../service/fetch-api.ts'
-import type { OffsetQuery, SplitAnswer, SplitQuery } from '../../service/offset-queries.ts'
+import type { FetchApi } from '../../service/fetch/fetch-api.ts'
+import type { OffsetQuery, SplitAnswer, SplitQuery } from '../../service/fetch/offset-queries.ts'
 import { headMessage, recordRequestOf } from '../../service/peer-requests.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { OutboundStream } from '../stream-call.ts'

@@ -1,7 +1,7 @@
 /** The calls of the QueueAdmin service that concern single jobs. */
 import { QueueAdminService } from '@stratalog/proto'
-import { foundBytes, type JobApi, listedBytes } from '../../service/job-api.ts'
 import { delayedStatusMessage } from '../../service/queues/delayed-job-messages.ts'
+import { foundBytes, type JobApi, listedBytes } from '../../service/queues/job-api.ts'
 import { jobStateOf, jobStatusMessage } from '../../service/queues/job-messages.ts'
 import { chargeResponse } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'

@@ -2,7 +2,7 @@
 import { MetadataService } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
 import { whileAuthorized } from '../../service/request-context.ts'
-import type { LeaderWait } from '../../service/topic-locator.ts'
+import type { LeaderWait } from '../../service/topics/topic-locator.ts'
 import { brokerMessage, hostMessage, problemMessage, topicsMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import { TopicWatches } from './topic-watches.ts'

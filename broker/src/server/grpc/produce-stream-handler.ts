@@ -7,9 +7,9 @@
  * Invariant: every batch gets exactly one response, unless the call has ended or the batch succeeded with acks `none`.
  */
 import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
-import type { BatchAppender, ProduceOptions, ProduceSuccess } from '../../service/batch-appender.ts'
 import { acksOf, DURABILITY } from '../../service/peer-requests.ts'
-import type { ProduceApi } from '../../service/produce-api.ts'
+import type { BatchAppender, ProduceOptions, ProduceSuccess } from '../../service/produce/batch-appender.ts'
+import type { ProduceApi } from '../../service/produce/produce-api.ts'
 import type { StreamCall } from '../stream-call.ts'
 import { errorForClient } from './error-for-client.ts'
 

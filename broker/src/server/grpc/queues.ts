@@ -1,8 +1,8 @@
 /** The Queues service: work queues. */
 import { QueuesService, type stratalog } from '@stratalog/proto'
-import type { QueueApi, WorkStart } from '../../service/queue-api.ts'
 import { jobAnswerOf } from '../../service/queues/answer-messages.ts'
 import { delayedJobOf } from '../../service/queues/delayed-job-messages.ts'
+import type { QueueApi, WorkStart } from '../../service/queues/queue-api.ts'
 import { jobMessage, jobResultOf, refusalMessages, statsMessage } from '../../service/queues/queue-messages.ts'
 import { whileAuthorized } from '../../service/request-context.ts'
 import { chargeResponse } from './charged-writes.ts'

@@ -1,7 +1,7 @@
 /** The part of the Admin service that shows and changes the settings of brokers. */
 import { AdminService, stratalog } from '@stratalog/proto'
 import type { SettingSource } from '../../config/described-setting.ts'
-import type { ConfigApi } from '../../service/config-api.ts'
+import type { ConfigApi } from '../../service/cluster/config-api.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 const { BrokerConfigSource } = stratalog.v1

@@ -3,7 +3,7 @@
  * flushed, so a slow client costs at most one message of memory.
  */
 import type { StratalogError, stratalog } from '@stratalog/proto'
-import type { TopicApi, TopicFilter, TopicsDescription } from '../../service/topic-api.ts'
+import type { TopicApi, TopicFilter, TopicsDescription } from '../../service/topics/topic-api.ts'
 import type { OutboundStream } from '../stream-call.ts'
 import { topicsMessage } from './description-messages.ts'
 

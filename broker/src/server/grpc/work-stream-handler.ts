@@ -1,7 +1,7 @@
 /** Handles one worker's stream: the worker sends its capacity and job results, and receives jobs. */
 import { isStratalogError, type StratalogError, type stratalog } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
-import { checkTake, type QueueApi, type WorkSession } from '../../service/queue-api.ts'
+import { checkTake, type QueueApi, type WorkSession } from '../../service/queues/queue-api.ts'
 import { type Delivery, jobResultOf } from '../../service/queues/queue-messages.ts'
 import type { StreamCall } from '../stream-call.ts'
 import { chargeWrites } from './charged-writes.ts'

@@ -11,7 +11,7 @@ import {
   type Principal,
   type RequestContext,
 } from '../../service/request-context.ts'
-import type { Session } from '../../service/session.ts'
+import type { Session } from '../../service/security/session.ts'
 import { EventStream } from './event-stream.ts'
 import { RequestBody } from './request-body.ts'
 import { StreamingResponse } from './streaming-response.ts'

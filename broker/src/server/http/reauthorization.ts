@@ -1,8 +1,8 @@
 /** Connects HTTP requests to the broker's re-authorization. Operations that stream or wait react to it with `whileAuthorized`. */
 
-import type { Reauthorizer } from '../../service/reauthorizer.ts'
 import { assertAuthorized } from '../../service/request-context.ts'
-import type { Session } from '../../service/session.ts'
+import type { Reauthorizer } from '../../service/security/reauthorizer.ts'
+import type { Session } from '../../service/security/session.ts'
 import type { HttpCall } from './http-call.ts'
 
 type Handler = (call: HttpCall, parameters: object, body: unknown) => object | null | Promise<object | null>

@@ -15,15 +15,21 @@ import {
 } from '@stratalog/kafka'
 import { invariant } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
-import { type Login, type LoginApi, LoginError, type LoginExchange, type Mechanism } from '../../service/login-api.ts'
-import type { Identity } from '../../service/reauthorizer.ts'
 import {
   ANONYMOUS,
   type CallAuthorization,
   type ClientConnection,
   type Principal,
 } from '../../service/request-context.ts'
-import type { Session } from '../../service/session.ts'
+import {
+  type Login,
+  type LoginApi,
+  LoginError,
+  type LoginExchange,
+  type Mechanism,
+} from '../../service/security/login-api.ts'
+import type { Identity } from '../../service/security/reauthorizer.ts'
+import type { Session } from '../../service/security/session.ts'
 import type { KafkaAnswer } from './kafka-answer.ts'
 import { NO_LOGIN, SaslState } from './sasl-state.ts'
 

@@ -4,9 +4,9 @@
  */
 import { NO_UUID } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { BrokerAddresses } from '../../service/broker-addresses.ts'
+import type { BrokerAddresses } from '../../service/cluster/broker-addresses.ts'
 import type { RequestContext } from '../../service/request-context.ts'
-import type { TopicNames } from '../../service/topic-names.ts'
+import type { TopicNames } from '../../service/topics/topic-names.ts'
 
 /** Skips a service's topic id check, because the name was already resolved from the id or the request has none. */
 export const ANY_TOPIC_ID: Uint8Array = new Uint8Array()

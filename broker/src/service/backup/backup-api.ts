@@ -24,10 +24,10 @@ import {
 } from '../queues/delayed-job-backup.ts'
 import { firstRunMs } from '../queues/job-times.ts'
 import { type ScheduleOwners, withoutOwner } from '../queues/schedule-owners.ts'
-import type { Quotas } from '../quotas.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { Quotas } from '../security/quotas.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import {
   EXPORT_DELAYED_JOBS,
   EXPORT_GROUPS,

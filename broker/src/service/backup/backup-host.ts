@@ -7,7 +7,7 @@ import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
 import type { DelayedJobs } from '../queues/delayed-jobs.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import {
   EXPORT_DELAYED_JOBS,
   EXPORT_GROUPS,

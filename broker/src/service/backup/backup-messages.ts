@@ -4,7 +4,7 @@ import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/c
 import type { GroupStateEntry, GroupStatePage, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
-import { hexOf } from '../group-topics.ts'
+import { hexOf } from '../groups/group-topics.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { DelayedJobImport, DelayedJobPage, ImportProgress, StoredJob } from '../queues/delayed-job-backup.ts'
 import { bufferOf, bytesOf } from '../queues/queue-messages.ts'

@@ -9,7 +9,7 @@ import { isStratalogError } from '@stratalog/proto'
 import type { BrokerLiveness } from '../../cluster/cluster-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { GroupProgress } from '../group-progress.ts'
+import type { GroupProgress } from '../groups/group-progress.ts'
 import type { Problem } from './problem.ts'
 
 export const CHANGED_PARTS = ['topics', 'groups', 'brokers', 'problems'] as const

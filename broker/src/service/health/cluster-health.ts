@@ -1,7 +1,7 @@
 /** Computes the cluster's problems on each request. */
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { GroupProgress } from '../group-progress.ts'
+import type { GroupProgress } from '../groups/group-progress.ts'
 import { findProblems } from './find-problems.ts'
 import type { Controllers } from './partition-causes.ts'
 import type { Problem } from './problem.ts'

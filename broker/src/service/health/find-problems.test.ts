@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { BrokerHealth, BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
-import type { GroupProgress } from '../group-progress.ts'
+import type { GroupProgress } from '../groups/group-progress.ts'
 import { type ClusterFacts, countFragile, findProblems } from './find-problems.ts'
 import type { Problem } from './problem.ts'
 import { ProblemTimes } from './problem-times.ts'

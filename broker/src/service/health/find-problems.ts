@@ -5,7 +5,7 @@
  * problem explains it.
  */
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
-import type { GroupProgress } from '../group-progress.ts'
+import type { GroupProgress } from '../groups/group-progress.ts'
 import { brokerProblems } from './broker-problems.ts'
 import { diskProblems } from './disk-problems.ts'
 import { groupProblems } from './group-problems.ts'

@@ -1,6 +1,6 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
 import { shellWord } from '@stratalog/proto/terminal-text'
-import type { GroupProgress } from '../group-progress.ts'
+import type { GroupProgress } from '../groups/group-progress.ts'
 import { counted, grouped, joined, roughly } from '../wording.ts'
 import type { Problem } from './problem.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupProgress, TopicLag } from '../group-progress.ts'
+import type { GroupProgress, TopicLag } from '../groups/group-progress.ts'
 import { groupReadings } from './group-readings.ts'
 import type { Reading } from './reading.ts'
 

@@ -3,7 +3,7 @@
  * rest are aggregated.
  */
 import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
-import type { GroupProgress } from '../group-progress.ts'
+import type { GroupProgress } from '../groups/group-progress.ts'
 import { type Reading, reading } from './reading.ts'
 import { REST } from './topic-counters.ts'
 

@@ -18,7 +18,7 @@ import { decodeRecord, type EncodedRecord } from '../../coordinator/consumer-gro
 import { GroupRecordError } from '../../coordinator/consumer-groups/record-error.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { MetadataChange } from '../../metadata/metadata-log.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { kafkaRecordOf, NO_OP_RECORD } from './kafka-records.ts'
 
 export interface OffsetsTranslatorOptions {

@@ -17,10 +17,10 @@ import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-out
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { timeoutOf } from '../batch-appender.ts'
 import type { IsServing } from '../leader-error-delay.ts'
 import { LEADERSHIP, type LeaderErrors } from '../leader-errors.ts'
 import { PRODUCE_RECORDS } from '../peer-requests.ts'
+import { timeoutOf } from '../produce/batch-appender.ts'
 import type { PlainRecord, PlainRecords, RecordResult } from './record-types.ts'
 
 export interface PlainAppenderOptions {

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { PeerRequests, PeerRequestType } from '../../peer/peer-requests.ts'
 import { LostAnswer } from '../../peer/request-errors.ts'
-import type { GroupLocator } from '../group-locator.ts'
+import type { GroupLocator } from '../groups/group-locator.ts'
 
 /**
  * Errors from a broker that is not, or not yet, the group's coordinator. The request had no effect, unless the error is

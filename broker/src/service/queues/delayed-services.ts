@@ -2,7 +2,7 @@
 import { featureGate } from '../../config/feature-levels.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { BatchAppend, type BatchAppendOptions } from './batch-append.ts'
 import { DeadLetters, type DeadLettersOptions } from './dead-letters.ts'
 import { serveDelayedJobs } from './delayed-job-messages.ts'

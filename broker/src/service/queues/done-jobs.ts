@@ -14,7 +14,7 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
-import type { GroupLocator } from '../group-locator.ts'
+import type { GroupLocator } from '../groups/group-locator.ts'
 import type { QueueTopic } from './job-reader.ts'
 import { QUEUE_STARTS } from './queue-messages.ts'
 

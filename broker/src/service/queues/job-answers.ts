@@ -22,8 +22,8 @@ import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { LEADERSHIP } from '../leader-errors.ts'
 import type { PlainRecord, PlainRecords, RecordResult } from '../plain-records/record-types.ts'
-import type { Quotas } from '../quotas.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
 import { ANSWER_JOB, type JobAnswer } from './answer-messages.ts'
 
 export interface JobRequest {

@@ -9,7 +9,7 @@ import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-confi
 import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { GroupLocator } from '../group-locator.ts'
+import type { GroupLocator } from '../groups/group-locator.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import type { Queue } from './queue.ts'
 import type { QueueName } from './queue-messages.ts'

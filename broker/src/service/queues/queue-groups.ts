@@ -1,7 +1,7 @@
 /** Presents the groups that work on queues in the terms of consumer groups: workers as members, and unfinished jobs as lag. */
 import type { GroupStateName, GroupSummary } from '../../coordinator/consumer-groups/group-types.ts'
-import type { GroupDetails, GroupPartition } from '../group-descriptions.ts'
-import type { GroupProgress, TopicLag } from '../group-progress.ts'
+import type { GroupDetails, GroupPartition } from '../groups/group-descriptions.ts'
+import type { GroupProgress, TopicLag } from '../groups/group-progress.ts'
 import {
   type Backlog,
   type DetailedBacklog,

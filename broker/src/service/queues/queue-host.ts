@@ -14,7 +14,7 @@ import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { recordBytes } from '../record-bytes.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { type DeadLetters, isDeadLetterQueue } from './dead-letters.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'

@@ -10,9 +10,9 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessCaller, AccessControl } from '../../security/access-control.ts'
 import type { AuditLog } from '../../security/audit-log.ts'
 import { principalText } from '../../security/principal.ts'
-import type { LoginApi } from '../login-api.ts'
-import type { Quotas } from '../quotas.ts'
 import { recordBytes } from '../record-bytes.ts'
+import type { LoginApi } from '../security/login-api.ts'
+import type { Quotas } from '../security/quotas.ts'
 import { isSchedule, type RunTimes } from './job-times.ts'
 
 export interface ScheduleOwnersOptions {

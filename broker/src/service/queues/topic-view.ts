@@ -3,7 +3,7 @@ import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-confi
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { CoalescedTask } from '../../runtime/coalesced-task.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 
 export interface QueueLayout {
   readonly partitionCount: number

@@ -1,7 +1,7 @@
 /** One record with its batch and its neighbours, as the leader of its partition knows them. */
 import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, iterateBatches, type LogRecord } from '@stratalog/proto/records'
-import type { PartitionReader } from '../partition-reader.ts'
+import type { PartitionReader } from '../fetch/partition-reader.ts'
 import { withRecords } from '../plain-records/with-records.ts'
 import { copyBeginning } from './found-record.ts'
 import type { PartitionPlace } from './leader-queries.ts'

@@ -13,11 +13,11 @@ import {
   type OffsetResult,
   type TopicName,
   type TopicPartitions,
-} from '../group-topics.ts'
-import { awaitTopics } from '../known-topics.ts'
+} from '../groups/group-topics.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
-import { refusalById } from '../topic-names.ts'
+import { awaitTopics } from '../topics/known-topics.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import { refusalById } from '../topics/topic-names.ts'
 
 export interface GroupAuthorizerOptions {
   readonly access: AccessControl

@@ -13,7 +13,7 @@ import type { AuditEvent, AuditLog } from '../../security/audit-log.ts'
 import { principalText } from '../../security/principal.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { userOf } from '../user-of.ts'
 
 export interface SecurityChangesOptions {

@@ -11,9 +11,9 @@ import {
   type SecurityRecord,
 } from '../../metadata/security-image.ts'
 import { ITERATIONS_MAX, ITERATIONS_MIN } from '../../security/scram.ts'
-import { isPrivate } from '../login-api.ts'
 import type { RequestContext } from '../request-context.ts'
 import { checkName } from './checked-name.ts'
+import { isPrivate } from './login-api.ts'
 import type { ChangeOptions, SecurityChanges } from './security-changes.ts'
 
 export type { Credential, ScramMechanism } from '../../metadata/security-image.ts'

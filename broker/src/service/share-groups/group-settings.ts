@@ -20,7 +20,7 @@ import {
   type PeerRequests,
   type PeerRequestType,
 } from '../../peer/peer-requests.ts'
-import type { GroupLocator } from '../group-locator.ts'
+import type { GroupLocator } from '../groups/group-locator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
 

@@ -4,7 +4,7 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { History, MinuteHistory, Values } from './history.ts'
 import { NAMED_MINUTES_MAX } from './history-recorder.ts'
 

@@ -1,7 +1,7 @@
 /** Assembles the services that record and serve the cluster's history. */
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { AccessControl } from '../../security/access-control.ts'
-import type { TopicLookup } from '../topic-lookup.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { ChangeLog } from './change-log.ts'
 import { ClusterEvents, type ClusterEventsOptions } from './cluster-events.ts'
 import { History } from './history.ts'

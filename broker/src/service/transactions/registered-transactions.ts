@@ -10,7 +10,7 @@ import type { Outcome, TransactionId } from '../../coordinator/transactions/tran
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
-import type { BrokerAddresses, LeaderEndpoint } from '../broker-addresses.ts'
+import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
 import { userOf } from '../user-of.ts'
 import type { Joins } from './joins.ts'

@@ -5,7 +5,7 @@ import { partitionOfProducer, partitionOfTransactionalId } from '../../coordinat
 import type { Participant } from '../../coordinator/transactions/transaction-types.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
-import type { CoordinatorPlace } from '../group-locator.ts'
+import type { CoordinatorPlace } from '../groups/group-locator.ts'
 
 export interface TransactionLocatorOptions {
   readonly image: () => MetadataImage

@@ -1,6 +1,6 @@
 /** Handlers for the cluster and its brokers. */
 import type { Broker, BrokerChange, Cluster, ClusterOperations } from '@stratalog/proto/http-api'
-import type { BrokerDescription, ClusterDescription } from '../../../service/cluster-api.ts'
+import type { BrokerDescription, ClusterDescription } from '../../../service/cluster/cluster-api.ts'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 

@@ -1,7 +1,7 @@
 /** Handlers for consumer groups. Any broker can describe and change a group. */
 import type { Group, GroupDetails, GroupsOperations, Stall } from '@stratalog/proto/http-api'
-import type { GroupDetails as Details } from '../../../service/group-descriptions.ts'
-import type { GroupProgress } from '../../../service/group-progress.ts'
+import type { GroupDetails as Details } from '../../../service/groups/group-descriptions.ts'
+import type { GroupProgress } from '../../../service/groups/group-progress.ts'
 import { QUEUE_PROTOCOL } from '../../../service/queues/queue-groups.ts'
 import { apiErrorOf } from '../error-answer.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'

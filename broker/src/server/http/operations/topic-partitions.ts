@@ -1,6 +1,6 @@
 /** Handlers for partitions: replicas, leaders, segments and manual operations. */
 import type { Partition, Replica, TopicsOperations } from '@stratalog/proto/http-api'
-import type { ListedPartition } from '../../../service/partition-list.ts'
+import type { ListedPartition } from '../../../service/topics/partition-list.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import { topicIdOf } from './topic-ids.ts'
 import { ratesOf } from './topics.ts'

@@ -1,6 +1,6 @@
 /** Handlers for topic settings. */
 import type { Setting, TopicsOperations } from '@stratalog/proto/http-api'
-import type { TopicSetting } from '../../../service/topic-settings.ts'
+import type { TopicSetting } from '../../../service/topics/topic-settings.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
 type Operations = Pick<TopicsOperations, 'describeTopicSettings' | 'changeTopicSettings'>

@@ -1,7 +1,7 @@
 /** Handlers that list, describe, create and delete topics. */
 import type { Topic, TopicsOperations } from '@stratalog/proto/http-api'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
-import type { ListedTopic } from '../../../service/topic-list.ts'
+import type { ListedTopic } from '../../../service/topics/topic-list.ts'
 import { apiErrorOf } from '../error-answer.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'

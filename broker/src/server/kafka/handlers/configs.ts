@@ -17,7 +17,7 @@ import {
 } from '@stratalog/kafka'
 import type { StratalogError } from '@stratalog/proto'
 import type { DescribedSetting } from '../../../config/described-setting.ts'
-import type { ConfigApi, ConfigChange } from '../../../service/config-api.ts'
+import type { ConfigApi, ConfigChange } from '../../../service/cluster/config-api.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { answerEach, errorFields, unlessRefused } from '../answer-each.ts'
 import { describedValue, settingMessage, settingTypeNumber, synonymMessages } from '../config-messages.ts'

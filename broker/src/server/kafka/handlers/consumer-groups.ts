@@ -4,8 +4,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, type ConsumerGroupHeartbeatRequest } from '@stratalog/kafka'
-import type { CoordinatedMember, TopicPartitions } from '../../../service/classic-group-api.ts'
-import type { GroupApi, GroupHeartbeat } from '../../../service/group-api.ts'
+import type { CoordinatedMember, TopicPartitions } from '../../../service/groups/classic-group-api.ts'
+import type { GroupApi, GroupHeartbeat } from '../../../service/groups/group-api.ts'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import { type Access, authorizedOperations } from '../authorized-operations.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'

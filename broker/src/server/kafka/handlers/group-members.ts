@@ -1,7 +1,7 @@
 /** JoinGroup, SyncGroup, Heartbeat, LeaveGroup: classic groups, with client-side assignment. */
 import { Heartbeat, JoinGroup, KAFKA_ERRORS, LeaveGroup, SyncGroup } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { ClassicGroupApi, ClassicIdentity } from '../../../service/classic-group-api.ts'
+import type { ClassicGroupApi, ClassicIdentity } from '../../../service/groups/classic-group-api.ts'
 import { revocationOf, whileAuthorized } from '../../../service/request-context.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'

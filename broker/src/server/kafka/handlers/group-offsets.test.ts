@@ -2,7 +2,7 @@ import { deepEqual } from 'node:assert/strict'
 import { test } from 'node:test'
 import { KAFKA_ERRORS, OffsetFetch } from '@stratalog/kafka'
 import { StratalogError } from '@stratalog/proto'
-import type { GroupApi } from '../../../service/group-api.ts'
+import type { GroupApi } from '../../../service/groups/group-api.ts'
 import { kafkaCalls } from '../../../testing/kafka-calls.ts'
 import { groupOffsetHandlers } from './group-offsets.ts'
 

@@ -11,8 +11,13 @@ import {
   type OffsetFetchResponse,
 } from '@stratalog/kafka'
 import { isStratalogError } from '@stratalog/proto'
-import type { ClassicGroupApi, ClassicIdentity, NamedOffset, OffsetResult } from '../../../service/classic-group-api.ts'
-import type { GroupApi } from '../../../service/group-api.ts'
+import type {
+  ClassicGroupApi,
+  ClassicIdentity,
+  NamedOffset,
+  OffsetResult,
+} from '../../../service/groups/classic-group-api.ts'
+import type { GroupApi } from '../../../service/groups/group-api.ts'
 import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { instanceIdOf } from './group-members.ts'

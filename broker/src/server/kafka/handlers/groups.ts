@@ -8,9 +8,9 @@ import {
   ListGroups,
 } from '@stratalog/kafka'
 import { StratalogError } from '@stratalog/proto'
-import type { LeaderEndpoint } from '../../../service/broker-addresses.ts'
-import type { ClassicDescription, GroupSummary } from '../../../service/classic-group-api.ts'
-import type { GroupApi } from '../../../service/group-api.ts'
+import type { LeaderEndpoint } from '../../../service/cluster/broker-addresses.ts'
+import type { ClassicDescription, GroupSummary } from '../../../service/groups/classic-group-api.ts'
+import type { GroupApi } from '../../../service/groups/group-api.ts'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import type { ShareApi } from '../../../service/share-groups/share-api.ts'
 import type { TransactionServices } from '../../../service/transactions/transaction-services.ts'

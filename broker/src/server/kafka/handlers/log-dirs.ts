@@ -8,7 +8,7 @@ import {
   KAFKA_ERRORS,
 } from '@stratalog/kafka'
 import { isStratalogError } from '@stratalog/proto'
-import type { ReplicaApi } from '../../../service/replica-api.ts'
+import type { ReplicaApi } from '../../../service/cluster/replica-api.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 type ErrorCodeOf = (path: string, topic: string, partition: number) => number

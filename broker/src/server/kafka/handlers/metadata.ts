@@ -15,8 +15,13 @@ import {
   NO_UUID,
 } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { ReplicaApi } from '../../../service/replica-api.ts'
-import type { LocatedPartition, LocatedTopic, TopicLocator, TopicReference } from '../../../service/topic-locator.ts'
+import type { ReplicaApi } from '../../../service/cluster/replica-api.ts'
+import type {
+  LocatedPartition,
+  LocatedTopic,
+  TopicLocator,
+  TopicReference,
+} from '../../../service/topics/topic-locator.ts'
 import { type Access, authorizedOperations, clusterOperations, OPERATIONS_NOT_ASKED } from '../authorized-operations.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'

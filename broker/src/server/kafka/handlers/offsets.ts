@@ -13,10 +13,10 @@ import {
   type OffsetForLeaderEpochResponse,
 } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { NamedPartition } from '../../../service/batch-appender.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
-import type { FetchApi } from '../../../service/fetch-api.ts'
-import type { RecordOffset, RecordOffsetQuery } from '../../../service/record-offsets.ts'
+import type { FetchApi } from '../../../service/fetch/fetch-api.ts'
+import type { RecordOffset, RecordOffsetQuery } from '../../../service/fetch/record-offsets.ts'
+import type { NamedPartition } from '../../../service/produce/batch-appender.ts'
 import { answerEach } from '../answer-each.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'

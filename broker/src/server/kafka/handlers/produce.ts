@@ -18,14 +18,14 @@ import {
 } from '@stratalog/kafka'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { isTransactional } from '@stratalog/proto/records'
+import type { ClientServices } from '../../../service/client-services.ts'
 import {
   type Acks,
   type BatchAppender,
   INVALID_RECORDS_MAX,
   InvalidRecordsError,
   type ProduceOutcome,
-} from '../../../service/batch-appender.ts'
-import type { ClientServices } from '../../../service/client-services.ts'
+} from '../../../service/produce/batch-appender.ts'
 import type { TransactionalBatch } from '../../../service/transactions/batch-gate.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'

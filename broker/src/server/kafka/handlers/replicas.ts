@@ -20,8 +20,8 @@ import {
   NO_UUID,
 } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { ClusterApi, PartitionName } from '../../../service/cluster-api.ts'
-import type { QuorumMember, ReplicaApi } from '../../../service/replica-api.ts'
+import type { ClusterApi, PartitionName } from '../../../service/cluster/cluster-api.ts'
+import type { QuorumMember, ReplicaApi } from '../../../service/cluster/replica-api.ts'
 import { answerEach, commonRefusal, errorFields, unlessRefused } from '../answer-each.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 

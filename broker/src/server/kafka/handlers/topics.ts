@@ -14,9 +14,9 @@ import {
   NO_UUID,
 } from '@stratalog/kafka'
 import { StratalogError } from '@stratalog/proto'
-import type { ConfigApi } from '../../../service/config-api.ts'
+import type { ConfigApi } from '../../../service/cluster/config-api.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
-import type { TopicApi } from '../../../service/topic-api.ts'
+import type { TopicApi } from '../../../service/topics/topic-api.ts'
 import { answerEach, errorFields } from '../answer-each.ts'
 import { settingMessage } from '../config-messages.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'

@@ -1,6 +1,7 @@
 /** Parses the target of an offset reset. */
+
+import type { ResetTarget } from '../../../../service/groups/offset-resets.ts'
 import { invalidField } from '../../../../service/invalid-field.ts'
-import type { ResetTarget } from '../../../../service/offset-resets.ts'
 import { readTime } from '../records/read-position.ts'
 
 const GROUP_PREFIX = 'group:'

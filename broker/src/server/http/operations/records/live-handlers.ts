@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
-import type { FetchApi } from '../../../../service/fetch-api.ts'
+import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'
 import type { LiveRecords } from '../../../../service/record-search/live-records.ts'
 import { assertAuthorized, whileAuthorized } from '../../../../service/request-context.ts'
 import type { EventStream } from '../../event-stream.ts'

@@ -1,6 +1,6 @@
 /** Reads a partition forwards, searches a topic backwards, and reports record counts over time. */
 import type { RecordsOperations } from '@stratalog/proto/http-api'
-import type { FetchApi } from '../../../../service/fetch-api.ts'
+import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'
 import { decodeRecords } from '../../../../service/peer-requests.ts'
 import { whileAuthorized } from '../../../../service/request-context.ts'
 import { apiErrorOf } from '../../error-answer.ts'

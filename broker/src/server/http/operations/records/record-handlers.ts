@@ -1,8 +1,8 @@
 /** Handlers for a single record: its contents, storage details and readers, and its value as a download. */
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
-import type { FetchApi } from '../../../../service/fetch-api.ts'
-import type { GroupApi } from '../../../../service/group-api.ts'
+import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'
+import type { GroupApi } from '../../../../service/groups/group-api.ts'
 import { decodeRecords } from '../../../../service/peer-requests.ts'
 import { apiErrorOf } from '../../error-answer.ts'
 import type { Handlers } from '../../handlers.ts'

@@ -1,7 +1,7 @@
 /** Streams all records of a topic from a position, at the pace of the client. */
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
-import type { FetchApi } from '../../../../service/fetch-api.ts'
+import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'
 import type { RecordTail, TailPiece } from '../../../../service/record-search/record-tail.ts'
 import { assertAuthorized, whileAuthorized } from '../../../../service/request-context.ts'
 import type { Handlers } from '../../handlers.ts'

@@ -8,7 +8,7 @@
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
-import type { ProduceApi } from '../../../../service/produce-api.ts'
+import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
 import { whileAuthorized } from '../../../../service/request-context.ts'
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-answer.ts'
 import type { Handlers } from '../../handlers.ts'

@@ -1,0 +1,427 @@
+/** The admin API for brokers and partitions. Any broker serves requests for the whole cluster. */
+import { StratalogError } from '@stratalog/proto'
+import { withCorruption } from '../../cluster/broker-report.ts'
+import type {
+  BrokerReport,
+  BrokerStatus,
+  PartitionProblemKind,
+  PartitionStatus,
+  QuorumStatus,
+} from '../../cluster/cluster-types.ts'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import type { ControllerClient, FeatureLevelChange } from '../../controller/controller-client.ts'
+import type { PartitionImage } from '../../metadata/metadata-image.ts'
+import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import type { DeletionOutcome } from '../../partition/record-deletion.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import type { GroupProgress } from '../groups/group-progress.ts'
+import { lossTimes } from '../health/broker-problems.ts'
+import { ChangeWatch } from '../health/change-watch.ts'
+import { ClusterHealth } from '../health/cluster-health.ts'
+import { countFragile } from '../health/find-problems.ts'
+import type { Problem } from '../health/problem.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import { userOf } from '../user-of.ts'
+import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from './broker-addresses.ts'
+
+export type { PartitionProblemKind, QuorumStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
+export type { Problem } from '../health/problem.ts'
+
+export interface ClusterDescription {
+  readonly clusterId: string
+  /** Empty while this broker does not know it. */
+  readonly foundingId: string
+  /** -1 when no controller is known. */
+  readonly controllerId: number
+  /** The responding broker and its version. */
+  readonly brokerId: number
+  readonly version: string
+  readonly brokers: readonly BrokerDescription[]
+  /** One problem per cause, most urgent first. */
+  readonly causes: readonly Problem[]
+  /** A sentence for each problem, covering at most 100 partitions. */
+  readonly problems: string[]
+  /** The number of partitions with problems that `problems` omits. */
+  readonly untoldProblemCount: number
+  /** Informational notices, one sentence each. */
+  readonly notices: string[]
+  readonly metadataOffset: number
+  readonly partitions: PartitionCounts
+  readonly featureLevel: number
+}
+
+export interface PartitionCounts {
+  readonly total: number
+  readonly leaderless: number
+  readonly underReplicated: number
+  readonly moving: number
+  /** Partitions that would lose their majority if one more broker failed, for the worst-case broker. */
+  readonly fragile: number
+}
+
+export interface BrokerDescription extends BrokerStatus {
+  readonly endpoint: BrokerEndpoint | null
+  /** ms since 1970; null if the broker is reachable or the time is unknown. */
+  readonly unreachableSinceMs: number | null
+  /** Replicas that the metadata assigns to the broker. */
+  readonly assignedCount: number
+}
+
+/** The known facts about unreachable brokers. */
+interface AbsenceFacts {
+  readonly lostAtMs: ReadonlyMap<number, number>
+  readonly assignedCounts: ReadonlyMap<number, number>
+}
+
+export interface PartitionDetails extends PartitionStatus {
+  readonly leader: LeaderEndpoint
+}
+
+export interface PartitionsFilter {
+  /** Names; empty = all topics. */
+  readonly topics: readonly string[]
+  /** Whether "all" includes internal topics. */
+  readonly includeInternal: boolean
+  readonly onlyProblems: boolean
+}
+
+export interface PartitionName {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface MovePartition extends PartitionName {
+  /** The target replicas, preferred leader first. */
+  readonly replicas: number[]
+  readonly validateOnly: boolean
+  /** Rejects a move that would change the replication factor. */
+  readonly keepsReplicaCount?: boolean
+}
+
+export interface PlacedReplicas {
+  readonly replicas: number[]
+  /** Empty if no move is in progress. */
+  readonly targetReplicas: number[]
+}
+
+export interface DeleteRecords extends PartitionName {
+  /** The first offset to keep; -1 = the visible end. */
+  readonly beforeOffset: number
+  /** The expected topic id (16 bytes), or empty. */
+  readonly topicId: Uint8Array
+  readonly validateOnly: boolean
+}
+
+export interface DrainBroker {
+  readonly brokerId: number
+  /** Ends the maintenance. */
+  readonly undo: boolean
+  readonly validateOnly: boolean
+  /** Drains the broker although partitions lose their quorum when it stops. */
+  readonly force: boolean
+}
+
+export interface DecommissionBroker {
+  readonly brokerId: number
+  /** Cancels the decommissioning. */
+  readonly cancel: boolean
+  readonly validateOnly: boolean
+  /** An idempotency key from clients that may retry; empty = none. */
+  readonly commandId: string
+}
+
+export interface ClusterApiOptions {
+  readonly access: AccessControl
+  readonly brokerId: number
+  readonly version: string
+  /** Available once the broker has opened its metadata replica. */
+  readonly controller: () => ControllerClient
+  readonly cluster: ClusterView
+  readonly lookup: TopicLookup
+  readonly addresses: BrokerAddresses
+  /** The progress of all groups. */
+  readonly groups: () => Promise<readonly GroupProgress[]>
+  readonly clock: Clock
+}
+
+const PARTITION_SENTENCES_MAX = 100
+
+export class ClusterApi {
+  readonly #options: ClusterApiOptions
+  readonly #health: ClusterHealth
+  /** Notifies watchers when they should query again. */
+  readonly changes: ChangeWatch
+
+  constructor(options: ClusterApiOptions) {
+    this.#options = options
+    const { cluster, controller } = options
+    const controllers = () => ({
+      leaderId: cluster.controllerId(),
+      brokerIds: controller().image.controllers.map(({ brokerId }) => brokerId),
+    })
+    const hostOf = (brokerId: number) => controller().image.brokers.get(brokerId)?.host ?? null
+    this.#health = new ClusterHealth({ ...options, controllers, hostOf })
+    this.changes = new ChangeWatch({
+      ...options,
+      image: () => controller().image,
+      liveness: () => cluster.liveness(),
+      controllerId: () => cluster.controllerId(),
+      problems: () => this.problems(),
+      onChange: (listener) => cluster.onChange(listener),
+    })
+  }
+
+  /**
+   * A caller without Describe on the cluster gets the broker addresses, but no problems, process details or disk usage.
+   */
+  async describe(context: RequestContext): Promise<ClusterDescription> {
+    const { brokerId, version, controller, cluster, access } = this.#options
+    const isOpen = access.allows(context, 'describe', 'cluster', CLUSTER)
+    const [brokers, partitions] = await Promise.all([
+      cluster.brokerStatuses(),
+      cluster.partitionStatuses(),
+      isOpen ? this.#health.askGroups() : null,
+    ])
+    const facts = this.#absenceFacts(brokers)
+    const { clusterId, metadataOffset, featureLevel } = controller().image
+    return {
+      clusterId: clusterId ?? '',
+      foundingId: cluster.foundingId ?? '',
+      controllerId: cluster.controllerId() ?? -1,
+      brokerId,
+      version,
+      brokers: brokers.map((status) =>
+        this.#withEndpoint(context, isOpen ? status : withoutParticulars(status), facts),
+      ),
+      causes: isOpen ? this.#health.find(brokers, partitions) : [],
+      ...(isOpen ? problemsOf(brokers, partitions) : HIDDEN_PROBLEMS),
+      metadataOffset,
+      partitions: countPartitions(partitions),
+      featureLevel,
+    }
+  }
+
+  /** Returns one problem per cause. For internal monitoring, so no caller is authorized. */
+  async problems(): Promise<readonly Problem[]> {
+    const { cluster } = this.#options
+    const [brokers, partitions] = await Promise.all([
+      cluster.brokerStatuses(),
+      cluster.partitionStatuses(),
+      this.#health.askGroups(),
+    ])
+    return this.#health.find(brokers, partitions)
+  }
+
+  /** By topic name, then partition. Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
+  async partitions(context: RequestContext, filter: PartitionsFilter): Promise<readonly PartitionDetails[]> {
+    const { cluster, lookup, addresses, access } = this.#options
+    const { topics, includeInternal, onlyProblems } = filter
+    for (const name of topics) access.assert(context, 'describe', 'topic', name)
+    for (const name of topics) await lookup.topic(name)
+    const [statuses, brokers] = await Promise.all([
+      cluster.partitionStatuses(topics.length === 0 ? {} : { topics: new Set(topics) }),
+      cluster.brokerStatuses(),
+    ])
+    return withCorruption(statuses, brokers)
+      .filter(({ topic }) => topics.length > 0 || includeInternal || !isInternalTopic(topic))
+      .filter(({ problems }) => !onlyProblems || problems.length > 0)
+      .filter(({ topic }) => access.allows(context, 'describe', 'topic', topic))
+      .map((status) => ({ ...status, leader: addresses.leader(context, status) }))
+  }
+
+  async quorum(context: RequestContext): Promise<QuorumStatus> {
+    this.#options.access.assertOnCluster(context, 'describe')
+    return await this.#options.cluster.quorum()
+  }
+
+  async movePartition(context: RequestContext, request: MovePartition): Promise<PlacedReplicas> {
+    const { controller, lookup, access } = this.#options
+    access.assertOnCluster(context, 'alter')
+    const { topic, partition, replicas, validateOnly, keepsReplicaCount = false } = request
+    const present = await lookup.partition(topic, partition)
+    if (keepsReplicaCount && replicas.length !== present.replicas.length) {
+      const text = `${topic}-${partition} has ${present.replicas.length} replicas, but the move specifies ${replicas.length}`
+      throw new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic, partition })
+    }
+    await this.#changeAs(context, () => controller().movePartition(topic, partition, replicas, validateOnly))
+    const placed = placedReplicas(await lookup.partition(topic, partition))
+    return validateOnly ? { ...placed, targetReplicas: replicas } : placed
+  }
+
+  async cancelMove(context: RequestContext, target: PartitionName, commandId: string): Promise<PlacedReplicas> {
+    const { controller, lookup, access } = this.#options
+    access.assertOnCluster(context, 'alter')
+    const { topic, partition } = target
+    await lookup.partition(topic, partition)
+    await this.#changeAs(context, () => controller().cancelMove(topic, partition, commandId))
+    return placedReplicas(await lookup.partition(topic, partition))
+  }
+
+  /** @param brokerId null = the preferred leader, or if that leads already or cannot lead, any broker that can. */
+  async transferLeader(
+    context: RequestContext,
+    { topic, partition }: PartitionName,
+    brokerId: number | null,
+  ): Promise<LeaderEndpoint> {
+    const { cluster, lookup, addresses, access } = this.#options
+    access.assertOnCluster(context, 'alter')
+    const { topicId } = await lookup.partition(topic, partition)
+    await cluster.transferLeadership(topicId, partition, brokerId)
+    return addresses.leader(context, cluster.leaderOf(topicId, partition))
+  }
+
+  async deleteRecords(context: RequestContext, request: DeleteRecords): Promise<DeletionOutcome> {
+    const { topic, partition, beforeOffset, topicId: expectedId, validateOnly } = request
+    this.#options.access.assert(context, 'delete', 'topic', topic)
+    if (beforeOffset < -1) {
+      const text = `before_offset is ${beforeOffset}; it must be an offset, or -1 for all that is committed`
+      throw invalidField('before_offset', text)
+    }
+    if (isInternalTopic(topic)) throw internalTopic(topic)
+    const { topicId } = await this.#options.lookup.partition(topic, partition)
+    if (expectedId.length > 0 && Buffer.from(expectedId).toString('hex') !== topicId) {
+      throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${topic} now has a different id`, { topic, partition })
+    }
+    return await this.#options.cluster.deleteRecords({
+      topicId,
+      partition,
+      beforeOffset: beforeOffset === -1 ? null : beforeOffset,
+      validateOnly,
+    })
+  }
+
+  /** @returns null when the broker has left the cluster meanwhile. */
+  async drain(context: RequestContext, request: DrainBroker): Promise<BrokerDescription | null> {
+    const { brokerId, undo, validateOnly, force } = request
+    const { controller, access } = this.#options
+    access.assertOnCluster(context, 'alter')
+    await this.#changeAs(context, () => controller().drainBroker(brokerId, !undo, validateOnly, force))
+    return await this.#describeBroker(context, brokerId)
+  }
+
+  /** @returns null when the broker has left the cluster meanwhile. */
+  async decommission(context: RequestContext, request: DecommissionBroker): Promise<BrokerDescription | null> {
+    const { brokerId, cancel, validateOnly, commandId } = request
+    const { controller, access } = this.#options
+    access.assertOnCluster(context, 'alter')
+    await this.#changeAs(context, () => controller().decommissionBroker(brokerId, !cancel, validateOnly, commandId))
+    return await this.#describeBroker(context, brokerId)
+  }
+
+  /** @param featureLevel 0 = the highest that every broker supports. */
+  async upgrade(context: RequestContext, featureLevel: number, validateOnly: boolean): Promise<FeatureLevelChange> {
+    const { controller, access } = this.#options
+    access.assertOnCluster(context, 'alter')
+    return await this.#changeAs(context, () => controller().upgradeCluster(featureLevel, validateOnly))
+  }
+
+  /** Runs a change so that the change history attributes it to the caller. */
+  #changeAs<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
+    return this.#options.controller().changeAs(userOf(context), change)
+  }
+
+  async #describeBroker(context: RequestContext, brokerId: number): Promise<BrokerDescription | null> {
+    const statuses = await this.#options.cluster.brokerStatuses()
+    const status = statuses.find((broker) => broker.brokerId === brokerId)
+    return status === undefined ? null : this.#withEndpoint(context, status, this.#absenceFacts(statuses))
+  }
+
+  #absenceFacts(brokers: readonly BrokerStatus[]): AbsenceFacts {
+    const assignedCounts = new Map<number, number>()
+    for (const { partitions } of this.#options.controller().image.topicsByName.values()) {
+      for (const { brokerId } of partitions.flatMap(({ replicas }) => replicas)) {
+        assignedCounts.set(brokerId, (assignedCounts.get(brokerId) ?? 0) + 1)
+      }
+    }
+    return { lostAtMs: lossTimes(brokers), assignedCounts }
+  }
+
+  #withEndpoint(context: RequestContext, status: BrokerStatus, facts: AbsenceFacts): BrokerDescription {
+    const { brokerId, isUp } = status
+    return {
+      ...status,
+      endpoint: this.#options.addresses.endpoint(context, brokerId),
+      unreachableSinceMs: isUp ? null : (facts.lostAtMs.get(brokerId) ?? null),
+      assignedCount: facts.assignedCounts.get(brokerId) ?? 0,
+    }
+  }
+}
+
+const HIDDEN_PROBLEMS: Pick<ClusterDescription, 'problems' | 'untoldProblemCount' | 'notices'> = {
+  problems: ['problems are shown only to users with the Describe permission on the cluster'],
+  untoldProblemCount: 0,
+  notices: [],
+}
+
+/** Removes the details but keeps the broker's state, which clients need. */
+function withoutParticulars({ report, ...status }: BrokerStatus): BrokerStatus {
+  const hidden: Partial<BrokerReport> = {
+    ...{ pid: 0, startedAtMs: 0, logBytes: 0, problems: [] },
+    ...{ disk: undefined, health: undefined },
+  }
+  return { ...status, report: report === null ? null : { ...report, ...hidden } }
+}
+
+function placedReplicas({ replicas, target }: PartitionImage): PlacedReplicas {
+  return {
+    replicas: replicas.map(({ brokerId }) => brokerId),
+    targetReplicas: (target ?? []).map(({ brokerId }) => brokerId),
+  }
+}
+
+function countPartitions(partitions: readonly PartitionStatus[]): PartitionCounts {
+  const having = (kind: PartitionProblemKind): number =>
+    partitions.filter(({ problems }) => problems.includes(kind)).length
+  return {
+    total: partitions.length,
+    leaderless: having('leaderless'),
+    underReplicated: having('under-replicated'),
+    moving: partitions.filter(({ target }) => target !== null).length,
+    fragile: countFragile(partitions),
+  }
+}
+
+/** The brokers' notices, deduplicated, each with the brokers that report it. */
+function noticesOf(brokers: readonly BrokerStatus[]): string[] {
+  const byText = new Map<string, number[]>()
+  for (const { brokerId, report } of brokers) {
+    for (const text of report?.notices ?? []) byText.set(text, [...(byText.get(text) ?? []), brokerId])
+  }
+  return Array.from(byText, ([text, ids]) => `${text} (${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')})`)
+}
+
+/** A sentence for each problem of a broker and for each of the first 100 partitions with problems. */
+export function problemsOf(
+  brokers: readonly BrokerStatus[],
+  partitions: readonly PartitionStatus[],
+): Pick<ClusterDescription, 'problems' | 'untoldProblemCount' | 'notices'> {
+  const ofBrokers = brokers.flatMap(({ brokerId, isUp, report }) => {
+    if (!isUp || report === null) return [`broker ${brokerId} cannot be reached`]
+    return report.problems.map((problem) => `broker ${brokerId}: ${problem}`)
+  })
+  const faulty = partitions.filter(({ problems }) => problems.length > 0)
+  const ofPartitions = faulty.slice(0, PARTITION_SENTENCES_MAX).map(partitionSentence)
+  return {
+    problems: [...ofBrokers, ...ofPartitions],
+    untoldProblemCount: faulty.length - ofPartitions.length,
+    notices: noticesOf(brokers),
+  }
+}
+
+function partitionSentence({ topic, partition, problems, replicas }: PartitionStatus): string {
+  const what = problems.map((problem) => PROBLEM_TEXTS[problem]).join(', ')
+  const all = replicas.map(({ brokerId }) => brokerId).join(', ')
+  const healthy = replicas.filter(({ isLive, isCaughtUp }) => isLive && isCaughtUp).map(({ brokerId }) => brokerId)
+  const live = healthy.length === 0 ? 'none is live and caught up' : `live and caught up: ${healthy.join(', ')}`
+  return `partition ${topic}-${partition} ${what} (replicas on ${all}; ${live})`
+}
+
+const PROBLEM_TEXTS: Readonly<Record<PartitionProblemKind, string>> = {
+  leaderless: 'has no leader',
+  'under-replicated': 'is under-replicated',
+  damaged: 'has a damaged replica',
+  'disk-full': 'rejects writes because the disk is full',
+}

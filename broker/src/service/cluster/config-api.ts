@@ -1,0 +1,347 @@
+/** Describes and alters the settings of topics, groups and brokers. */
+
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { fixedSetting, withKafkaNames } from '../../config/broker-settings.ts'
+import type { DescribedSetting } from '../../config/described-setting.ts'
+import { formatHostPort } from '../../config/host-port.ts'
+import { kafkaBrokerView, unsetInertSettings } from '../../config/kafka-broker-view.ts'
+import { isKafkaSettingName, ownSettingName } from '../../config/kafka-setting-names.ts'
+import { parseList } from '../../config/kafka-values.ts'
+import { REVOKED_CERTIFICATES } from '../../config/revoked-certificates.ts'
+import type { SettingsChange } from '../../config/stored-settings.ts'
+import { describeTopicSettings } from '../../config/topic-settings.ts'
+import { findBroker, quorumOf } from '../../controller/commands.ts'
+import type { ControllerClient } from '../../controller/controller-client.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { checkTopicName } from '../../metadata/topic-name.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import { current, type Live } from '../../runtime/live.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { BROKER_SETTINGS } from '../peer-requests.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { RevocationGuard } from '../security/revocation-guard.ts'
+import type { GroupSettings } from '../share-groups/group-settings.ts'
+import type { TopicApi, TopicDescription } from '../topics/topic-api.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { BrokerAddresses } from './broker-addresses.ts'
+
+export interface ConfigChange {
+  readonly key: string
+  /** `append` and `subtract` change a list by the values given, separated by commas. */
+  readonly operation: 'set' | 'unset' | 'append' | 'subtract'
+  /** Null with `unset`. */
+  readonly value: string | null
+}
+
+export interface ConfigApiOptions {
+  readonly access: AccessControl
+  readonly brokerId: number
+  readonly image: () => MetadataImage
+  readonly addresses: Pick<BrokerAddresses, 'endpoint'>
+  readonly topics: TopicApi
+  readonly lookup: TopicLookup
+  /** This broker's settings. */
+  readonly brokerSettings: Live<readonly DescribedSetting[]>
+  /** Available once the broker has opened its metadata replica. */
+  readonly controller: () => Pick<ControllerClient, 'changeBrokerSettings'>
+  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly groupSettings: Pick<GroupSettings, 'of' | 'overrides' | 'describe' | 'change' | 'list'>
+  readonly revocations: Pick<RevocationGuard, 'check'>
+}
+
+export class ConfigApi {
+  readonly #options: ConfigApiOptions
+
+  constructor(options: ConfigApiOptions) {
+    this.#options = options
+    options.requests.serve(BROKER_SETTINGS, async () => {
+      // Catch up, so that a client sees a change that it has just made through another broker.
+      await options.lookup.catchUp()
+      return this.#ownSettings()
+    })
+  }
+
+  /** By name. Errors: INVALID_TOPIC, UNKNOWN_TOPIC_OR_PARTITION. */
+  async topicSettings(context: RequestContext, name: string): Promise<readonly DescribedSetting[]> {
+    this.#options.access.assert(context, 'describe-configs', 'topic', name)
+    return await this.#topicSettings(name)
+  }
+
+  async #topicSettings(name: string): Promise<readonly DescribedSetting[]> {
+    const error = checkTopicName(name)
+    if (error !== null) throw error
+    const { configs, partitions } = await this.#options.lookup.topic(name)
+    return this.#describe(configs, partitions[0]!.replicas.length)
+  }
+
+  /** The settings of a described topic, which may not exist yet; null if the caller lacks DescribeConfigs. */
+  settingsOf(
+    context: RequestContext,
+    { name, configs, replicationFactor }: TopicDescription,
+  ): readonly DescribedSetting[] | null {
+    if (!this.#options.access.allows(context, 'describe-configs', 'topic', name)) return null
+    return this.#describe(new Map(Object.entries(configs)), replicationFactor)
+  }
+
+  /** Broker settings in the form that Kafka's admin tools expect. Errors: as for {@link ownBrokerSettings}. */
+  async brokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
+    const settings = await this.#brokerSettings(context, brokerId)
+    if (brokerId === null) return withKafkaNames(settings)
+    const { addresses, topics } = this.#options
+    const endpoint = addresses.endpoint(context, brokerId)
+    const replicationFactor = topics.defaultReplicationFactor()
+    const address = endpoint === null ? '' : formatHostPort(endpoint)
+    return kafkaBrokerView(settings, { address, replicationFactor, majority: quorumOf(replicationFactor) })
+  }
+
+  async #brokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
+    const { access, image, requests } = this.#options
+    access.assertOnCluster(context, 'describe-configs')
+    if (brokerId !== null) {
+      const found = findBroker(image(), brokerId)
+      if (found instanceof StratalogError) throw found
+      return await requests.ask(brokerId, BROKER_SETTINGS, null)
+    }
+    const described = new Map(this.#ownSettings().map((setting) => [setting.name, setting]))
+    return [...(image().brokerSettings.get('all') ?? [])].sort().flatMap(([name, value]): DescribedSetting[] => {
+      const setting = described.get(name)
+      const source = 'dynamic-default'
+      return setting === undefined ? [] : [{ ...setting, value, source, origins: [{ name, value, source }] }]
+    })
+  }
+
+  /**
+   * Broker settings sorted by name, without the Kafka aliases. Errors: BROKER_ID_NOT_REGISTERED; BROKER_NOT_AVAILABLE
+   * if the broker is down.
+   * @param brokerId null = the cluster-wide overrides.
+   */
+  async ownBrokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
+    return (await this.#brokerSettings(context, brokerId)).filter(({ name }) => !isKafkaSettingName(name))
+  }
+
+  #ownSettings(): readonly DescribedSetting[] {
+    const { brokerSettings, topics } = this.#options
+    const name = 'default.replication.factor'
+    const text = 'Replication factor of topics that are created without one.'
+    const copies = String(topics.defaultReplicationFactor())
+    const others = current(brokerSettings).filter((setting) => setting.name !== name)
+    const factor = { ...fixedSetting(name, copies, 'default', 'int', text), isReadOnly: false }
+    return [...others, factor].sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  /** Sorted by name. Errors: those of the group's coordinator. */
+  async groupSettings(context: RequestContext, groupId: string): Promise<readonly DescribedSetting[]> {
+    const { access, brokerSettings, groupSettings } = this.#options
+    access.assert(context, 'describe-configs', 'group', groupId)
+    return await groupSettings.describe(groupId, current(brokerSettings))
+  }
+
+  /**
+   * The settings that were set for a group, sorted by name, for its description. A caller without DescribeConfigs gets none,
+   * and no denial is audited. Errors: those of the group's coordinator.
+   */
+  async visibleGroupSettings(context: RequestContext, groupId: string): Promise<Readonly<Record<string, string>>> {
+    const { access, groupSettings } = this.#options
+    return access.allows(context, 'describe-configs', 'group', groupId) ? await groupSettings.overrides(groupId) : {}
+  }
+
+  /** Errors: GROUP_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST; those of the group's coordinator. */
+  async changeGroup(
+    context: RequestContext,
+    groupId: string,
+    changes: readonly ConfigChange[],
+    validateOnly: boolean,
+  ): Promise<void> {
+    const { access, groupSettings } = this.#options
+    access.assert(context, 'alter-configs', 'group', groupId)
+    await groupSettings.change(groupId, changes, validateOnly)
+  }
+
+  /** Sets these values and resets all others to their defaults. Errors: as for {@link changeGroup}. */
+  async replaceOfGroup(
+    context: RequestContext,
+    groupId: string,
+    values: readonly ConfigChange[],
+    validateOnly: boolean,
+  ): Promise<void> {
+    this.#options.access.assert(context, 'alter-configs', 'group', groupId)
+    const present = Object.keys(await this.#options.groupSettings.of(groupId))
+    const others = present.filter((name) => values.every(({ key }) => key !== name))
+    const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
+    await this.changeGroup(context, groupId, [...values, ...changes], validateOnly)
+  }
+
+  /**
+   * Atomically changes dynamic broker settings. Errors: CLUSTER_AUTHORIZATION_FAILED, BROKER_ID_NOT_REGISTERED;
+   * INVALID_CONFIG, also for a setting that requires a restart; INVALID_REQUEST below the feature level; those of
+   * {@link RevocationGuard.check}.
+   * @param brokerId null = all brokers.
+   */
+  async changeBroker(
+    context: RequestContext,
+    brokerId: number | null,
+    change: SettingsChange,
+    validateOnly: boolean,
+  ): Promise<void> {
+    this.#options.access.assertOnCluster(context, 'alter-configs')
+    const revoked = change.set[REVOKED_CERTIFICATES]
+    if (revoked !== undefined && brokerId === null) await this.#options.revocations.check(context, revoked)
+    await this.#options.controller().changeBrokerSettings(brokerId ?? 'all', change, validateOnly)
+  }
+
+  /**
+   * As {@link changeBroker}, with the incremental operations that Kafka clients send. As in Kafka, an invalid name or
+   * value is INVALID_REQUEST.
+   */
+  async changeBrokerByOperations(
+    context: RequestContext,
+    brokerId: number | null,
+    changes: readonly ConfigChange[],
+    validateOnly: boolean,
+  ): Promise<void> {
+    const { access, lookup, image } = this.#options
+    access.assertOnCluster(context, 'alter-configs')
+    await lookup.catchUp()
+    const stored = image().brokerSettings.get(brokerId ?? 'all')
+    const known = new Map(
+      [...unsetInertSettings(), ...current(this.#options.brokerSettings)].map((setting) => [setting.name, setting]),
+    )
+    const change = settingsChange(changes, (key) => {
+      const setting = known.get(key)
+      return setting && { type: setting.type, value: stored?.get(ownSettingName(key)) ?? inheritedValue(setting) }
+    })
+    // Kafka's tools also delete settings that were never set.
+    const unset = change.unset.filter((key) => stored?.has(ownSettingName(key)))
+    try {
+      await this.changeBroker(context, brokerId, { set: change.set, unset }, validateOnly)
+    } catch (error) {
+      if (!isStratalogError(error, 'INVALID_CONFIG')) throw error
+      throw new StratalogError('INVALID_REQUEST', error.message, { metadata: error.metadata })
+    }
+  }
+
+  /**
+   * Sets these values and resets all others to the brokers' startup values. Certificate revocations are kept unless
+   * they are specified.
+   */
+  async replaceOfBroker(
+    context: RequestContext,
+    brokerId: number | null,
+    values: readonly ConfigChange[],
+    validateOnly: boolean,
+  ): Promise<void> {
+    const given = new Set(values.map(({ key }) => ownSettingName(key)))
+    const present = [
+      ...(this.#options
+        .image()
+        .brokerSettings.get(brokerId ?? 'all')
+        ?.keys() ?? []),
+    ]
+    const others = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
+    const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
+    // A client that sends back what it has read specifies some settings twice; the Kafka name wins.
+    const aliased = new Set(values.filter(({ key }) => isKafkaSettingName(key)).map(({ key }) => ownSettingName(key)))
+    const distinct = values.filter(({ key }) => isKafkaSettingName(key) || !aliased.has(key))
+    await this.changeBrokerByOperations(context, brokerId, [...distinct, ...changes], validateOnly)
+  }
+
+  /** Lists the groups that have overrides. Errors: CLUSTER_AUTHORIZATION_FAILED; see {@link GroupSettings.list}. */
+  async groupsWithSettings(context: RequestContext): Promise<readonly string[]> {
+    this.#options.access.assertOnCluster(context, 'describe-configs')
+    return await this.#options.groupSettings.list()
+  }
+
+  /** Topics and brokers. Errors: CLUSTER_AUTHORIZATION_FAILED. */
+  resources(context: RequestContext): { readonly topics: readonly string[]; readonly brokerIds: readonly number[] } {
+    const { access, image } = this.#options
+    access.assertOnCluster(context, 'describe-configs')
+    const { topicsByName, brokers } = image()
+    return { topics: [...topicsByName.keys()].sort(), brokerIds: [...brokers.keys()].sort((a, b) => a - b) }
+  }
+
+  /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, INVALID_CONFIG, INVALID_REQUEST. */
+  async change(
+    context: RequestContext,
+    name: string,
+    changes: readonly ConfigChange[],
+    validateOnly: boolean,
+  ): Promise<void> {
+    this.#options.access.assert(context, 'alter-configs', 'topic', name)
+    if (name === '')
+      throw new StratalogError('INVALID_REQUEST', 'the topic name is empty; defaults are settings of brokers')
+    const present = new Map((await this.#topicSettings(name)).map((setting) => [setting.name, setting]))
+    const { set, unset: given } = settingsChange(changes, (key) => present.get(key))
+    // Tools that copy settings from another cluster may unset settings that do not exist here.
+    const unset = given.filter((key) => present.has(key))
+    await this.#options.topics.alterConfig(context, { name, set, unset, validateOnly, commandId: '' })
+  }
+
+  /** Sets these values and resets all others to their defaults. Errors: as for {@link change}. */
+  async replace(
+    context: RequestContext,
+    name: string,
+    values: readonly ConfigChange[],
+    validateOnly: boolean,
+  ): Promise<void> {
+    const { access, lookup } = this.#options
+    access.assert(context, 'alter-configs', 'topic', name)
+    const keys = checkTopicName(name) === null ? (await lookup.topic(name)).configs.keys() : []
+    const others = [...keys].filter((present) => values.every(({ key }) => key !== present))
+    const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
+    await this.change(context, name, [...values, ...changes], validateOnly)
+  }
+
+  #describe(configs: ReadonlyMap<string, string>, replicationFactor: number): readonly DescribedSetting[] {
+    const brokerSettings = current(this.#options.brokerSettings)
+    return describeTopicSettings({ configs, brokerSettings, majority: quorumOf(replicationFactor) })
+  }
+}
+
+type PresentValue = Pick<DescribedSetting, 'type' | 'value'>
+
+/** Errors: INVALID_REQUEST, INVALID_CONFIG. @param presentOf returns undefined for an unknown key. */
+function settingsChange(
+  changes: readonly ConfigChange[],
+  presentOf: (key: string) => PresentValue | undefined,
+): SettingsChange {
+  // As in Kafka, a malformed request is reported before an invalid value.
+  const keys = new Set<string>()
+  for (const { key, operation, value } of changes) {
+    if (keys.has(key)) throw invalid(key, `${key} is changed twice`)
+    if (operation !== 'unset' && value === null) throw missingValue(key)
+    keys.add(key)
+  }
+  const values = new Map<string, string | null>()
+  for (const change of changes) {
+    values.set(change.key, change.operation === 'unset' ? null : newValue(change, presentOf(change.key)))
+  }
+  const set = [...values].filter((entry): entry is [string, string] => entry[1] !== null)
+  return { set: Object.fromEntries(set), unset: [...values.keys()].filter((key) => values.get(key) === null) }
+}
+
+/** The value that would apply without this broker's own override. */
+function inheritedValue({ origins }: DescribedSetting): string | null {
+  return origins.find(({ source }) => source !== 'dynamic-broker')?.value ?? null
+}
+
+function newValue({ key, operation, value }: ConfigChange, present: PresentValue | undefined): string {
+  if (value === null) throw missingValue(key)
+  if (operation === 'set' || present === undefined) return value
+  if (present.type !== 'list') {
+    const text = `${key} is not a list: values cannot be appended or subtracted`
+    throw new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
+  }
+  const items = parseList(present.value ?? '')
+  const given = parseList(value)
+  return (
+    operation === 'append' ? [...new Set([...items, ...given])] : items.filter((item) => !given.includes(item))
+  ).join(',')
+}
+
+function missingValue(key: string): StratalogError {
+  return invalid(key, `${key} has no value; to restore the default, delete the setting`)
+}
+
+function invalid(key: string, message: string): StratalogError {
+  return new StratalogError('INVALID_REQUEST', message, { metadata: { key } })
+}

@@ -1,0 +1,183 @@
+/**
+ * The admin API for replicas: reassignments, leader elections and disk usage. Any broker serves it for the whole
+ * cluster, but reports only its own disk.
+ */
+import { StratalogError } from '@stratalog/proto'
+import type { QuorumStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import type { ControllerClient } from '../../controller/controller-client.ts'
+import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { PartitionName, PlacedReplicas } from './cluster-api.ts'
+
+export interface ReplicaApiOptions {
+  readonly access: AccessControl
+  /** Available once the broker has opened its metadata replica. */
+  readonly controller: () => ControllerClient
+  readonly cluster: ClusterView
+  readonly registry: ReplicaRegistry
+  readonly lookup: TopicLookup
+  readonly clock: Clock
+  /** The broker's data directory; null if it has none. */
+  readonly dataDirectory: string | null
+}
+
+export interface MovingPartition extends PartitionName, PlacedReplicas {}
+
+export interface StoredPartition extends PartitionName {
+  /** Total size of the segment files. */
+  readonly logBytes: number
+  /** The number of committed offsets that the replica lacks. */
+  readonly lagOffsets: number
+}
+
+export interface LogDirectory {
+  readonly path: string
+  /** Null until it was measured. */
+  readonly disk: { readonly freeBytes: number; readonly totalBytes: number } | null
+  readonly partitions: readonly StoredPartition[]
+}
+
+export interface QuorumMember extends ReplicaStatus {
+  /** Identifies the broker's data directory. */
+  readonly directoryId: string
+  /** The time at which it was last caught up, ms since 1970; null if unknown. */
+  readonly caughtUpAtMs: number | null
+  /** The time of its last response to the leader, ms since 1970; null if unknown. */
+  readonly heardAtMs: number | null
+}
+
+export interface QuorumDescription extends Omit<QuorumStatus, 'voters' | 'learners'> {
+  readonly voters: readonly QuorumMember[]
+  readonly learners: readonly QuorumMember[]
+  /** The voters' peer addresses. */
+  readonly endpoints: readonly { readonly brokerId: number; readonly host: string; readonly port: number }[]
+}
+
+export class ReplicaApi {
+  readonly #options: ReplicaApiOptions
+
+  constructor(options: ReplicaApiOptions) {
+    this.#options = options
+  }
+
+  /** Partitions that are being moved, by topic and partition. @param among null = all. */
+  moves(context: RequestContext, among: readonly PartitionName[] | null): readonly MovingPartition[] {
+    this.#options.access.assertOnCluster(context, 'describe')
+    const { topicsByName } = this.#options.controller().image
+    return (among ?? this.#allPartitions()).flatMap(({ topic, partition }) => {
+      const { replicas = [], target = null } = topicsByName.get(topic)?.partitions[partition] ?? {}
+      if (target === null) return []
+      const targetReplicas = target.map(({ brokerId }) => brokerId)
+      return [{ topic, partition, replicas: replicas.map(({ brokerId }) => brokerId), targetReplicas }]
+    })
+  }
+
+  /** All partitions by topic and number, those of the system's own topics too. */
+  electable(context: RequestContext): readonly PartitionName[] {
+    this.#options.access.assertOnCluster(context, 'alter')
+    return this.#allPartitions()
+  }
+
+  #allPartitions(): PartitionName[] {
+    const topics = [...this.#options.controller().image.topicsByName.values()].sort((a, b) =>
+      a.name < b.name ? -1 : 1,
+    )
+    return topics.flatMap(({ name, partitions }) => partitions.map(({ partition }) => ({ topic: name, partition })))
+  }
+
+  /**
+   * The live, caught-up replicas, according to each partition's leader.
+   * @returns by topic, then partition.
+   */
+  async inSyncReplicas(topics: ReadonlySet<string>): Promise<ReadonlyMap<string, readonly (readonly number[])[]>> {
+    const found = new Map<string, number[][]>()
+    for (const { topic, replicas } of await this.#options.cluster.partitionStatuses({ topics })) {
+      const partitions = found.get(topic) ?? []
+      found.set(topic, partitions)
+      partitions.push(replicas.filter(isInSync).map(({ brokerId }) => brokerId))
+    }
+    return found
+  }
+
+  /**
+   * Makes the preferred leader lead. Errors: UNKNOWN_TOPIC_OR_PARTITION, INELIGIBLE_REPLICA, LEADER_NOT_AVAILABLE.
+   * @returns false when it leads already.
+   */
+  async electPreferredLeader(context: RequestContext, { topic, partition }: PartitionName): Promise<boolean> {
+    const { cluster, lookup, access } = this.#options
+    access.assertOnCluster(context, 'alter')
+    const { topicId, replicas } = await lookup.partition(topic, partition)
+    const preferred = replicas[0]!.brokerId
+    const { leaderId } = cluster.leaderOf(topicId, partition)
+    if (leaderId === preferred) return false
+    if (leaderId === null) throw leaderless(topic, partition)
+    await cluster.transferLeadership(topicId, partition, preferred)
+    return true
+  }
+
+  /**
+   * Serves an unclean leader election, which is never performed. Succeeds if the partition has a leader.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION, ELIGIBLE_LEADERS_NOT_AVAILABLE.
+   */
+  async assertLed(context: RequestContext, { topic, partition }: PartitionName): Promise<void> {
+    this.#options.access.assertOnCluster(context, 'alter')
+    const { topicId } = await this.#options.lookup.partition(topic, partition)
+    if (this.#options.cluster.leaderOf(topicId, partition).leaderId !== null) return
+    const text = `${topic}-${partition} has no leader, and gets one as soon as a majority of its replicas is up: no other could lead without loss`
+    throw new StratalogError('ELIGIBLE_LEADERS_NOT_AVAILABLE', text, { topic, partition })
+  }
+
+  /** Describes this broker's log directory. */
+  logDirectory(context: RequestContext): LogDirectory {
+    const { registry, cluster, dataDirectory, access } = this.#options
+    access.assertOnCluster(context, 'describe')
+    const partitions = [...registry.all()].map((replica) => {
+      const { highWatermark, logEndOffset } = replica.bounds()
+      const { topic, partition } = replica
+      const lagOffsets = Math.max(0, highWatermark - logEndOffset)
+      return { topic, partition, logBytes: replica.logBytes, lagOffsets }
+    })
+    return { path: dataDirectory ?? '', disk: cluster.disk, partitions }
+  }
+
+  /**
+   * For requests that move replicas between directories. A broker has only one, so a move either changes nothing or is impossible.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED.
+   */
+  directoryForMoves(context: RequestContext): LogDirectory {
+    this.#options.access.assertOnCluster(context, 'alter')
+    return this.logDirectory(context)
+  }
+
+  /** The replicas of the metadata log. Errors: LEADER_NOT_AVAILABLE. */
+  async quorum(context: RequestContext): Promise<QuorumDescription> {
+    const { cluster, clock, controller, access } = this.#options
+    access.assertOnCluster(context, 'describe')
+    const quorum = await cluster.quorum()
+    const nowMs = clock.nowMs()
+    const { brokers } = controller().image
+    const member = (replica: ReplicaStatus): QuorumMember => ({
+      ...replica,
+      directoryId: brokers.get(replica.brokerId)?.directoryId ?? '',
+      caughtUpAtMs: replica.isCaughtUp ? nowMs : null,
+      heardAtMs: replica.isLive ? nowMs : null,
+    })
+    const endpoints = quorum.voters.flatMap(({ brokerId }) => {
+      const broker = brokers.get(brokerId)
+      return broker === undefined ? [] : [{ brokerId, host: broker.peerHost, port: broker.peerPort }]
+    })
+    return { ...quorum, voters: quorum.voters.map(member), learners: quorum.learners.map(member), endpoints }
+  }
+}
+
+function isInSync({ role, isLive, isCaughtUp }: ReplicaStatus): boolean {
+  return (role === 'leader' || role === 'voter') && isLive && isCaughtUp
+}
+
+function leaderless(topic: string, partition: number): StratalogError {
+  return new StratalogError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader`, { topic, partition })
+}

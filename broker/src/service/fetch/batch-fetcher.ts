@@ -1,0 +1,280 @@
+/**
+ * Serves long-polling fetches of whole batches from several partitions.
+ *
+ * ```
+ *  read, in request order ── enough bytes, an error, or timeout ──> response
+ *        ^                └── too few bytes ── a partition advances ──┐
+ *        └────────────────────────────────────────────────────────────┘  earlier reads are kept, and more is added
+ * ```
+ * File data is read into pooled buffers, which stay in use until the response is sent. Batches that are in memory are
+ * passed on without copying. Each read is first charged to the fetch memory. If that is exhausted, the request responds
+ * with the data that it has, or waits for memory if it has none.
+ */
+import type { StratalogError } from '@stratalog/proto'
+import { BufferPool } from '../../runtime/buffer-pool.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { FetchMemory, Reservation } from '../../runtime/fetch-memory.ts'
+import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
+import type { Interruption } from '../../security/call-authorization.ts'
+import type { NamedPartition } from '../produce/batch-appender.ts'
+import type { RequestContext } from '../request-context.ts'
+import { type BatchQuery, type FetchablePartition, type PartitionBatches, PartitionFetch } from './partition-fetch.ts'
+import type { ReplayThrottle } from './replay-throttle.ts'
+import type { RackClient } from './replica-selector.ts'
+
+export interface BatchRequest {
+  readonly queries: readonly BatchQuery[]
+  /** 0 = respond immediately. */
+  readonly maxWaitMs: number
+  /** The response waits until this many bytes are available. */
+  readonly minBytes: number
+  /** Exceeded only by a larger first batch. */
+  readonly maxBytes: number
+  /** Whether the client claims to be a replicating broker. */
+  readonly isFollower?: boolean | undefined
+  /** The client's rack; default: none. */
+  readonly rack?: string | undefined
+  readonly idle?: IdlePartitions | undefined
+}
+
+/** Partitions of a fetch session that had nothing new when the request arrived. They are read only if they change while it waits. */
+export interface IdlePartitions {
+  /** Returns the partitions that have changed since the last call. */
+  readonly takeDue: () => readonly BatchQuery[]
+  /** @returns a function that removes the listener. */
+  readonly onDue: (listener: () => void) => () => void
+}
+
+export interface BatchAnswer {
+  /** In the order of the queries, followed by the idle partitions that were taken. */
+  readonly partitions: readonly PartitionBatches[]
+  /** Must be called once, when the chunks are no longer in use. */
+  readonly release: () => void
+}
+
+export interface BatchFetcherOptions {
+  readonly find: (query: NamedPartition, client: RackClient) => FetchablePartition | StratalogError
+  /** Converts an error to the form that the client receives. */
+  readonly errorOf: (error: unknown) => StratalogError
+  readonly throttle: Pick<ReplayThrottle, 'liveBegan' | 'liveEnded'>
+  readonly clock: Pick<Clock, 'monotonicMs' | 'schedule'>
+}
+
+/** Maximum response size, regardless of the client's limit. */
+const ANSWER_BYTES_MAX = 56 * 1024 * 1024
+/** A request that asks for an immediate response still waits this long for memory, so that its client does not spin. */
+export const MEMORY_WAIT_MS_MIN = 100
+
+export class BatchFetcher {
+  readonly #options: BatchFetcherOptions
+  readonly #pool: BufferPool
+  readonly #waits = new Set<Wait>()
+  #isEnding = false
+
+  constructor(options: BatchFetcherOptions) {
+    this.#options = options
+    this.#pool = new BufferPool(options)
+  }
+
+  /**
+   * Errors are reported per partition.
+   * @param interruption ends the wait.
+   */
+  async fetch(
+    { connection, signal }: RequestContext,
+    request: BatchRequest,
+    interruption?: Interruption,
+  ): Promise<BatchAnswer> {
+    const { clock, find, errorOf } = this.#options
+    const { queries, minBytes, maxWaitMs, idle, rack = '' } = request
+    const { memory } = connection.fetchAccount
+    const reservation = connection.fetchAccount.open()
+    const costOf = socketCost(connection.isEncrypted)
+    const client = { rack, connection }
+    const open = (query: BatchQuery) => new PartitionFetch(query, find(query, client), this.#pool, errorOf)
+    const reads = queries.map(open)
+    const isEmpty = reads.length === 0 && idle === undefined
+    for (const read of reads) if (read.needsCheck) await read.check()
+    let wait: Wait | null = null
+    let bytes = 0
+    for (;;) {
+      for (const read of idle?.takeDue().map(open) ?? []) {
+        reads.push(read)
+        wait?.watch(read)
+        if (read.needsCheck) await read.check()
+      }
+      const bytesMax = Math.min(request.maxBytes, ANSWER_BYTES_MAX, bytes + memory.responseBytesMax)
+      const read = await this.#readAll(reads, bytesMax - bytes, bytes === 0, reservation, costOf)
+      bytes += read.bytes
+      reservation.trim()
+      const needsMemory = bytes === 0 && reservation.isRefused
+      const isEnough = bytes >= Math.min(minBytes, bytesMax) || isEmpty || maxWaitMs <= 0
+      // Waiting for `minBytes` must not hold memory that others need.
+      const mustYield = bytes > 0 && (read.isRefused || memory.isContended)
+      if ((isEnough && !needsMemory) || mustYield || this.#isEnding || wait?.isOver === true) break
+      if (!needsMemory && reads.some(({ isOver }) => isOver)) break
+      if (wait === null) {
+        const waitMs = needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs
+        wait = new Wait(clock, waitMs, signal, interruption)
+        for (const read of reads) wait.watch(read)
+        if (idle !== undefined) wait.watchIdle(idle)
+        this.#waits.add(wait)
+      }
+      if (!needsMemory) await wait.forNews(bytes > 0 ? memory : null)
+      else if (!(await wait.forMemory(reservation))) break
+    }
+    reservation.markSending()
+    if (wait !== null) {
+      wait.end()
+      this.#waits.delete(wait)
+    }
+    return {
+      partitions: reads.map((read) => read.answer()),
+      release: () => {
+        for (const read of reads) read.release()
+        reservation.release()
+      },
+    }
+  }
+
+  /** Must be called when the broker stops. Completes all waiting fetches with the data that they have. */
+  endWaits(): void {
+    this.#isEnding = true
+    for (const wait of this.#waits) wait.stop()
+  }
+
+  /**
+   * Reads each partition that has more data once, up to the byte limit.
+   * @returns the amount read, and whether memory ran out.
+   */
+  async #readAll(
+    reads: readonly PartitionFetch[],
+    bytesMax: number,
+    isFirst: boolean,
+    reservation: Reservation,
+    costOf: (bytes: number) => number,
+  ): Promise<{ readonly bytes: number; readonly isRefused: boolean }> {
+    const { throttle } = this.#options
+    let bytes = 0
+    let isRefused = false
+    for (let place = 0; bytes < bytesMax; ) {
+      const group: PartitionFetch[] = []
+      const left = bytesMax - bytes
+      // Read concurrently only as many partitions as are sure to fit within the limit.
+      for (let wanted = 0; place < reads.length; place++) {
+        const read = reads[place]!
+        if (!read.hasMore) continue
+        wanted += read.wantedBytes
+        if (group.length > 0 && wanted > left) break
+        group.push(read)
+      }
+      if (group.length === 0) break
+      const isEmpty = isFirst && bytes === 0
+      const charges = group.map((_, index) => new ReadCharge(reservation, isEmpty && index === 0, costOf))
+      throttle.liveBegan()
+      await Promise.all(group.map((read, index) => read.read(left, charges[index]!)))
+      throttle.liveEnded()
+      isRefused = charges.some((charge) => charge.isRefused)
+      let isUsedUp = false
+      for (const read of group) {
+        const accepted = read.accept(isFirst && bytes === 0)
+        if (accepted === null) isUsedUp = true
+        else bytes += accepted
+      }
+      if (!isUsedUp) continue
+      if (bytes > 0 || !isFirst || !isRefused || reservation.isRefused) break
+      // The required read found nothing, so one of the refused reads is required now.
+      place = reads.indexOf(group[0]!) + 1
+    }
+    return { bytes, isRefused }
+  }
+}
+
+/** The wait of one request, bounded by the client's maximum wait time. */
+class Wait {
+  readonly #stops: Array<() => void>
+  #wake: (() => void) | null = null
+  #hasNews = false
+  #isOver = false
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #endMs: number
+  readonly #cancelTimer: () => void
+  #memoryWait: AbortController | null = null
+
+  constructor(
+    clock: Pick<Clock, 'monotonicMs' | 'schedule'>,
+    maxWaitMs: number,
+    signal: AbortSignal,
+    interruption: Interruption | undefined,
+  ) {
+    const stop = (): void => this.stop()
+    if (signal.aborted) stop()
+    signal.addEventListener('abort', stop, { once: true })
+    this.#clock = clock
+    this.#endMs = clock.monotonicMs() + maxWaitMs
+    // A wait for memory has its own timeout, which keeps the client's position in the queue.
+    this.#cancelTimer = clock.schedule(maxWaitMs, () => this.#expire())
+    this.#stops = [
+      () => signal.removeEventListener('abort', stop),
+      ...(interruption === undefined ? [] : [interruption(stop)]),
+    ]
+  }
+
+  get isOver(): boolean {
+    return this.#isOver
+  }
+
+  watch(read: PartitionFetch): void {
+    // Records may have arrived while other partitions were being read.
+    this.#hasNews ||= read.hasMore
+    this.#stops.push(read.onNews(() => this.#notify()))
+  }
+
+  watchIdle(idle: IdlePartitions): void {
+    this.#stops.push(idle.onDue(() => this.#notify()))
+  }
+
+  /**
+   * Resolves when a partition has changed since the last call, or the wait times out.
+   * @param memory if given, also resolves when another reader starts to wait for it.
+   */
+  async forNews(memory: FetchMemory | null): Promise<void> {
+    if (!this.#hasNews) {
+      const stopListening = memory?.onContention(() => this.#notify())
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
+      stopListening?.()
+    }
+    this.#hasNews = false
+  }
+
+  /** @returns whether the refused read was admitted in time. */
+  async forMemory(reservation: Reservation): Promise<boolean> {
+    if (this.#isOver) return false
+    this.#memoryWait ??= new AbortController()
+    return await reservation.wait(Math.max(0, this.#endMs - this.#clock.monotonicMs()), this.#memoryWait.signal)
+  }
+
+  stop(): void {
+    this.#memoryWait?.abort()
+    this.#expire()
+  }
+
+  /** Releases the timer and the listeners. */
+  end(): void {
+    this.#cancelTimer()
+    for (const stop of this.#stops) stop()
+  }
+
+  #expire(): void {
+    this.#isOver = true
+    this.#notify()
+  }
+
+  #notify(): void {
+    this.#hasNews = true
+    this.#wake?.()
+    this.#wake = null
+  }
+}

@@ -1,0 +1,11 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { open } from '../../testing/fetch-stream.ts'
+import { memoryContext } from '../../testing/memory-stream-call.ts'
+
+test('a search whose client has gone before it begins keeps nothing of the budget', async () => {
+  const { call, fetch, budget } = open()
+  const request = { topic: 'a', filter: '', cursor: null, beforeMs: null, limit: 1 }
+  await assert.rejects(fetch.searchRecords(memoryContext(call.connection, AbortSignal.abort()), request))
+  assert.equal(budget.usedBytes, 0)
+})

@@ -1,0 +1,439 @@
+/** The client read API: batch streams, offset queries, splits and decoded records. */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { EpochEnd } from '../../partition/kafka-read-path.ts'
+import type { Partition } from '../../partition/partition.ts'
+import { ByteBudget } from '../../runtime/byte-budget.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import { FetchAccount, type FetchMemory, type Reservation } from '../../runtime/fetch-memory.ts'
+import type { Live } from '../../runtime/live.ts'
+import { TokenBucket } from '../../runtime/token-bucket.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { assertAuthorized, interruptionOf, unlessInterrupted } from '../../security/call-authorization.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { ErrorCallback } from '../leader-error-delay.ts'
+import type { LeaderErrors } from '../leader-errors.ts'
+import type { InternalTopicReads } from '../offsets-topic/internal-topic-reads.ts'
+import { type Reader, RecordFetcher, type RecordFetcherOptions } from '../plain-records/fetch-records.ts'
+import {
+  checkRecordRequest,
+  type PartitionRecords,
+  type RecordQuery,
+  type RecordRequest,
+} from '../plain-records/record-types.ts'
+import { RECORD_COPIES, reserve } from '../plain-records/response-memory.ts'
+import type { NamedPartition } from '../produce/batch-appender.ts'
+import { LiveRecords, type LiveRecordsOptions } from '../record-search/live-records.ts'
+import { type RecordFacts, VALUE_BYTES_MAX } from '../record-search/record-facts.ts'
+import { type PartialActivity, RecordQueries, type RecordQueriesOptions } from '../record-search/record-queries.ts'
+import { RecordTail, type TailRequest } from '../record-search/record-tail.ts'
+import { sizeOf as sizeOfRecord } from '../record-search/search-progress.ts'
+import { MATCH_BYTES_MAX, type SearchAnswer, type SearchRequest } from '../record-search/topic-search.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
+import { TopicAuthorizer } from '../security/topic-authorizer.ts'
+import { type BatchAnswer, BatchFetcher, type BatchRequest, type IdlePartitions } from './batch-fetcher.ts'
+import {
+  type OffsetAnswer,
+  OffsetQueries,
+  type OffsetQuery,
+  type SearchablePartition,
+  type SplitAnswer,
+  type SplitQuery,
+} from './offset-queries.ts'
+import { type BatchQuery, type FetchablePartition, failedBatches, type PartitionBatches } from './partition-fetch.ts'
+import { type FetchPosition, PartitionReader, type ReadablePartition } from './partition-reader.ts'
+import { ReadLimit } from './read-limit.ts'
+import {
+  type DatedPartition,
+  type EpochEndQuery,
+  type RecordOffset,
+  type RecordOffsetQuery,
+  RecordOffsets,
+} from './record-offsets.ts'
+import { ReplayThrottle } from './replay-throttle.ts'
+import {
+  type RackClient,
+  ReplicaSelector,
+  type ReplicaSelectorOptions,
+  type SelectablePartition,
+} from './replica-selector.ts'
+
+type LocalPartition = ReadablePartition &
+  SearchablePartition &
+  FetchablePartition &
+  DatedPartition &
+  SelectablePartition &
+  Pick<Partition, 'asFollower'>
+
+export interface FetchApiOptions
+  extends Omit<RecordFetcherOptions, 'find'>,
+    Pick<RecordQueriesOptions, 'image'>,
+    Pick<ReplicaSelectorOptions, 'rack' | 'selectsReplicas'> {
+  readonly access: AccessControl
+  readonly internalTopics: Pick<InternalTopicReads, 'present'>
+  readonly registry: {
+    get(topic: string, partition: number, topicId?: Uint8Array): LocalPartition | StratalogError
+  }
+  readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
+  readonly quotas: Pick<Quotas, 'read' | 'whenWithin'>
+  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
+  /** 0 = no limit. */
+  readonly replayBytesPerSecond: Live<number>
+  /** The limit while the broker has other work; 0 = none. */
+  readonly replayBesideLiveBytesPerSecond: Live<number>
+  /** A counter that increases with every write. */
+  readonly writeCount: () => number
+}
+
+export class FetchApi {
+  readonly #options: FetchApiOptions
+  readonly #throttle: ReplayThrottle
+  readonly #offsets: OffsetQueries
+  readonly #recordOffsets: RecordOffsets
+  readonly #records: RecordFetcher
+  readonly #batches: BatchFetcher
+  readonly #selector: ReplicaSelector
+  readonly #queries: RecordQueries
+  /** A placeholder connection for the broker's internal reads. */
+  readonly #own: Reader['connection']
+
+  constructor(options: FetchApiOptions) {
+    const { registry, errors, toClientError, clock, writeCount } = options
+    this.#options = options
+    this.#own = {
+      fetchBudget: new ByteBudget(Number.POSITIVE_INFINITY),
+      fetchAccount: new FetchAccount(options.fetchMemory),
+    }
+    this.#throttle = new ReplayThrottle({
+      rate: new TokenBucket(clock, options.replayBytesPerSecond),
+      rateBesideLive: new TokenBucket(clock, options.replayBesideLiveBytesPerSecond),
+      writeCount,
+      // Use monotonic time, so that setting the system clock back does not extend waits.
+      clock: { nowMs: () => clock.monotonicMs(), schedule: (delayMs, task) => clock.schedule(delayMs, task) },
+    })
+    const errorOf = (error: unknown): StratalogError => errors.of(toClientError(error))
+    const find = ({ topic, partition, topicId }: NamedPartition) => registry.get(topic, partition, topicId)
+    this.#offsets = new OffsetQueries(registry.get.bind(registry), errorOf)
+    this.#records = new RecordFetcher({ ...options, find: (start) => this.#find(start) })
+    this.#selector = new ReplicaSelector(options)
+    this.#batches = new BatchFetcher({
+      find: (query, client) => this.#findFor(query, client),
+      errorOf,
+      throttle: this.#throttle,
+      clock,
+    })
+    this.#recordOffsets = new RecordOffsets(find, errorOf)
+    const nowMs = (): number => clock.nowMs()
+    this.#queries = new RecordQueries({ ...options, nowMs, errorOf, find: (start) => this.#find(start) })
+  }
+
+  get memory(): FetchMemory {
+    return this.#options.fetchMemory
+  }
+
+  /** Opens a reader at a position, or returns an error to pass to {@link reportError}. */
+  open(context: RequestContext, start: FetchPosition): PartitionReader | StratalogError {
+    const { topicId, endOffset } = start
+    if (topicId.length !== 0 && topicId.length !== 16) {
+      return invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
+    }
+    if (endOffset < 0) return invalidField('end_offset', `end_offset is ${endOffset}; it must be 0 or more`)
+    const { quotas, clock } = this.#options
+    const rights = this.#rightsTo('read', context)
+    const permission = { refusal: () => rights.refusal(start.topic), onLost: rights.interruption([start]) }
+    const found = permission.refusal() ?? this.#options.registry.get(start.topic, start.partition, topicId)
+    if (isStratalogError(found)) return found
+    const { rack = '', redirectEpoch, anyReplica } = start
+    const client = { rack, connection: context.connection }
+    const reader = new PartitionReader(start, found, this.#throttle, {
+      permission,
+      limit: new ReadLimit(context, quotas.read, clock),
+      follower: redirectEpoch === undefined || anyReplica ? null : found.asFollower(redirectEpoch),
+      selectReplica: (offset) => (anyReplica ? null : this.#selector.select(found, client, offset)),
+    })
+    return reader.startFault() ?? reader
+  }
+
+  /**
+   * Calls `done` with a reader's error in its client form, including the leader's address, immediately or after a short
+   * delay.
+   */
+  reportError(error: unknown, done: ErrorCallback): void {
+    this.#options.errorDelay.report(this.#options.toClientError(error), done)
+  }
+
+  /** Request-level errors: INVALID_REQUEST. */
+  listOffsets(context: RequestContext, queries: readonly OffsetQuery[]): Promise<readonly OffsetAnswer[]> {
+    return this.#rightsTo('describe', context).answerAllowed(
+      queries,
+      (allowed) => this.#offsets.listOffsets(allowed),
+      ({ topic, partition }, error) => ({ topic, partition, offset: -1, timestampMs: -1, error }),
+    )
+  }
+
+  /** Plans splits. Requires Read, like the fetches that follow. Request-level errors: INVALID_REQUEST. */
+  planSplits(context: RequestContext, queries: readonly SplitQuery[]): Promise<readonly SplitAnswer[]> {
+    return this.#rightsTo('read', context).answerAllowed(
+      queries,
+      (allowed) => this.#offsets.planSplits(allowed),
+      ({ topic, partition }, error) => ({ topic, partition, error }),
+    )
+  }
+
+  /** Offsets as clients of the Kafka protocol see them. */
+  recordOffsets(
+    context: RequestContext,
+    queries: readonly RecordOffsetQuery[],
+  ): Promise<readonly (RecordOffset | StratalogError)[]> {
+    return this.#rightsTo('describe', context).answerAllowed<RecordOffsetQuery, RecordOffset | StratalogError>(
+      queries,
+      (allowed) => this.#recordOffsets.offsets(allowed),
+      (_, error) => error,
+    )
+  }
+
+  /** See {@link RecordOffsets.epochEnds}. */
+  epochEnds(
+    context: RequestContext,
+    queries: readonly EpochEndQuery[],
+  ): Promise<readonly (EpochEnd | null | StratalogError)[]> {
+    return this.#rightsTo('describe', context).answerAllowed<EpochEndQuery, EpochEnd | null | StratalogError>(
+      queries,
+      (allowed) => this.#recordOffsets.epochEnds(allowed),
+      (_, error) => error,
+    )
+  }
+
+  /**
+   * Returns one result per query, as soon as records are available. Request-level errors: INVALID_REQUEST, OVERLOADED.
+   */
+  async fetchRecords(context: RequestContext, request: RecordRequest): Promise<readonly PartitionRecords[]> {
+    const { quotas } = this.#options
+    checkRecordRequest(request)
+    const isCounted = quotas.read.isUsed && request.isProbe !== true
+    const rights = this.#rightsTo('read', context)
+    if (isCounted) {
+      // Only when nothing is left to read: naming a denied topic must not be a way around the quota.
+      const hasLostAll = (): boolean => request.queries.every(({ topic }) => rights.refusal(topic) !== null)
+      await unlessInterrupted(interruptionOf(context, hasLostAll), quotas.whenWithin(quotas.read, context))
+    }
+    const answers = await rights.answerAllowed(
+      request.queries,
+      (queries, isPart, interruption) =>
+        this.#records.fetch(context, isPart ? { ...request, queries, maxWaitMs: 0 } : request, interruption),
+      refusedRecords,
+    )
+    assertAuthorized(context)
+    if (isCounted) quotas.read.spend(context, sizeOf(answers.map(({ records }) => records)))
+    return answers
+  }
+
+  /**
+   * An internal read. Errors: as for {@link fetchRecords}, except for authorization and quotas.
+   * @param signal releases the memory of the response.
+   */
+  fetchOwn(request: RecordRequest, signal: AbortSignal): Promise<readonly PartitionRecords[]> {
+    return this.#records.fetch({ connection: this.#own, signal }, request)
+  }
+
+  /** The newest records of a topic that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED, OVERLOADED; see {@link RecordQueries.search}. */
+  async searchRecords(context: RequestContext, request: SearchRequest): Promise<SearchAnswer> {
+    const { quotas, access } = this.#options
+    access.assert(context, 'read', 'topic', request.topic)
+    if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
+    const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
+    const answer = await this.#queries.search(request, context.signal)
+    const bytes = answer.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
+    keepForSending(reservation, bytes)
+    if (quotas.read.isUsed) quotas.read.spend(context, bytes)
+    return answer
+  }
+
+  /** One record and its batch. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.describe}. */
+  async describeRecord(
+    context: RequestContext,
+    topic: string,
+    partition: number,
+    offset: number,
+  ): Promise<RecordFacts> {
+    const { quotas, access } = this.#options
+    access.assert(context, 'read', 'topic', topic)
+    if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
+    const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
+    const facts = await this.#queries.describe(topic, partition, offset)
+    assertAuthorized(context)
+    keepForSending(reservation, sizeOfRecord(facts.record))
+    if (quotas.read.isUsed) quotas.read.spend(context, sizeOfRecord(facts.record))
+    return facts
+  }
+
+  /** Follows new records. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
+  async follow(context: RequestContext, topic: string, filter: string): Promise<LiveRecords> {
+    this.#options.access.assert(context, 'read', 'topic', topic)
+    const live = new LiveRecords(context, topic, filter, this.#liveOptions())
+    await live.begin()
+    return live
+  }
+
+  /** Streams all records from a position. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordTail}. */
+  async tail(context: RequestContext, request: TailRequest): Promise<RecordTail> {
+    this.#options.access.assert(context, 'read', 'topic', request.topic)
+    const tail = new RecordTail(context, request, this.#liveOptions())
+    await tail.begin()
+    return tail
+  }
+
+  /**
+   * A histogram of a topic's records over time. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.activity}.
+   */
+  async activity(context: RequestContext, topic: string, partCount: number): Promise<PartialActivity> {
+    this.#options.access.assert(context, 'describe', 'topic', topic)
+    return await this.#queries.activity(topic, partCount)
+  }
+
+  /**
+   * Fetches whole batches of several partitions in one response; see {@link BatchFetcher}. A client that is over its
+   * quota receives no batches and a throttle time.
+   */
+  async fetchBatches(context: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
+    const { read } = this.#options.quotas
+    if (!read.isUsed) return await this.#fetchAllowed(context, request)
+    if (read.waitMs(context) === 0) {
+      const maxBytes = Math.min(request.maxBytes, Math.floor(read.freeMax(context)))
+      const answer = await this.#fetchAllowed(context, { ...request, maxBytes })
+      // Other connections of the client may have used the quota up in the meantime.
+      if (read.waitMs(context) === 0) {
+        context.throttle?.(read.spend(context, sizeOf(answer.partitions.map(({ chunks }) => chunks))))
+        return answer
+      }
+      answer.release()
+      context.throttle?.(read.waitMs(context))
+      return { partitions: answer.partitions.map(withoutRecords), release: () => undefined }
+    }
+    context.throttle?.(read.waitMs(context))
+    return await this.#fetchAllowed(context, { ...request, maxBytes: 0, maxWaitMs: 0 })
+  }
+
+  /**
+   * Calls `listener` when a read of the partition may have a different result. Does nothing if the partition is not on
+   * this broker.
+   * @returns a function that stops watching.
+   */
+  watch({ topic, partition, topicId }: NamedPartition, listener: () => void): () => void {
+    const found = this.#options.registry.get(topic, partition, topicId)
+    return isStratalogError(found) ? () => undefined : found.onAdvance(listener)
+  }
+
+  /** Fetches the partitions that the client may read. */
+  async #fetchAllowed(context: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
+    const { queries } = request
+    if (request.isFollower === true && this.#options.access.isEnforced) {
+      return { partitions: queries.map((query) => failedBatches(noFollower(query))), release: () => undefined }
+    }
+    let release = (): void => undefined
+    const { access, internalTopics } = this.#options
+    const { version } = access
+    const rights = this.#rightsTo('read', context)
+    const woken: BatchQuery[] = []
+    let wokenAnswers: readonly PartitionBatches[] = []
+    const idle = request.idle && recording(request.idle, woken)
+    const partitions = await rights.answerAllowed(
+      queries,
+      async (allowed, isPart, interruption) => {
+        const part = { ...request, queries: allowed, maxWaitMs: isPart ? 0 : request.maxWaitMs, idle }
+        // Any change of the ACLs may concern an idle partition. The session's next request checks them all.
+        const stop = idle === undefined ? interruption : interruptionOf(context, () => access.version !== version)
+        const answer = await this.#batches.fetch(context, part, stop)
+        release = answer.release
+        wokenAnswers = answer.partitions.slice(allowed.length)
+        return answer.partitions.slice(0, allowed.length)
+      },
+      (_, error) => failedBatches(error),
+    )
+    if (woken.length === 0) return await internalTopics.present(context, queries, { partitions, release })
+    const checked = woken.map(({ topic }, index) => {
+      const refusal = rights.refusal(topic)
+      return refusal === null ? wokenAnswers[index]! : failedBatches(refusal)
+    })
+    const all = { partitions: [...partitions, ...checked], release }
+    return await internalTopics.present(context, [...queries, ...woken], all)
+  }
+
+  /** Must be called when the broker stops. Completes waiting requests with the available records. */
+  endWaits(): void {
+    this.#records.endWaits()
+    this.#batches.endWaits()
+  }
+
+  #liveOptions(): LiveRecordsOptions {
+    const { image, clock } = this.#options
+    return { image, fetch: this.fetchRecords.bind(this), nowMs: () => clock.nowMs() }
+  }
+
+  /** The partition as this client reads it: from a follower in its rack, or from a leader that may redirect it. */
+  #findFor({ topic, partition, topicId }: NamedPartition, client: RackClient): FetchablePartition | StratalogError {
+    const found = this.#options.registry.get(topic, partition, topicId)
+    if (isStratalogError(found) || client.rack === '') return found
+    return {
+      records: (this.#selector.isLocal(client.rack) ? found.asFollower() : null) ?? found.records,
+      traffic: found.traffic,
+      onAdvance: (listener) => found.onAdvance(listener),
+      selectReplica: (offset) => this.#selector.select(found, client, offset),
+    }
+  }
+
+  #find(start: FetchPosition): PartitionReader | StratalogError {
+    const found = this.#options.registry.get(start.topic, start.partition, start.topicId)
+    return isStratalogError(found) ? found : new PartitionReader(start, found, this.#throttle)
+  }
+
+  #rightsTo(operation: 'read' | 'describe', context: RequestContext): TopicAuthorizer {
+    return new TopicAuthorizer(this.#options.access, context, operation)
+  }
+}
+
+/** Reserves memory for up to `bytes` of records until the call ends. Errors: OVERLOADED, CANCELLED. */
+async function reserveResponse({ connection, signal }: RequestContext, bytes: number): Promise<Reservation> {
+  if (signal.aborted) throw new StratalogError('CANCELLED')
+  const reservation = connection.fetchAccount.open()
+  signal.addEventListener('abort', () => reservation.release(), { once: true })
+  await reserve(reservation, RECORD_COPIES * bytes, signal)
+  return reservation
+}
+
+/** Adjusts a reservation to the `bytes` of records that its response has. */
+function keepForSending(reservation: Reservation, bytes: number): void {
+  reservation.remove(reservation.usedBytes)
+  reservation.add(RECORD_COPIES * bytes)
+  reservation.markSending()
+}
+
+function sizeOf(answers: readonly (readonly Uint8Array[])[]): number {
+  let bytes = 0
+  for (const pieces of answers) for (const { length } of pieces) bytes += length
+  return bytes
+}
+
+function refusedRecords({ topic, partition, offset }: RecordQuery, error: StratalogError): PartitionRecords {
+  const bounds = { visibleEnd: 0, highWatermark: 0, logStartOffset: 0, leaderEpoch: 0 }
+  return { topic, partition, nextOffset: offset ?? -1, ...bounds, error, records: [] }
+}
+
+function withoutRecords(batches: PartitionBatches): PartitionBatches {
+  return batches.chunks.length === 0 ? batches : { ...batches, chunks: [], aborted: [], isCaughtUp: false }
+}
+
+/** Appends the partitions that are taken from `idle` to `taken`. */
+function recording(idle: IdlePartitions, taken: BatchQuery[]): IdlePartitions {
+  const takeDue = (): readonly BatchQuery[] => {
+    const due = idle.takeDue()
+    for (const query of due) taken.push(query)
+    return due
+  }
+  return { takeDue, onDue: idle.onDue }
+}
+
+function noFollower({ topic }: BatchQuery): StratalogError {
+  const text = 'fetching as a follower is not allowed: brokers replicate over their own protocol'
+  return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text, { topic })
+}

@@ -1,0 +1,178 @@
+/** Looks up offsets by position or time, and splits ranges for parallel readers. Each query fails independently. */
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { LogSplit } from '../../log/split-points.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { PartitionBounds } from '../../partition/partition-types.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { NamedPartition } from '../produce/batch-appender.ts'
+
+export type SearchablePartition = Pick<
+  Partition,
+  'awaitAcknowledged' | 'bounds' | 'state' | 'offsetForTimestamp' | 'maxTimestamp' | 'splits' | 'topicId'
+>
+
+/** A partition, and `anchor` or `timestampMs`: the first record of this time or later. */
+export interface OffsetQuery {
+  readonly topic: string
+  readonly partition: number
+  readonly anchor: 'earliest' | 'latest' | 'max-timestamp' | null
+  readonly timestampMs: number | null
+}
+
+export interface OffsetAnswer extends Partial<PartitionBounds> {
+  readonly topic: string
+  readonly partition: number
+  /** -1 when there is none. */
+  readonly offset: number
+  /** The timestamp of the record found; -1 if there is none, and for `earliest` and `latest`. */
+  readonly timestampMs: number
+  readonly error?: StratalogError
+}
+
+export interface SplitQuery extends NamedPartition {
+  /** -1 = the log start. */
+  readonly startOffset: number
+  /** Exclusive; -1 = the visible end. */
+  readonly endOffset: number
+  /** 0 = one split. */
+  readonly targetBytes: number
+}
+
+export interface SplitAnswer extends Partial<PartitionBounds> {
+  readonly topic: string
+  readonly partition: number
+  readonly topicId?: Buffer
+  readonly splits?: readonly LogSplit[]
+  readonly error?: StratalogError
+}
+
+/** More would block the event loop and need too much memory. */
+const OFFSET_QUERIES_MAX = 100_000
+const SPLIT_QUERIES_MAX = 10_000
+/** Maximum splits per response; each takes 40 bytes. */
+const SPLITS_MAX = 100_000
+/** Maximum concurrent queries per request, because each may read from disk. */
+const OFFSETS_AT_ONCE = 8
+const SPLITS_AT_ONCE = 4
+
+export class OffsetQueries {
+  readonly #find: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError
+  readonly #errorOf: (error: unknown) => StratalogError
+
+  /** @param errorOf converts an error for the client, and logs unexpected ones. */
+  constructor(
+    find: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError,
+    errorOf: (error: unknown) => StratalogError,
+  ) {
+    this.#find = find
+    this.#errorOf = errorOf
+  }
+
+  /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
+  async listOffsets(queries: readonly OffsetQuery[]): Promise<readonly OffsetAnswer[]> {
+    const answers: OffsetAnswer[] = []
+    for await (const group of inGroups(queries, OFFSET_QUERIES_MAX, OFFSETS_AT_ONCE, (query) => this.#offset(query))) {
+      answers.push(...group)
+    }
+    return answers
+  }
+
+  /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
+  async planSplits(queries: readonly SplitQuery[]): Promise<readonly SplitAnswer[]> {
+    const answers: SplitAnswer[] = []
+    let splitCount = 0
+    for await (const group of inGroups(queries, SPLIT_QUERIES_MAX, SPLITS_AT_ONCE, (query) => this.#splits(query))) {
+      for (const { splits } of group) splitCount += splits?.length ?? 0
+      if (splitCount > SPLITS_MAX) {
+        throw invalidField('queries', `more than ${SPLITS_MAX} splits: ask for fewer partitions, or larger splits`)
+      }
+      answers.push(...group)
+    }
+    return answers
+  }
+
+  async #offset(query: OffsetQuery): Promise<OffsetAnswer> {
+    const { topic, partition } = query
+    try {
+      const found = this.#serving(topic, partition)
+      await found.awaitAcknowledged()
+      const bounds = found.bounds()
+      return { topic, partition, ...bounds, ...(await search(found, bounds, query)) }
+    } catch (error) {
+      return { topic, partition, offset: -1, timestampMs: -1, error: this.#errorOf(error) }
+    }
+  }
+
+  async #splits(query: SplitQuery): Promise<SplitAnswer> {
+    const { topic, partition, topicId, targetBytes } = query
+    try {
+      const found = this.#serving(topic, partition, topicId)
+      await found.awaitAcknowledged()
+      const bounds = found.bounds()
+      const { start, end } = rangeOf(query, bounds)
+      return {
+        topic,
+        partition,
+        topicId: found.topicId,
+        ...bounds,
+        splits: await found.splits(start, end, targetBytes),
+      }
+    } catch (error) {
+      return { topic, partition, error: this.#errorOf(error) }
+    }
+  }
+
+  #serving(topic: string, partition: number, topicId?: Uint8Array): SearchablePartition {
+    const found = this.#find(topic, partition, topicId)
+    if (isStratalogError(found)) throw found
+    const state = found.state()
+    if (state.kind === 'unavailable') throw state.error
+    return found
+  }
+}
+
+/** Runs the queries a few at a time. */
+async function* inGroups<Query, Answer>(
+  queries: readonly Query[],
+  countMax: number,
+  atOnce: number,
+  answer: (query: Query) => Promise<Answer>,
+): AsyncGenerator<readonly Answer[]> {
+  if (queries.length > countMax) {
+    throw invalidField('queries', `${queries.length} queries are more than ${countMax} a call`)
+  }
+  for (let first = 0; first < queries.length; first += atOnce) {
+    yield await Promise.all(queries.slice(first, first + atOnce).map(answer))
+  }
+}
+
+type Hit = Pick<OffsetAnswer, 'offset' | 'timestampMs'> & { readonly leaderEpoch: number }
+
+async function search(
+  partition: SearchablePartition,
+  { logStartOffset, visibleEnd, leaderEpoch }: PartitionBounds,
+  { anchor, timestampMs }: OffsetQuery,
+): Promise<Hit> {
+  if (timestampMs === null) {
+    if (anchor === 'earliest') return { offset: logStartOffset, timestampMs: -1, leaderEpoch }
+    if (anchor === 'latest') return { offset: visibleEnd, timestampMs: -1, leaderEpoch }
+    if (anchor === null) throw invalidField('position', 'an offset query needs an anchor (1 to 3) or a timestamp')
+  }
+  const hit = timestampMs === null ? await partition.maxTimestamp() : await partition.offsetForTimestamp(timestampMs)
+  if (hit === null) return { offset: -1, timestampMs: -1, leaderEpoch }
+  return { offset: hit.offset, timestampMs: hit.timestamp, leaderEpoch: hit.leaderEpoch }
+}
+
+function rangeOf(
+  { startOffset, endOffset }: SplitQuery,
+  bounds: PartitionBounds,
+): { readonly start: number; readonly end: number } {
+  if (startOffset < -1) throw invalidField('start_offset', `start_offset is ${startOffset}; -1 is the log start offset`)
+  if (endOffset < -1) throw invalidField('end_offset', `end_offset is ${endOffset}; -1 is the visible end`)
+  const start = startOffset === -1 ? bounds.logStartOffset : startOffset
+  const end = endOffset === -1 ? bounds.visibleEnd : endOffset
+  if (end < start && endOffset !== -1) {
+    throw invalidField('end_offset', `end_offset ${end} is below start_offset ${start}`)
+  }
+  return { start, end }
+}

@@ -1,0 +1,227 @@
+/** The state of one partition in an in-flight batch fetch: the data read so far, and whether more is available. */
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { AbortedTransaction } from '@stratalog/proto/records'
+import type { FetchedRecords } from '../../partition/follower-path.ts'
+import type { EpochEnd, RecordRange, RecordRead } from '../../partition/kafka-read-path.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { Isolation } from '../../partition/partition-types.ts'
+import { type BufferPool, PooledMemory } from '../../runtime/buffer-pool.ts'
+import type { ReadCharge } from '../../runtime/read-charge.ts'
+import type { NamedPartition } from '../produce/batch-appender.ts'
+
+export interface BatchQuery extends NamedPartition {
+  readonly offset: number
+  /** The client's current leader epoch; -1 = unknown. */
+  readonly leaderEpoch: number
+  /** The leader epoch of the client's last fetched record; -1 = no divergence check. */
+  readonly lastEpoch: number
+  /** Exceeded only if the first batch of the whole response is larger. */
+  readonly maxBytes: number
+  readonly isolation: Isolation
+}
+
+export interface PartitionBatches {
+  readonly error: StratalogError | null
+  /** Null with an error. */
+  readonly range: RecordRange | null
+  /** Whole batches. */
+  readonly chunks: readonly Buffer[]
+  /** The aborted transactions that a read-committed client must skip, by first offset; empty for other clients. */
+  readonly aborted: readonly AbortedTransaction[]
+  /** The point at which the log diverges from what the client has read, if any. */
+  readonly divergence: EpochEnd | null
+  /** The broker from which the client should read instead; then there are no chunks. */
+  readonly readReplica: number | null
+  /** Nothing is left to read after the chunks. */
+  readonly isCaughtUp: boolean
+}
+
+export function failedBatches(error: StratalogError): PartitionBatches {
+  return { error, range: null, chunks: [], aborted: [], divergence: null, readReplica: null, isCaughtUp: false }
+}
+
+export interface FetchablePartition extends Pick<Partition, 'onAdvance' | 'traffic'> {
+  readonly records: FetchedRecords
+  /** The follower that should serve the client from `offset`, if any. */
+  readonly selectReplica?: (offset: number) => number | null
+}
+
+/** Maximum bytes per partition in a response, unless a single batch is larger. */
+const PARTITION_BYTES_MAX = 8 * 1024 * 1024
+
+export class PartitionFetch {
+  readonly #query: BatchQuery
+  readonly #pool: BufferPool
+  readonly #errorOf: (error: unknown) => StratalogError
+  /** Null if the partition is not on this broker. */
+  readonly #partition: FetchablePartition | null
+  readonly #maxBytes: number
+  #error: StratalogError | null
+  #divergence: EpochEnd | null = null
+  readonly #readReplica: number | null
+  #position: number
+  #chunks: readonly Buffer[] = []
+  #bytes = 0
+  #allowedBytes = 0
+  /** Whether the partition's part of the response is full. */
+  #isFull = false
+  /** The last read found nothing, and nothing has changed since. */
+  #isCaughtUp = false
+  #aborted: readonly AbortedTransaction[] = []
+  #found: RecordRead | null = null
+  #memory: PooledMemory | null = null
+  #charge: ReadCharge | null = null
+  /** The pooled memory that backs the chunks. */
+  readonly #memories: PooledMemory[] = []
+
+  /** @param errorOf converts an error for the client. */
+  constructor(
+    query: BatchQuery,
+    found: FetchablePartition | StratalogError,
+    pool: BufferPool,
+    errorOf: (error: unknown) => StratalogError,
+  ) {
+    this.#query = query
+    this.#pool = pool
+    this.#errorOf = errorOf
+    this.#maxBytes = Math.min(query.maxBytes, PARTITION_BYTES_MAX)
+    this.#position = query.offset
+    this.#partition = isStratalogError(found) ? null : found
+    this.#error = isStratalogError(found) ? errorOf(found) : null
+    this.#lookForFault()
+    this.#readReplica = this.#error === null ? (this.#partition!.selectReplica?.(query.offset) ?? null) : null
+  }
+
+  /** Whether validating the client's offset needs an asynchronous check. */
+  get needsCheck(): boolean {
+    if (this.#partition === null || this.isOver) return false
+    const { start, end } = this.#partition.records.range()
+    return this.#position < start || this.#position > end || this.#query.lastEpoch >= 0
+  }
+
+  /** Whether the response must be sent immediately. */
+  get isOver(): boolean {
+    return this.#error !== null || this.#divergence !== null || this.#readReplica !== null
+  }
+
+  /** Whether a read may return data. */
+  get hasMore(): boolean {
+    const mayRead = !this.isOver && !this.#isFull && !this.#isCaughtUp
+    return mayRead && this.#partition!.records.isBehind(this.#position, this.#query.isolation)
+  }
+
+  async check(): Promise<void> {
+    const { offset, lastEpoch } = this.#query
+    const { records } = this.#partition!
+    try {
+      const fault = await records.positionFault(offset)
+      if (fault !== null) throw fault
+      if (lastEpoch < 0) return
+      const end = await records.endOfEpoch(lastEpoch)
+      // Data from a future epoch lies beyond this log, unless another broker has become the leader.
+      if (end === null) throw await records.positionFault(Number.MAX_SAFE_INTEGER)
+      if (end.epoch < lastEpoch || end.endOffset < offset) this.#divergence = end
+    } catch (error) {
+      this.#error = this.#errorOf(error)
+    }
+  }
+
+  /** The maximum size of the next read, unless a single batch is larger. */
+  get wantedBytes(): number {
+    return Math.max(0, this.#maxBytes - this.#bytes)
+  }
+
+  /** Reads from the current position. {@link accept} must follow. */
+  async read(bytesMax: number, charge: ReadCharge): Promise<void> {
+    this.#allowedBytes = Math.min(this.wantedBytes, bytesMax)
+    this.#memory = new PooledMemory(this.#pool)
+    this.#charge = charge
+    const options = { isolation: this.#query.isolation, memory: this.#memory, admission: charge }
+    try {
+      this.#found = await this.#partition!.records.read(this.#position, this.#allowedBytes, options)
+    } catch (error) {
+      // What was read before is sent, and the next request gets the error.
+      if (this.#bytes === 0) this.#error = this.#errorOf(error)
+      this.#found = null
+    }
+  }
+
+  /**
+   * Adds the data that was read to the response.
+   * @param isFirst whether the response is still empty, in which case a batch may have any size.
+   * @returns the bytes added; null if the data does not fit or its memory was refused.
+   */
+  accept(isFirst: boolean): number | null {
+    const found = this.#found
+    const memory = this.#memory!
+    const charge = this.#charge!
+    this.#found = null
+    this.#memory = null
+    this.#charge = null
+    const fits = found === null || found.sizeBytes <= this.#allowedBytes || isFirst
+    if (found === null || !fits || found.sizeBytes === 0) {
+      memory.release()
+      charge.reduceTo(0)
+    }
+    if (charge.isRefused) return null
+    if (found === null || !fits) {
+      this.#isFull = true
+      return fits ? 0 : null
+    }
+    this.#isCaughtUp = found.nextOffset === this.#position
+    this.#position = found.nextOffset
+    if (found.sizeBytes === 0) return 0
+    this.#memories.push(memory)
+    this.#chunks = this.#bytes === 0 ? found.chunks : [...this.#chunks, ...found.chunks]
+    if (found.aborted.length > 0) this.#addAborted(found.aborted)
+    this.#bytes += found.sizeBytes
+    this.#partition!.traffic.read(found.sizeBytes)
+    this.#isFull = this.#bytes >= this.#maxBytes
+    return found.sizeBytes
+  }
+
+  /**
+   * Calls `listener` when there may be more to read, or an error.
+   * @returns a function that removes the listener.
+   */
+  onNews(listener: () => void): () => void {
+    if (this.#partition === null) return () => {}
+    return this.#partition.onAdvance(() => {
+      this.#isCaughtUp = false
+      if (this.#bytes === 0) this.#lookForFault()
+      if (this.isOver || this.hasMore) listener()
+    })
+  }
+
+  answer(): PartitionBatches {
+    if (this.#error !== null) return failedBatches(this.#error)
+    const { records } = this.#partition!
+    return {
+      error: null,
+      range: records.range(),
+      chunks: this.#chunks,
+      aborted: this.#aborted,
+      divergence: this.#divergence,
+      readReplica: this.#readReplica,
+      isCaughtUp: !records.isBehind(this.#position, this.#query.isolation),
+    }
+  }
+
+  /** Releases the chunks' memory once they are no longer in use. */
+  release(): void {
+    for (const memory of this.#memories) memory.release()
+  }
+
+  /** A transaction that an earlier read for this response found may have more records in this one. */
+  #addAborted(found: readonly AbortedTransaction[]): void {
+    const known = new Set(this.#aborted.map(({ lastOffset }) => lastOffset))
+    const added = found.filter(({ lastOffset }) => !known.has(lastOffset))
+    this.#aborted = [...this.#aborted, ...added].sort((left, right) => left.firstOffset - right.firstOffset)
+  }
+
+  #lookForFault(): void {
+    if (this.#partition === null || this.#error !== null) return
+    const fault = this.#partition.records.fault(this.#query.leaderEpoch)
+    if (fault !== null) this.#error = this.#errorOf(fault)
+  }
+}

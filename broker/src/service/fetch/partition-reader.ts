@@ -1,0 +1,282 @@
+/** Reads one partition for a client. Tracks its position, whether data is available, and errors that stop the read. */
+import { StratalogError } from '@stratalog/proto'
+import type { ReadOptions } from '../../log/segment-read.ts'
+import type { FollowerPath } from '../../partition/follower-path.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { Isolation, PartitionBounds } from '../../partition/partition-types.ts'
+import type { PartitionRead, PartitionReadOptions } from '../../partition/read-path.ts'
+import type { Interruption } from '../../security/call-authorization.ts'
+import type { NamedPartition } from '../produce/batch-appender.ts'
+import type { ReadLimit } from './read-limit.ts'
+import type { ReplayThrottle } from './replay-throttle.ts'
+
+/** The part of a partition that a reader needs. */
+export type ReadablePartition = Pick<
+  Partition,
+  | 'bounds'
+  | 'committedBounds'
+  | 'state'
+  | 'anyReplicaState'
+  | 'resumeOffset'
+  | 'checkEpoch'
+  | 'onAdvance'
+  | 'offsetForTimestamp'
+  | 'traffic'
+> &
+  Readonly<Record<'read' | 'readCommitted', ReadBatches>>
+
+type ReadBatches = (
+  offset: number,
+  bytesMax: number,
+  options: PartitionReadOptions,
+) => Promise<Pick<PartitionRead, 'bytes' | 'nextOffset'>>
+
+/** The start position and options of a read. */
+export interface FetchPosition extends NamedPartition {
+  readonly offset: number
+  /** Exclusive; 0 = none. */
+  readonly endOffset: number
+  /** The leader epoch of the client's last fetched record; 0 = unknown. */
+  readonly lastEpoch: number
+  /** Whether any replica may serve the read, with what it has committed and on disk; else only the leader does. */
+  readonly anyReplica: boolean
+  /** Whether this is a bulk read of historical data. */
+  readonly isReplay: boolean
+  /** Default `committed`. */
+  readonly isolation?: Isolation
+  /** Whether the client compares the CRC of each batch. Default: no. */
+  readonly checksCrc?: boolean
+  /** The client's rack, if the leader may redirect it to a follower there. */
+  readonly rack?: string
+  /** Set if a leader has redirected the client to this broker: that leader's epoch. */
+  readonly redirectEpoch?: number | undefined
+}
+
+/** The client's permission to read the topic. */
+export interface ReadPermission {
+  /** Returns an error if the client is not, or no longer, authorized; otherwise null. */
+  readonly refusal: () => StratalogError | null
+  readonly onLost: Interruption
+}
+
+/** Options for client readers. The broker's internal readers need none of them. */
+export interface ReaderOptions {
+  readonly permission?: ReadPermission
+  /** The client's quota. */
+  readonly limit?: ReadLimit
+  /** Set if a follower serves the client in place of the leader. */
+  readonly follower?: Pick<FollowerPath, 'fault' | 'rangeFault' | 'readData'> | null
+  readonly selectReplica?: (offset: number) => number | null
+}
+
+const UNRESTRICTED: ReadPermission = { refusal: () => null, onLost: () => () => undefined }
+
+export class PartitionReader {
+  readonly #start: FetchPosition
+  readonly #partition: ReadablePartition
+  readonly #throttle: ReplayThrottle
+  readonly #permission: ReadPermission
+  readonly #limit: ReadLimit | null
+  readonly #follower: NonNullable<ReaderOptions['follower']> | null
+  readonly #selectReplica: ReaderOptions['selectReplica']
+  /** Next offset to be read. */
+  position: number
+  #isReading = false
+  /** The last read found nothing, and nothing has changed since. */
+  #isCaughtUp = false
+
+  constructor(
+    start: FetchPosition,
+    partition: ReadablePartition,
+    throttle: ReplayThrottle,
+    { permission = UNRESTRICTED, limit, follower = null, selectReplica }: ReaderOptions = {},
+  ) {
+    this.#limit = limit ?? null
+    this.#follower = follower
+    this.#selectReplica = selectReplica
+    this.#start = start
+    this.#partition = partition
+    this.#throttle = throttle
+    this.#permission = permission
+    this.position = start.offset
+  }
+
+  get isReplay(): boolean {
+    return this.#start.isReplay
+  }
+
+  get hasReachedEnd(): boolean {
+    const { endOffset } = this.#start
+    return endOffset > 0 && this.position >= endOffset
+  }
+
+  /** Whether a read may return data now. */
+  get hasMore(): boolean {
+    return !this.#isReading && !this.#isCaughtUp && this.position < this.bounds().readableEnd
+  }
+
+  /** Bytes that one read should have at most. */
+  get readBytesMax(): number {
+    const bytesMax = this.#limit?.readBytesMax ?? Number.POSITIVE_INFINITY
+    return this.isReplay ? Math.min(bytesMax, this.#throttle.readBytesMax) : bytesMax
+  }
+
+  bounds(): PartitionBounds {
+    const { anyReplica, isolation } = this.#start
+    return anyReplica ? this.#partition.committedBounds(isolation) : this.#partition.bounds(isolation)
+  }
+
+  /** The follower at which the client should continue, if any. That follower is sent each commit immediately from now on. */
+  selectReplica(): number | null {
+    return this.#isReading ? null : (this.#selectReplica?.(this.position) ?? null)
+  }
+
+  /**
+   * Calls `listener` whenever there may be more to read, or a reason to stop.
+   * @returns a function that removes the listener.
+   */
+  onAdvance(listener: () => void): () => void {
+    const stopAdvances = this.#partition.onAdvance(() => {
+      this.#isCaughtUp = false
+      listener()
+    })
+    const stopLosses = this.#permission.onLost(listener)
+    return () => {
+      stopAdvances()
+      stopLosses()
+    }
+  }
+
+  /**
+   * Whether a read is allowed now by the client's quota and, for a replay, by the replay throttle. If so, {@link read}
+   * must follow. If not, `wake` is called once when it is time to retry.
+   */
+  mayRead(wake: () => void): boolean {
+    if (this.#limit !== null && !this.#limit.mayRead(wake)) return false
+    return !this.isReplay || this.#throttle.tryBegin(wake)
+  }
+
+  /** Resolves when the replay throttle allows a read, regardless of the client's quota; {@link read} must follow. */
+  async whenAllowed(): Promise<void> {
+    for (let isAllowed = !this.isReplay; !isAllowed; ) {
+      await new Promise<void>((resolve) => {
+        isAllowed = this.#throttle.tryBegin(resolve)
+        if (isAllowed) resolve()
+      })
+    }
+  }
+
+  /** Moves to an end of the log or to a time, in ms since 1970. Errors: those of the partition. */
+  async seek(to: 'earliest' | 'latest' | number): Promise<void> {
+    const { logStartOffset, visibleEnd } = this.bounds()
+    if (typeof to !== 'number') {
+      this.position = to === 'earliest' ? logStartOffset : visibleEnd
+      return
+    }
+    const unavailable = this.#unavailable()
+    if (unavailable !== null) throw unavailable
+    this.position = (await this.#partition.offsetForTimestamp(to))?.offset ?? visibleEnd
+  }
+
+  /**
+   * Reads whole committed batches and advances the position. Returns null if there are none or `admission` refuses; the
+   * position may still have advanced over control batches. Errors: those of the partition.
+   */
+  async read(
+    bytesMax: number,
+    { memory = null, admission = null, enoughBytes = bytesMax }: Omit<ReadOptions, 'skipsCrc'> = {},
+  ): Promise<Buffer | null> {
+    let bytes: Buffer | null = null
+    this.#isReading = true
+    if (!this.isReplay) this.#throttle.liveBegan()
+    try {
+      this.#assertPermitted()
+      const { checksCrc = false, isolation = 'committed' } = this.#start
+      const options = { memory, admission, enoughBytes, skipsCrc: checksCrc, isolation }
+      const read = await this.#readBatches(this.position, bytesMax, options)
+      this.#assertPermitted()
+      bytes = read.bytes
+      if (bytes !== null) {
+        this.#limit?.spend(bytes.length)
+        this.#partition.traffic.read(bytes.length)
+      }
+      this.#isCaughtUp = bytes === null && read.nextOffset === this.position && admission?.isRefused !== true
+      this.position = read.nextOffset
+      return bytes
+    } finally {
+      this.#isReading = false
+      if (this.isReplay) this.#throttle.ended(bytes?.length ?? 0)
+      else this.#throttle.liveEnded()
+    }
+  }
+
+  /**
+   * The error that stops the read, or null: the client has lost its permission, the partition is no longer served, or
+   * the log start has passed the position.
+   */
+  fault(): StratalogError | null {
+    const unavailable = this.#permission.refusal() ?? this.#unavailable()
+    if (unavailable !== null) return unavailable
+    this.position = this.#partition.resumeOffset(this.position)
+    const bounds = this.bounds()
+    if (this.position >= bounds.logStartOffset) return null
+    if (this.#follower !== null) return this.#follower.rangeFault(this.position)
+    return this.#outOfRange(
+      bounds,
+      'retention',
+      'it was deleted since, by retention or on request: the reader was too slow',
+    )
+  }
+
+  /** The error that prevents reading from the requested start position, or null. */
+  startFault(): StratalogError | null {
+    const unavailable = this.#unavailable()
+    if (unavailable !== null) return unavailable
+    if (this.#follower !== null) return this.#follower.rangeFault(this.position)
+    // The epoch is checked before the range: a deposed leader that does not know of its successor must not refuse offsets
+    // that only the successor has.
+    const { lastEpoch, anyReplica } = this.#start
+    const epochFault = lastEpoch > 0 ? this.#partition.checkEpoch(lastEpoch, this.position) : null
+    if (epochFault !== null) return epochFault
+    this.position = this.#partition.resumeOffset(this.position)
+    const bounds = this.bounds()
+    if (this.position < bounds.logStartOffset) {
+      return this.#outOfRange(bounds, 'below-log-start', 'the log begins later: older records were deleted')
+    }
+    // A reader that has skipped a control batch is beyond the visible end, but at most at the high watermark.
+    if (this.position <= Math.max(bounds.visibleEnd, bounds.highWatermark)) return null
+    // A replica may be behind the leader, so an offset beyond its end is not out of range.
+    if (anyReplica || this.position <= bounds.logEndOffset) return this.#notCommittedYet(bounds)
+    return this.#outOfRange(bounds, 'beyond-end', 'the log ends before it')
+  }
+
+  #readBatches(...args: Parameters<ReadBatches>): ReturnType<ReadBatches> {
+    if (this.#follower !== null) return this.#follower.readData(...args)
+    return this.#start.anyReplica ? this.#partition.readCommitted(...args) : this.#partition.read(...args)
+  }
+
+  #assertPermitted(): void {
+    const refusal = this.#permission.refusal()
+    if (refusal !== null) throw refusal
+  }
+
+  #unavailable(): StratalogError | null {
+    if (this.#follower !== null) return this.#follower.fault()
+    const state = this.#start.anyReplica ? this.#partition.anyReplicaState() : this.#partition.state()
+    return state.kind === 'unavailable' ? state.error : null
+  }
+
+  #notCommittedYet({ highWatermark }: PartitionBounds): StratalogError {
+    const { topic, partition } = this.#start
+    const text = `offset ${this.position} of ${topic}-${partition} is not known to be committed yet; what is known ends at ${highWatermark}`
+    return new StratalogError('OFFSET_NOT_AVAILABLE', text, { topic, partition })
+  }
+
+  #outOfRange({ logStartOffset, visibleEnd }: PartitionBounds, reason: string, because: string): StratalogError {
+    const { topic, partition } = this.#start
+    const { position } = this
+    const text = `offset ${position} of ${topic}-${partition} does not exist: ${because}; it has ${logStartOffset} to ${visibleEnd} (exclusive)`
+    const metadata = { offset: `${position}`, logStartOffset: `${logStartOffset}`, visibleEnd: `${visibleEnd}`, reason }
+    return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, metadata })
+  }
+}

@@ -1,0 +1,46 @@
+/** Throttles a streaming partition read while its client is over its quota. */
+import type { Clock } from '../../runtime/clock.ts'
+import type { QuotaMeters, QuotaUser } from '../../security/quota-meters.ts'
+
+/** Maximum wait, so that a raised quota takes effect within this time. */
+const WAIT_MS_MAX = 1_000
+/** The fraction of the client's burst allowance per read, so that data arrives steadily instead of in bursts. */
+const READ_SHARE = 0.1
+
+export class ReadLimit {
+  readonly #client: QuotaUser
+  readonly #meters: QuotaMeters
+  readonly #clock: Pick<Clock, 'schedule'>
+  #isWaiting = false
+
+  constructor(client: QuotaUser, meters: QuotaMeters, clock: Pick<Clock, 'schedule'>) {
+    this.#client = client
+    this.#meters = meters
+    this.#clock = clock
+  }
+
+  /** Bytes that one read should have at most. */
+  get readBytesMax(): number {
+    return this.#meters.isUsed
+      ? Math.max(1, Math.floor(this.#meters.freeMax(this.#client) * READ_SHARE))
+      : Number.POSITIVE_INFINITY
+  }
+
+  /** Whether a read is allowed now. If not, `wake` is called when it is time to retry. */
+  mayRead(wake: () => void): boolean {
+    const waitMs = this.#meters.isUsed ? this.#meters.waitMs(this.#client) : 0
+    if (waitMs === 0) return true
+    if (!this.#isWaiting) {
+      this.#isWaiting = true
+      this.#clock.schedule(Math.min(waitMs, WAIT_MS_MAX), () => {
+        this.#isWaiting = false
+        wake()
+      })
+    }
+    return false
+  }
+
+  spend(bytes: number): void {
+    if (this.#meters.isUsed) this.#meters.spend(this.#client, bytes)
+  }
+}

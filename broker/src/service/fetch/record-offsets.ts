@@ -1,0 +1,99 @@
+/** Looks up offsets for Kafka clients by position, time or leader epoch. Each query fails independently. */
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { EpochEnd, RecordReads } from '../../partition/kafka-read-path.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { Isolation } from '../../partition/partition-types.ts'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import type { NamedPartition } from '../produce/batch-appender.ts'
+
+export interface DatedPartition extends Pick<Partition, 'awaitAcknowledged' | 'offsetForTimestamp' | 'maxTimestamp'> {
+  readonly records: RecordReads
+}
+
+interface EpochAwareQuery extends NamedPartition {
+  /** The client's current leader epoch; -1 = unknown. */
+  readonly leaderEpoch: number
+}
+
+export interface RecordOffsetQuery extends EpochAwareQuery {
+  /**
+   * A number is a time in ms since 1970, and selects the first record at or after it. `tiered` is any position in
+   * tiered storage, which is always empty.
+   */
+  readonly position: 'earliest' | 'latest' | 'max-timestamp' | 'tiered' | number
+  /** Readers of committed records find nothing at or after the first undecided transaction. */
+  readonly isolation: Isolation
+}
+
+/** Missing values are -1. */
+export interface RecordOffset {
+  readonly offset: number
+  /** The record's timestamp, for a search by time. */
+  readonly timestampMs: number
+  readonly leaderEpoch: number
+}
+
+export interface EpochEndQuery extends EpochAwareQuery {
+  readonly epoch: number
+}
+
+/** Maximum concurrent queries, because each may read from disk. */
+const AT_ONCE = 8
+const NOT_FOUND: RecordOffset = { offset: -1, timestampMs: -1, leaderEpoch: -1 }
+
+export class RecordOffsets {
+  readonly #find: (query: NamedPartition) => DatedPartition | StratalogError
+  readonly #errorOf: (error: unknown) => StratalogError
+
+  /** @param errorOf the error for the client. */
+  constructor(
+    find: (query: NamedPartition) => DatedPartition | StratalogError,
+    errorOf: (error: unknown) => StratalogError,
+  ) {
+    this.#find = find
+    this.#errorOf = errorOf
+  }
+
+  /** Returns results in query order. */
+  offsets(queries: readonly RecordOffsetQuery[]): Promise<(RecordOffset | StratalogError)[]> {
+    return this.#all(queries, offsetAt)
+  }
+
+  /** Returns the end offsets of leader epochs in query order (see KafkaReadPath.endOfEpoch); null for future epochs. */
+  epochEnds(queries: readonly EpochEndQuery[]): Promise<(EpochEnd | null | StratalogError)[]> {
+    return this.#all(queries, ({ records }, { epoch }) => records.endOfEpoch(epoch))
+  }
+
+  async #all<Query extends EpochAwareQuery, Answer>(
+    queries: readonly Query[],
+    answer: (partition: DatedPartition, query: Query) => Promise<Answer>,
+  ): Promise<(Answer | StratalogError)[]> {
+    const answers: (Answer | StratalogError)[] = []
+    await runBounded(queries.entries(), AT_ONCE, async ([index, query]) => {
+      try {
+        const partition = this.#find(query)
+        if (isStratalogError(partition)) throw partition
+        const fault = partition.records.fault(query.leaderEpoch)
+        if (fault !== null) throw fault
+        answers[index] = await answer(partition, query)
+      } catch (error) {
+        answers[index] = this.#errorOf(error)
+      }
+    })
+    return answers
+  }
+}
+
+async function offsetAt(partition: DatedPartition, { position, isolation }: RecordOffsetQuery): Promise<RecordOffset> {
+  const { records } = partition
+  if (position === 'tiered') return NOT_FOUND
+  if (position !== 'earliest') await partition.awaitAcknowledged()
+  const { start, end, stableEnd, leaderEpoch } = records.range()
+  const latest = isolation === 'committed' ? stableEnd : end
+  if (position === 'latest') return { offset: latest, timestampMs: -1, leaderEpoch }
+  if (position === 'earliest') return { offset: start, timestampMs: -1, leaderEpoch: records.epochAt(start) }
+  const isMax = position === 'max-timestamp'
+  const hit = isMax ? await partition.maxTimestamp() : await partition.offsetForTimestamp(position)
+  if (hit === null || (isolation === 'committed' && hit.offset >= records.range().stableEnd)) return NOT_FOUND
+  return { offset: hit.offset, timestampMs: hit.timestamp, leaderEpoch: hit.leaderEpoch }
+}

@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { bytesOf, open, REPLAY } from '../../testing/fetch-stream.ts'
+
+test('a replay is sent in small pieces, and no faster than the limit', async () => {
+  const { partition, request, settle, passTime } = open({ replayBytesPerSecond: 1_000_000 })
+  partition('a', 10_000).batchBytes = 1_000
+  request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 8e6, readClass: REPLAY }] })
+  const first = await settle()
+  assert.ok(
+    first.every(({ recordBatches }) => (recordBatches?.length ?? 0) <= 256 * 1024),
+    'no read is large',
+  )
+  // The allowance of 100 ms, exceeded by at most one read.
+  assert.ok(bytesOf(first) <= 100_000 + 256 * 1024, `${bytesOf(first)} bytes at once`)
+  assert.equal(bytesOf(await settle()), 0)
+  let sent = bytesOf(first)
+  for (let ms = 0; ms < 2_000; ms += 10) {
+    passTime(10)
+    sent += bytesOf(await settle())
+  }
+  assert.ok(sent > 1_900_000 && sent < 2_500_000, `${sent} bytes in 2 seconds`)
+})
+
+test('a replay waits for live reads in flight, but not indefinitely', async () => {
+  const { partition, request, settle, passTime } = open()
+  const live = partition('live', 10)
+  const old = partition('old', 10)
+  let release = (): void => undefined
+  const held = new Promise<void>((resolve) => {
+    release = resolve
+  })
+  const read = live.read.bind(live)
+  live.read = async (offset, maxBytes) => {
+    await held
+    return read(offset, maxBytes)
+  }
+  request({ starts: [{ handle: 1, topic: 'live', offset: 0, creditBytes: 1e6 }] })
+  await settle()
+  request({ starts: [{ handle: 2, topic: 'old', offset: 0, creditBytes: 500, readClass: REPLAY }] })
+  await settle()
+  assert.equal(old.readCount, 0)
+  passTime(50)
+  assert.equal(bytesOf(await settle()), 500, 'one read of history goes anyway')
+  request({ credits: [{ handle: 2, bytes: 500 }] })
+  assert.equal(bytesOf(await settle()), 0)
+  release()
+  assert.equal(bytesOf(await settle()), 1_500)
+})
+
+test('while the broker writes, a replay keeps to the lower limit; alone it does not', async () => {
+  const { partition, request, settle, passTime, clock } = open({ besideLiveBytesPerSecond: 1_000_000 })
+  partition('a', 100_000).batchBytes = 1_000
+  let handle = 0
+  const sentIn = async (ms: number, isWriting: boolean): Promise<number> => {
+    let sent = 0
+    for (let passedMs = 0; passedMs < ms; passedMs += 10) {
+      if (isWriting) clock.writeCount++
+      if (passedMs % 500 === 0) {
+        request({ starts: [{ handle: ++handle, topic: 'a', offset: 0, creditBytes: 4e6, readClass: REPLAY }] })
+      }
+      passTime(10)
+      sent += bytesOf(await settle())
+      if (passedMs % 500 === 490) request({ stops: [{ handle }] })
+    }
+    return sent
+  }
+  assert.equal(await sentIn(1_000, false), 8_000_000, 'all of the credit')
+  const beside = await sentIn(2_000, true)
+  assert.ok(beside > 1_800_000 && beside < 2_600_000, `${beside} bytes in 2 seconds`)
+  // The last write is noticed only by the next read.
+  await sentIn(10, false)
+  request({ stops: [{ handle }] })
+  passTime(1_000)
+  assert.equal(await sentIn(1_000, false), 8_000_000)
+})
+
+test('a replay that is stopped, or whose call ends, blocks no other', async () => {
+  const { partition, request, settle, passTime, call } = open({ replayBytesPerSecond: 1_000 })
+  const log = partition('a', 1_000)
+  request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
+  assert.equal(bytesOf(await settle()), 100_000, 'the first read overdraws')
+  request({ starts: [{ handle: 2, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
+  await settle()
+  request({ stops: [{ handle: 2 }] })
+  await settle()
+  passTime(200_000)
+  assert.equal(bytesOf(await settle()), 0)
+  request({ starts: [{ handle: 3, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
+  assert.equal(bytesOf(await settle()), 100_000)
+  request({ credits: [{ handle: 1, bytes: 1e5 }] })
+  await settle()
+  const { readCount } = log
+  call.disconnect()
+  passTime(200_000)
+  await settle()
+  assert.equal(log.readCount, readCount)
+})

@@ -1,0 +1,124 @@
+/**
+ * Throttles replay (bulk historical) reads across all clients of the broker. They yield to live reads, run a few at a
+ * time, and obey a rate limit. A lower limit applies while the broker has live work, meaning writes or live reads that
+ * return data.
+ *
+ * ```
+ *  client ─ tryBegin ─> true: reads, then `ended`
+ *                   └─> false: waits; is woken when a read ends, the limit allows one, or no live read is in flight
+ * ```
+ * Live reads have priority while they read from files, which happens when they lag. After {@link LIVE_FIRST_MS}, one
+ * replay read starts anyway, so that a replay does not starve.
+ */
+import type { Clock } from '../../runtime/clock.ts'
+import type { TokenBucket } from '../../runtime/token-bucket.ts'
+
+/** Concurrent replay reads: one reading from disk, one being sent. */
+const READS_MAX = 2
+/** Maximum bytes per read. The limit during live work is lower, so that one read barely delays the event loop. */
+const READ_BYTES_MAX = 256 * 1024
+const READ_BYTES_BESIDE_LIVE_MAX = 64 * 1024
+const LIVE_FIRST_MS = 50
+/** The time for which the broker counts as busy after its last live work. */
+const LIVE_WORK_MS = 1000
+
+export interface ReplayThrottleOptions {
+  readonly rate: TokenBucket
+  /** The limit while there is live work. */
+  readonly rateBesideLive: TokenBucket
+  /** A counter that increases with every write, for clients or as a replica. */
+  readonly writeCount: () => number
+  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
+}
+
+export class ReplayThrottle {
+  readonly #options: ReplayThrottleOptions
+  /** In the order in which they came; one for each stream at most. */
+  #waiting = new Set<() => void>()
+  #liveCount = 0
+  #replayCount = 0
+  /** The time since which live reads have blocked replay reads; null if they do not. */
+  #waitingSinceMs: number | null = null
+  #cancelTimer: (() => void) | null = null
+  #liveWorkMs = Number.NEGATIVE_INFINITY
+  /** As of the last sign of live work. */
+  #writeCount: number
+
+  constructor(options: ReplayThrottleOptions) {
+    this.#options = options
+    this.#writeCount = options.writeCount()
+  }
+
+  /** Bytes that one read of history should have at most. */
+  get readBytesMax(): number {
+    return this.#hasLiveWork() ? READ_BYTES_BESIDE_LIVE_MAX : READ_BYTES_MAX
+  }
+
+  /** A live read began. */
+  liveBegan(): void {
+    this.#liveCount++
+    this.#liveWorkMs = this.#options.clock.nowMs()
+  }
+
+  /** A live read ended. */
+  liveEnded(): void {
+    this.#liveCount--
+    if (this.#liveCount === 0) this.#wakeAll()
+  }
+
+  /** Starts a replay read if it is allowed now. Otherwise `wake` is called once, when it is time to retry. */
+  tryBegin(wake: () => void): boolean {
+    const delayMs = this.#delayMs()
+    if (delayMs === 0) {
+      this.#waitingSinceMs = null
+      this.#replayCount++
+      return true
+    }
+    this.#waiting.add(wake)
+    if (delayMs !== null) {
+      this.#cancelTimer ??= this.#options.clock.schedule(delayMs, () => {
+        this.#cancelTimer = null
+        this.#wakeAll()
+      })
+    }
+    return false
+  }
+
+  /** Records the end of a replay read. */
+  ended(bytes: number): void {
+    const { rate, rateBesideLive } = this.#options
+    this.#replayCount--
+    rate.spend(bytes)
+    if (this.#hasLiveWork()) rateBesideLive.spend(bytes)
+    this.#wakeAll()
+  }
+
+  /** The minimum time to wait; null = until another read ends. */
+  #delayMs(): number | null {
+    const { rate, rateBesideLive, clock } = this.#options
+    if (this.#replayCount >= READS_MAX) return null
+    const delayMs = Math.max(rate.delayMs, this.#hasLiveWork() ? rateBesideLive.delayMs : 0)
+    if (delayMs > 0) return delayMs
+    if (this.#liveCount === 0) return 0
+    const nowMs = clock.nowMs()
+    this.#waitingSinceMs ??= nowMs
+    return Math.max(0, this.#waitingSinceMs + LIVE_FIRST_MS - nowMs)
+  }
+
+  #hasLiveWork(): boolean {
+    const { writeCount, clock } = this.#options
+    const count = writeCount()
+    const nowMs = clock.nowMs()
+    if (count !== this.#writeCount) {
+      this.#writeCount = count
+      this.#liveWorkMs = nowMs
+    }
+    return nowMs - this.#liveWorkMs < LIVE_WORK_MS
+  }
+
+  #wakeAll(): void {
+    const waiting = this.#waiting
+    this.#waiting = new Set()
+    for (const wake of waiting) wake()
+  }
+}

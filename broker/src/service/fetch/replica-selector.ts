@@ -1,0 +1,77 @@
+/**
+ * Decides which replica serves a client that has named its rack (KIP-392): a follower in that rack, unless the leader is there too.
+ *
+ * The leader knows neither where a follower's log starts nor whether the client can reach it. So a client that keeps coming back
+ * without having made progress is served by the leader for a while.
+ */
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { Clock } from '../../runtime/clock.ts'
+
+export interface ReplicaSelectorOptions {
+  /** This broker's rack; empty for none. */
+  readonly rack: string
+  /** False if leaders serve all clients. */
+  readonly selectsReplicas: boolean
+  readonly image: () => Pick<MetadataImage, 'brokers'>
+  readonly clock: Pick<Clock, 'monotonicMs'>
+}
+
+export type SelectablePartition = Pick<Partition, 'readableFollowers' | 'announceCommitsTo'>
+
+export interface RackClient {
+  /** Empty for none. */
+  readonly rack: string
+  /** The identity under which its redirects are counted. */
+  readonly connection: object
+}
+
+interface Redirects {
+  readonly offset: number
+  readonly count: number
+  readonly lastMs: number
+}
+
+/** Consecutive redirects of one connection at the same offset. */
+export const REDIRECT_COUNT_MAX = 5
+/** Redirects are forgotten after this time, which is also how long the leader serves a client that has reached the limit. */
+export const REDIRECT_MEMORY_MS = 30_000
+
+export class ReplicaSelector {
+  readonly #options: ReplicaSelectorOptions
+  readonly #redirects = new WeakMap<object, WeakMap<SelectablePartition, Redirects>>()
+  /** Spreads clients over the followers of a rack. */
+  #selectionCount = 0
+
+  constructor(options: ReplicaSelectorOptions) {
+    this.#options = options
+  }
+
+  /** Whether this broker's followers serve a client in `rack`. */
+  isLocal(rack: string): boolean {
+    return this.#options.selectsReplicas && rack !== '' && rack === this.#options.rack
+  }
+
+  /** The broker to which the leader redirects a client that reads from `offset`; null if it serves the client itself. */
+  select(partition: SelectablePartition, { rack, connection }: RackClient, offset: number): number | null {
+    if (!this.#options.selectsReplicas || rack === '' || rack === this.#options.rack) return null
+    const { brokers } = this.#options.image()
+    const candidates = partition.readableFollowers(offset).filter((brokerId) => brokers.get(brokerId)?.rack === rack)
+    if (candidates.length === 0 || !this.#countRedirect(connection, partition, offset)) return null
+    const brokerId = candidates[this.#selectionCount++ % candidates.length]!
+    partition.announceCommitsTo(brokerId)
+    return brokerId
+  }
+
+  /** @returns false if the client has reached the limit. */
+  #countRedirect(connection: object, partition: SelectablePartition, offset: number): boolean {
+    const nowMs = this.#options.clock.monotonicMs()
+    const byPartition = this.#redirects.get(connection) ?? new WeakMap<SelectablePartition, Redirects>()
+    this.#redirects.set(connection, byPartition)
+    const last = byPartition.get(partition)
+    const recent = last !== undefined && nowMs - last.lastMs < REDIRECT_MEMORY_MS ? last : null
+    if (recent !== null && recent.count >= REDIRECT_COUNT_MAX) return false
+    byPartition.set(partition, { offset, count: recent?.offset === offset ? recent.count + 1 : 1, lastMs: nowMs })
+    return true
+  }
+}

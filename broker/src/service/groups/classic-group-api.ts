@@ -1,0 +1,223 @@
+/**
+ * The group API for Kafka clients, served by the group's coordinator. Any other broker throws NOT_COORDINATOR, and the
+ * client then finds the coordinator again.
+ *
+ * Groups and offsets are shared with `GroupApi`, so offsets that one kind of client commits are visible to all others.
+ */
+import { randomUUID } from 'node:crypto'
+import { StratalogError } from '@stratalog/proto'
+import type { LogPositions } from '../../cluster/log-positions.ts'
+import type { ClassicDescription } from '../../coordinator/classic-groups/classic-description.ts'
+import type {
+  ClassicIdentity,
+  ClassicJoin,
+  ClassicLeave,
+  ClassicSync,
+  JoinAnswer,
+  SyncAnswer,
+} from '../../coordinator/classic-groups/classic-types.ts'
+import { union } from '../../coordinator/consumer-groups/assignment.ts'
+import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
+import type {
+  GroupDescription,
+  GroupSummary,
+  MemberDescription,
+  MemberIdentity,
+} from '../../coordinator/consumer-groups/group-types.ts'
+import { answer } from '../../coordinator/consumer-groups/offsets.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
+import type { RequestContext } from '../request-context.ts'
+import { resultOrError } from '../result-or-error.ts'
+import { type GroupAuthorizer, refusedOffsets } from '../security/group-authorizer.ts'
+import {
+  findPartitions,
+  namedAssignment,
+  type OffsetResult,
+  offsetResult,
+  type TopicPartitions,
+} from './group-topics.ts'
+import { commitAllowed, type NamedOffset } from './offset-commits.ts'
+
+export type { ClassicDescription } from '../../coordinator/classic-groups/classic-description.ts'
+export type {
+  ClassicIdentity,
+  ClassicLeave,
+  JoinAnswer,
+  SyncAnswer,
+} from '../../coordinator/classic-groups/classic-types.ts'
+export type { GroupSummary, MemberIdentity } from '../../coordinator/consumer-groups/group-types.ts'
+export type { OffsetResult, TopicPartitions } from './group-topics.ts'
+export type { NamedOffset } from './offset-commits.ts'
+
+/** See `GroupDescription`. */
+export interface CoordinatedGroup extends Pick<GroupDescription, 'groupId' | 'state' | 'groupEpoch' | 'assignor'> {
+  readonly members: readonly CoordinatedMember[]
+}
+
+export interface CoordinatedMember extends Omit<MemberDescription, 'assigned' | 'target' | 'revoking'> {
+  /** The partitions that the member may currently be reading. */
+  readonly assigned: readonly TopicPartitions[]
+  readonly target: readonly TopicPartitions[]
+}
+
+export type JoinRequest = Omit<ClassicJoin, 'newMemberId' | 'clientId' | 'address'>
+export type SyncRequest = ClassicSync
+
+export interface ClassicGroupApiOptions {
+  readonly coordinator: GroupCoordinator
+  readonly positions: Pick<LogPositions, 'ask'>
+  readonly rights: GroupAuthorizer
+}
+
+/** Maximum length of the client id within a member id, where it is only informational. */
+const NAME_CHARS_MAX = 200
+
+export class ClassicGroupApi {
+  readonly #options: ClassicGroupApiOptions
+
+  constructor(options: ClassicGroupApiOptions) {
+    this.#options = options
+  }
+
+  /** Waits until all members have joined. Errors: MEMBER_ID_REQUIRED with `memberId`, and others. */
+  async join(context: RequestContext, request: JoinRequest): Promise<JoinAnswer> {
+    const { clientId, connection, signal } = context
+    this.#options.rights.assert(context, 'read', request.groupId)
+    const newMemberId = `${(request.instanceId ?? clientId).slice(0, NAME_CHARS_MAX)}-${randomUUID()}`
+    const join = { ...request, newMemberId, clientId, address: connection.clientAddress }
+    return await this.#options.coordinator.join(join, (listener) => {
+      if (signal.aborted) listener()
+      else signal.addEventListener('abort', listener, { once: true })
+    })
+  }
+
+  /** Waits until the group's leader has assigned the partitions. */
+  async sync(context: RequestContext, request: SyncRequest): Promise<SyncAnswer> {
+    this.#options.rights.assert(context, 'read', request.groupId)
+    return await this.#options.coordinator.sync(request)
+  }
+
+  async heartbeat(context: RequestContext, groupId: string, identity: ClassicIdentity): Promise<void> {
+    this.#options.rights.assert(context, 'read', groupId)
+    await this.#options.coordinator.run(groupId, (shard, nowMs) => shard.classic.heartbeat(groupId, identity, nowMs))
+  }
+
+  /** @returns an error or null for each member. */
+  async leave(
+    context: RequestContext,
+    groupId: string,
+    leaves: readonly ClassicLeave[],
+  ): Promise<readonly (StratalogError | null)[]> {
+    const { coordinator, rights } = this.#options
+    rights.assert(context, 'read', groupId)
+    return await coordinator.run(groupId, (shard, nowMs) => shard.classic.leave(groupId, leaves, nowMs))
+  }
+
+  /**
+   * Commits offsets, which may move forward or back. Returns one result per offset, in order.
+   *
+   * @param identity null for a commit from outside the group.
+   * @param join adds the group to the transaction that commits the offsets, and returns the transaction's id; null =
+   * commit immediately.
+   */
+  async commitOffsets(
+    context: RequestContext,
+    groupId: string,
+    identity: ClassicIdentity | null,
+    offsets: readonly NamedOffset[],
+    join: (() => Promise<TransactionId>) | null = null,
+  ): Promise<readonly OffsetResult[]> {
+    const { coordinator, rights } = this.#options
+    rights.assert(context, 'read', groupId)
+    const divided = await rights.divide(context, 'read', offsets)
+    return await commitAllowed(coordinator.topics, offsets, divided, async (commits) => {
+      if (commits.length === 0) return []
+      const committed = await resultOrError(async () => {
+        const transaction = (await join?.()) ?? null
+        return await coordinator.run(groupId, (shard, nowMs) => {
+          return shard.classic.commit(groupId, identity, commits, nowMs, transaction)
+        })
+      })
+      if (!(committed instanceof StratalogError)) return committed
+      // Partitions that are unknown or not authorized keep their own errors.
+      return commits.map(({ topicId, partition }) => answer(topicId, partition, undefined, committed))
+    })
+  }
+
+  /**
+   * Returns committed offsets. An offset that only control batches separate from the end is reported as the end offset,
+   * so that the client computes a lag of 0.
+   *
+   * @param partitions null = all that the group has committed.
+   * @param isStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
+   */
+  async fetchOffsets(
+    context: RequestContext,
+    groupId: string,
+    member: MemberIdentity | null,
+    partitions: readonly TopicPartitions[] | null,
+    isStable: boolean,
+  ): Promise<readonly OffsetResult[]> {
+    const { coordinator, positions, rights } = this.#options
+    rights.assert(context, 'describe', groupId)
+    const { allowed, refused } = await rights.divide(context, 'describe', partitions ?? [])
+    const { topics } = coordinator
+    const { found, unknown } = findPartitions(topics, allowed)
+    const wanted = partitions === null ? null : found
+    const all = await coordinator.run(groupId, (shard) => shard.classic.fetch(groupId, member, wanted, isStable))
+    const isVisible = ({ topicId }: { readonly topicId: string }): boolean =>
+      rights.isVisible(context, { topicId: Buffer.from(topicId, 'hex') })
+    const offsets = wanted === null ? all.filter(isVisible) : all
+    const committed = offsets.filter(({ offset }) => offset >= 0)
+    const ends = await positions.ask(
+      committed.map(({ topicId, partition }) => ({ topicId, partition, offset: null, timestampMs: null })),
+    )
+    const endOf = new Map(committed.map((each, i) => [each, ends[i] ?? null]))
+    const shown = offsets.map((each) => {
+      const end = endOf.get(each) ?? null
+      const isBehindEnd = end !== null && each.offset > end.visibleEnd && each.offset <= (end.highWatermark ?? -1)
+      return offsetResult(isBehindEnd ? { ...each, offset: end.visibleEnd } : each, topics)
+    })
+    return [...shown, ...unknown, ...refusedOffsets(refused)]
+  }
+
+  /** The groups that this broker coordinates. Errors: COORDINATOR_LOAD_IN_PROGRESS. */
+  list(context: RequestContext): readonly GroupSummary[] {
+    const { coordinator, rights } = this.#options
+    if (coordinator.loadingPartitions().length > 0) throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
+    return rights.visible(context, coordinator.list())
+  }
+
+  /** Errors: GROUP_ID_NOT_FOUND, also if it is not a classic group; those of the coordinator. */
+  async describe(context: RequestContext, groupId: string): Promise<ClassicDescription> {
+    this.#options.rights.assert(context, 'describe', groupId)
+    return await this.#options.coordinator.read(groupId, (shard) => shard.classic.describe(groupId))
+  }
+
+  /**
+   * Describes a group with server-side assignment. Errors: GROUP_ID_NOT_FOUND, also if it is a classic group or has no
+   * protocol.
+   */
+  async describeCoordinated(context: RequestContext, groupId: string): Promise<CoordinatedGroup> {
+    const { coordinator, rights } = this.#options
+    rights.assert(context, 'describe', groupId)
+    const invalid = checkGroupId(groupId)
+    if (invalid !== null) throw invalid
+    const group = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
+    if (group.isClassic || group.protocolType === '')
+      throw new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} is of the classic kind`)
+    const { topics } = coordinator
+    const members = group.members.map((member) => ({
+      ...member,
+      assigned: namedAssignment(union(member.assigned, member.revoking), topics).partitions,
+      target: namedAssignment(member.target, topics).partitions,
+    }))
+    rights.assertVisible(
+      context,
+      groupId,
+      members.flatMap(({ assigned, target }) => [...assigned, ...target]),
+    )
+    return { ...group, members }
+  }
+}

@@ -1,0 +1,156 @@
+/**
+ * Collects data about all groups from their coordinators.
+ *
+ * Invariant: each partition of the offsets topic is either covered by exactly one response or named by an error. The
+ * leader table alone does not ensure that, because a broker that has just lost a partition, or is still loading it,
+ * responds without its groups. A response covers the partitions that its broker coordinated in the same term before and
+ * after it.
+ */
+import * as v from '@badrap/valita'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { partitionOfGroup } from '../../coordinator/group-coordinator.ts'
+import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
+import {
+  EMPTY_BODY,
+  isUnknownRequest,
+  jsonBody,
+  type PeerRequests,
+  type PeerRequestType,
+} from '../../peer/peer-requests.ts'
+import { type Clock, pauseOn } from '../../runtime/clock.ts'
+
+/** A partition of the offsets topic, and the leader epoch in which a broker coordinates it. */
+export type Term = readonly [partition: number, epoch: number]
+
+export interface CoordinatorSurveyOptions {
+  /** The presumed coordinator of each partition of the offsets topic; null where there is none. */
+  readonly leaders: () => readonly (number | null)[]
+  /** This broker's coordinator terms. */
+  readonly terms: () => readonly Term[]
+  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly clock: Pick<Clock, 'schedule'>
+}
+
+export interface Survey<Group> {
+  /** By group id. */
+  readonly groups: readonly Group[]
+  /** Errors that may have left groups out. */
+  readonly errors: readonly StratalogError[]
+  /** The broker whose response covers the group, which need not exist; null if none does. */
+  coordinatorOf(groupId: string): number | null
+}
+
+interface Response<Group> {
+  readonly brokerId: number
+  readonly terms: readonly Term[]
+  readonly groups: readonly Group[]
+  readonly error: StratalogError | null
+}
+
+const COORDINATOR_TERMS: PeerRequestType<null, readonly Term[]> = {
+  kind: 'coordinator-terms',
+  timeoutMs: 3000,
+  request: EMPTY_BODY,
+  answer: jsonBody(v.array(v.tuple([v.number(), v.number()]))),
+}
+
+/** A broker that was just elected usually loads its groups within these attempts. */
+const ATTEMPTS_MAX = 5
+const RETRY_MS = 100
+
+export class CoordinatorSurvey {
+  readonly #options: CoordinatorSurveyOptions
+
+  constructor(options: CoordinatorSurveyOptions) {
+    this.#options = options
+    options.requests.serve(COORDINATOR_TERMS, options.terms)
+  }
+
+  /** @param ask returns what one broker has about the groups that it coordinates. A StratalogError of it becomes one of `errors`. */
+  async groups<Group extends { readonly groupId: string }>(
+    ask: (brokerId: number) => Promise<readonly Group[]>,
+  ): Promise<Survey<Group>> {
+    for (let attempt = 1; ; attempt++) {
+      const leaders = this.#options.leaders()
+      const brokerIds = [...new Set(leaders)].filter((id) => id !== null)
+      const responses = await Promise.all(brokerIds.map((id) => this.#askBroker(id, leaders, ask)))
+      const survey = surveyOf(leaders, responses)
+      const isLoading = ({ code }: StratalogError): boolean => code === 'COORDINATOR_LOAD_IN_PROGRESS'
+      if (attempt === ATTEMPTS_MAX || survey.errors.length === 0 || !survey.errors.every(isLoading)) return survey
+      await pauseOn(this.#options.clock, RETRY_MS)
+    }
+  }
+
+  async #askBroker<Group>(
+    brokerId: number,
+    leaders: readonly (number | null)[],
+    ask: (brokerId: number) => Promise<readonly Group[]>,
+  ): Promise<Response<Group>> {
+    try {
+      const before = await this.#termsOf(brokerId)
+      const groups = await ask(brokerId)
+      if (before === null) {
+        const presumed = leaders.flatMap((id, partition): Term[] => (id === brokerId ? [[partition, -1]] : []))
+        return { brokerId, terms: presumed, groups, error: null }
+      }
+      const after = new Map((await this.#termsOf(brokerId)) ?? [])
+      return {
+        brokerId,
+        terms: before.filter(([partition, epoch]) => after.get(partition) === epoch),
+        groups,
+        error: null,
+      }
+    } catch (cause) {
+      if (!isStratalogError(cause)) throw cause
+      const text = `broker ${brokerId} did not report which groups it coordinates: ${cause.message}`
+      return { brokerId, terms: [], groups: [], error: new StratalogError('COORDINATOR_NOT_AVAILABLE', text) }
+    }
+  }
+
+  /** Null for a broker before release 0.3.0. */
+  async #termsOf(brokerId: number): Promise<readonly Term[] | null> {
+    try {
+      return await this.#options.requests.ask(brokerId, COORDINATOR_TERMS, null)
+    } catch (error) {
+      if (isUnknownRequest(error, COORDINATOR_TERMS)) return null
+      throw error
+    }
+  }
+}
+
+function surveyOf<Group extends { readonly groupId: string }>(
+  leaders: readonly (number | null)[],
+  responses: readonly Response<Group>[],
+): Survey<Group> {
+  // A deposed coordinator may not know of its successor yet.
+  const owners = new Map<number, { readonly brokerId: number; readonly epoch: number }>()
+  for (const { brokerId, terms } of responses) {
+    for (const [partition, epoch] of terms) {
+      if (epoch > (owners.get(partition)?.epoch ?? -2)) owners.set(partition, { brokerId, epoch })
+    }
+  }
+  const coordinatorOf = (groupId: string): number | null =>
+    leaders.length === 0 ? null : (owners.get(partitionOfGroup(groupId, leaders.length))?.brokerId ?? null)
+  const errors = new Set<StratalogError>()
+  for (const [partition, leaderId] of leaders.entries()) {
+    if (owners.has(partition)) continue
+    errors.add(responses.find(({ brokerId }) => brokerId === leaderId)?.error ?? uncovered(partition, leaderId))
+  }
+  const groups = responses.flatMap(({ brokerId, groups }) =>
+    groups.filter(({ groupId }) => coordinatorOf(groupId) === brokerId),
+  )
+  return { groups: groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1)), errors: [...errors], coordinatorOf }
+}
+
+function uncovered(partition: number, leaderId: number | null): StratalogError {
+  const place = { topic: OFFSETS_TOPIC, partition }
+  if (leaderId === null) {
+    return new StratalogError(
+      'COORDINATOR_NOT_AVAILABLE',
+      `${OFFSETS_TOPIC}-${partition} has no leader at the moment`,
+      place,
+    )
+  }
+  const text = `the coordinator of the groups in ${OFFSETS_TOPIC}-${partition} is changing, or is still loading them`
+  return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', text, place)
+}

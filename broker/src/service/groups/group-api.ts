@@ -1,0 +1,395 @@
+/**
+ * The consumer group API: coordinator lookup, heartbeats, offsets and admin requests.
+ *
+ * Requests for a single group are served by its coordinator. Any other broker throws NOT_COORDINATOR with the
+ * coordinator's address. A request that names an unknown topic first waits for the metadata, because the topic may have
+ * been created through another broker.
+ */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { BrokerContext } from '../../cluster/broker-context.ts'
+import { LogPositions } from '../../cluster/log-positions.ts'
+import type { ShardCommand } from '../../coordinator/active-coordinator.ts'
+import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
+import { checkGroupId, checkOptionalGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
+import type {
+  CommittedOffset,
+  GroupStateName,
+  HeartbeatRequest,
+  HeartbeatResponse,
+  MemberIdentity,
+  Stall,
+} from '../../coordinator/consumer-groups/group-types.ts'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresses.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { RequestContext } from '../request-context.ts'
+import { resultOrError } from '../result-or-error.ts'
+import { GroupAuthorizer, type GroupAuthorizerOptions, refusedOffsets } from '../security/group-authorizer.ts'
+import { ClassicGroupApi } from './classic-group-api.ts'
+import { GroupChanges } from './group-changes.ts'
+import type { GroupDetails, GroupList } from './group-descriptions.ts'
+import { GroupLocator, type GroupLocatorOptions, type GroupProgressList } from './group-locator.ts'
+import { type GroupProgressReader, visiblePart } from './group-progress.ts'
+import {
+  findPartitions,
+  hexOf,
+  type NamedAssignment,
+  namedAssignment,
+  type OffsetResult,
+  offsetResult,
+  type TopicName,
+  type TopicPartitions,
+} from './group-topics.ts'
+import { commitAllowed, type GroupCommit } from './offset-commits.ts'
+import { type OffsetResetResult, OffsetResets, type ResetOffsets } from './offset-resets.ts'
+import { StableOffsets } from './stable-offsets.ts'
+
+export type { OffsetResult, TopicPartitions } from './group-topics.ts'
+export type { NamedOffset } from './offset-commits.ts'
+
+/** See groups.proto. */
+export interface GroupHeartbeat
+  extends Pick<
+    HeartbeatRequest,
+    'groupId' | 'memberId' | 'memberEpoch' | 'instanceId' | 'subscription' | 'changes' | 'isKafka'
+  > {
+  /** Null = unchanged. */
+  readonly owned: NamedAssignment | null
+  readonly stalls: ReadonlyArray<Omit<Stall, 'topicId'> & Pick<TopicName, 'topicId'>>
+  /** Maximum time in ms that the response may wait for a change; 0 = no wait. */
+  readonly maxWaitMs: number
+}
+
+export interface GroupHeartbeatResult extends Pick<HeartbeatResponse, 'memberEpoch' | 'heartbeatIntervalMs'> {
+  /** Null = unchanged. */
+  readonly assignment: NamedAssignment | null
+}
+
+export interface CoordinatorLocation {
+  readonly coordinator: LeaderEndpoint
+  /** A partition of the offsets topic. */
+  readonly partition: number
+}
+
+export interface GroupApiOptions
+  extends Omit<GroupLocatorOptions, 'positions'>,
+    Omit<GroupAuthorizerOptions, 'coordinator'> {
+  readonly addresses: BrokerAddresses
+}
+
+export interface PartitionReaders {
+  /** By group id. */
+  readonly readers: ReadonlyArray<{ readonly groupId: string; readonly committedOffset: number }>
+  readonly problems: readonly StratalogError[]
+}
+
+/** Maximum concurrent requests to coordinators, each for the offsets of one group. */
+const ASKED_AT_ONCE = 8
+
+export class GroupApi {
+  /** Group changes for clients that may contact any broker. */
+  readonly changes: GroupChanges
+  /** The group API for Kafka clients. */
+  readonly classic: ClassicGroupApi
+  readonly locator: GroupLocator
+  readonly positions: LogPositions
+  readonly #brokerId: number
+  readonly #options: GroupApiOptions
+  readonly #resets: OffsetResets
+  readonly #rights: GroupAuthorizer
+  readonly #stable: StableOffsets
+
+  constructor(context: BrokerContext, options: GroupApiOptions) {
+    this.#brokerId = context.brokerId
+    this.#options = options
+    const { coordinator, cluster } = options
+    const positions = new LogPositions(context, cluster)
+    this.positions = positions
+    this.locator = new GroupLocator(context, { ...options, positions })
+    this.#resets = new OffsetResets(coordinator, this.locator, positions)
+    this.#rights = new GroupAuthorizer(options)
+    this.#stable = new StableOffsets(context.clock)
+    const parts = { locator: this.locator, resets: this.#resets, rights: this.#rights }
+    this.changes = new GroupChanges({ ...options, ...parts, requests: context.requests })
+    this.classic = new ClassicGroupApi({ coordinator, positions, rights: this.#rights })
+  }
+
+  /** Creates the offsets topic on first use. Errors: COORDINATOR_NOT_AVAILABLE. */
+  async findCoordinator(context: RequestContext, groupId: string): Promise<CoordinatorLocation> {
+    refuse(checkOptionalGroupId(groupId))
+    this.#rights.assert(context, 'describe', groupId)
+    const place = await this.locator.findCoordinator(groupId)
+    return { coordinator: this.#options.addresses.leader(context, place), partition: place.partition }
+  }
+
+  async heartbeat(context: RequestContext, request: GroupHeartbeat): Promise<GroupHeartbeatResult> {
+    const { coordinator } = this.#options
+    const { groupId, memberId, memberEpoch, instanceId, subscription, changes, isKafka = false, maxWaitMs } = request
+    refuse(checkGroupId(groupId))
+    this.#rights.assert(context, 'read', groupId)
+    this.#rights.assertSubscribable(context, [...(subscription?.topics ?? []), ...(changes?.topics ?? [])])
+    const heartbeat = {
+      groupId,
+      memberId,
+      memberEpoch,
+      instanceId,
+      subscription,
+      ...(changes && { changes }),
+      isKafka,
+      owned: request.owned === null ? null : assignmentOf(request.owned.partitions.map(ownedPartitions)),
+      stalls: request.stalls.map(({ topicId, partition, offset, forMs }) => {
+        return { topicId: hexOf(topicId), partition, offset, forMs }
+      }),
+      address: context.connection.clientAddress,
+    }
+    const onGone = (listener: () => void): void => {
+      if (context.signal.aborted) listener()
+      else context.signal.addEventListener('abort', listener, { once: true })
+    }
+    const answer = coordinator.heartbeat(heartbeat, { maxWaitMs, onGone })
+    const response = await this.withCoordinator(context, groupId, answer)
+    const { assignment } = response
+    return {
+      memberEpoch: response.memberEpoch,
+      heartbeatIntervalMs: response.heartbeatIntervalMs,
+      assignment: assignment === null ? null : this.#visible(context, namedAssignment(assignment, coordinator.topics)),
+    }
+  }
+
+  /** Returns one result per offset, in order. */
+  async commitOffsets(context: RequestContext, commit: GroupCommit): Promise<readonly OffsetResult[]> {
+    const [results] = await this.commitGroups(context, [commit])
+    if (results instanceof StratalogError) throw results
+    return results!
+  }
+
+  /**
+   * As {@link commitOffsets}, for several groups.
+   * @returns the result or error of each group, in order, once all are committed or rejected.
+   */
+  async commitGroups(
+    context: RequestContext,
+    commits: readonly GroupCommit[],
+  ): Promise<readonly (readonly OffsetResult[] | StratalogError)[]> {
+    const { coordinator } = this.#options
+    const refusals = commits.map(({ groupId }) => this.#commitRefusal(context, groupId))
+    const allowed = commits.filter((_, index) => refusals[index] === null)
+    const { refused } = await this.#rights.divide(
+      context,
+      'read',
+      allowed.flatMap(({ offsets }) => offsets),
+    )
+    const commit = ({ groupId, member, offsets, transaction }: GroupCommit): Promise<readonly OffsetResult[]> => {
+      const divided = { allowed: refused.size === 0 ? offsets : offsets.filter((each) => !refused.has(each)), refused }
+      return commitAllowed(coordinator.topics, offsets, divided, (own) =>
+        this.#run(context, groupId, (shard, nowMs) => shard.offsets.commit(groupId, member, own, nowMs, transaction)),
+      )
+    }
+    const run = () => commits.map((each, index) => refusals[index] ?? commit(each))
+    const answers = commits.length === 1 ? run() : coordinator.together(run)
+    return await Promise.all(answers.map((answer) => resultOrError(() => answer)))
+  }
+
+  /** See {@link StableOffsets}. @param partitions empty = all that the group has committed. */
+  async fetchOffsets(
+    context: RequestContext,
+    groupId: string,
+    member: MemberIdentity | null,
+    partitions: readonly TopicPartitions[],
+  ): Promise<readonly OffsetResult[]> {
+    refuse(checkOptionalGroupId(groupId))
+    this.#rights.assert(context, 'describe', groupId)
+    const { allowed, refused } = await this.#rights.divide(context, 'describe', partitions)
+    const { topics } = this.#options.coordinator
+    const { found, unknown } = findPartitions(topics, allowed)
+    const wanted = partitions.length === 0 ? null : found
+    const fetch: ShardCommand<readonly CommittedOffset[]> = (shard) =>
+      shard.offsets.fetch(groupId, member, wanted, true)
+    const offsets = await this.#stable.fetch(context, groupId, fetch, (command) => this.#run(context, groupId, command))
+    const results = offsets.map((each) => offsetResult(each, topics))
+    const shown = wanted === null ? results.filter((each) => this.#rights.isVisible(context, each)) : results
+    return [...shown, ...unknown, ...refusedOffsets(refused)]
+  }
+
+  /** @param isKafka whether a request without partitions is valid, and the group outlives its last offset for a while. */
+  async deleteOffsets(
+    context: RequestContext,
+    groupId: string,
+    partitions: readonly TopicPartitions[],
+    isKafka = false,
+  ): Promise<readonly OffsetResult[]> {
+    if (partitions.length === 0 && !isKafka) {
+      const text = 'no partitions are specified for the offset deletion'
+      throw invalidField('partitions', text)
+    }
+    refuse(checkGroupId(groupId))
+    this.#rights.assert(context, 'delete', groupId)
+    const { allowed, refused } = await this.#rights.divide(context, 'read', partitions)
+    const { topics } = this.#options.coordinator
+    const { found, unknown } = findPartitions(topics, allowed)
+    const offsets = await this.#run(context, groupId, (shard, nowMs) => {
+      return shard.offsets.delete(groupId, found, nowMs, isKafka)
+    })
+    this.locator.forgetProgress()
+    return [...offsets.map((each) => offsetResult(each, topics)), ...unknown, ...refusedOffsets(refused)]
+  }
+
+  async resetOffsets(context: RequestContext, request: ResetOffsets): Promise<readonly OffsetResetResult[]> {
+    const { groupId, partitions, to } = request
+    refuse(checkGroupId(groupId))
+    this.#rights.assert(context, 'read', groupId)
+    if (to.kind === 'group') this.#rights.assert(context, 'describe', to.groupId)
+    const { allowed, refused } = await this.#rights.divide(context, 'read', partitions)
+    const refusals = refusedOffsets(refused).map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))
+    // An empty list would mean all partitions with a committed offset.
+    if (allowed.length === 0 && partitions.length > 0) return refusals
+    const readRefusal = (topicId: string): StratalogError | null => this.#rights.readRefusal(context, topicId)
+    const reset = this.#resets.reset({ ...request, partitions: allowed }, readRefusal)
+    const results = await this.withCoordinator(context, groupId, reset)
+    if (!request.dryRun) this.locator.forgetProgress()
+    return [...results.filter((each) => this.#rights.isVisible(context, each)), ...refusals]
+  }
+
+  /** @param keepsSettings see GroupShard.deleteGroup. */
+  async delete(context: RequestContext, groupId: string, keepsSettings = false): Promise<void> {
+    this.#rights.assert(context, 'delete', groupId)
+    await this.#run(context, groupId, (shard, nowMs) => shard.deleteGroup(groupId, nowMs, keepsSettings))
+    this.locator.forgetProgress()
+  }
+
+  /** @param states null = groups in any state. */
+  async list(context: RequestContext, states: ReadonlySet<GroupStateName | null> | null): Promise<GroupList> {
+    const { groups, errors } = await this.locator.list()
+    const wanted = groups.filter(({ state }) => states?.has(state) ?? true)
+    return { groups: this.#rights.visible(context, wanted), errors }
+  }
+
+  /** The number of rebalances on this broker since it started. */
+  get rebalanceCount(): number {
+    return this.#options.coordinator.rebalanceCount
+  }
+
+  /** The progress of the groups that this broker coordinates, for internal monitoring. */
+  get progress(): GroupProgressReader {
+    return this.locator.progress
+  }
+
+  /** All groups with their lag, for internal use. May be a few seconds old. */
+  allProgress(): Promise<GroupProgressList> {
+    return this.locator.listProgress()
+  }
+
+  /** All groups with their lag in the topics that the caller may see. May be a few seconds old. */
+  async listProgress(context: RequestContext): Promise<GroupProgressList> {
+    const { groups, errors } = await this.locator.listProgress()
+    const { access } = this.#options
+    const isVisible = (topic: string): boolean => access.allows(context, 'describe', 'topic', topic)
+    const visible = this.#rights.visible(context, groups)
+    return { groups: access.isEnforced ? visible.map((each) => visiblePart(each, isVisible)) : visible, errors }
+  }
+
+  /**
+   * The committed offsets in a partition of the groups that the caller may see, with errors for groups that may be
+   * missing.
+   */
+  async readersOf(context: RequestContext, topic: string, partition: number): Promise<PartitionReaders> {
+    const { groups, errors } = await this.listProgress(context)
+    const readers: PartitionReaders['readers'][number][] = []
+    const problems = [...errors]
+    const reading = groups.filter(({ topics }) => topics.some((each) => each.topic === topic))
+    await runBounded(reading, ASKED_AT_ONCE, async ({ groupId }) => {
+      try {
+        const offsets = await this.locator.offsetsOf(groupId)
+        const own = offsets.find((each) => each.topic === topic && each.partition === partition)
+        if (own !== undefined && own.offset >= 0) readers.push({ groupId, committedOffset: own.offset })
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        problems.push(error)
+      }
+    })
+    return { readers: readers.sort((a, b) => (a.groupId < b.groupId ? -1 : 1)), problems }
+  }
+
+  /**
+   * Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED; those of {@link
+   * GroupAuthorizer.assertVisible}.
+   */
+  async describe(context: RequestContext, groupId: string): Promise<GroupDetails> {
+    refuse(checkOptionalGroupId(groupId))
+    this.#rights.assert(context, 'describe', groupId)
+    const details = await this.locator.describe(groupId)
+    this.#rights.assertVisible(context, groupId, details.partitions)
+    const place = this.locator.placeOf(groupId)
+    return Object.assign(details, place && { coordinator: this.#options.addresses.leader(context, place) })
+  }
+
+  /**
+   * Called before the broker stops. Waiting heartbeats fail with SHUTTING_DOWN, and waiting offset requests complete.
+   */
+  endWaits(): void {
+    this.#stable.endWaits()
+    this.#options.coordinator.endParking()
+  }
+
+  /**
+   * Hides topics that match the member's pattern but that it may not describe. They are not reassigned, so they stay
+   * unread.
+   */
+  #visible(context: RequestContext, { partitions }: NamedAssignment): NamedAssignment {
+    return { partitions: partitions.filter((topic) => this.#rights.isVisible(context, topic)) }
+  }
+
+  #commitRefusal(context: RequestContext, groupId: string): StratalogError | null {
+    const error = checkGroupId(groupId)
+    if (error !== null) return error
+    try {
+      this.#rights.assert(context, 'read', groupId)
+      return null
+    } catch (refusal) {
+      if (!isStratalogError(refusal)) throw refusal
+      return refusal
+    }
+  }
+
+  async #run<Response>(context: RequestContext, groupId: string, command: ShardCommand<Response>): Promise<Response> {
+    refuse(checkOptionalGroupId(groupId))
+    return await this.withCoordinator(context, groupId, this.#options.coordinator.run(groupId, command))
+  }
+
+  /** Adds the coordinator's address to the error NOT_COORDINATOR, which never names this broker. */
+  async withCoordinator<Answer>(context: RequestContext, groupId: string, answer: Promise<Answer>): Promise<Answer> {
+    try {
+      return await answer
+    } catch (error) {
+      const place = isStratalogError(error, 'NOT_COORDINATOR') ? this.locator.placeOf(groupId) : null
+      if (place === null) throw error
+      const { leaderId, leaderEpoch, partition } = place
+      const metadata = { group: groupId, partition: String(partition) }
+      if (leaderId === this.#brokerId) {
+        const text = `this broker coordinates group ${groupId}, but is not ready yet`
+        throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', text, { cause: error, metadata })
+      }
+      const { host = null, port = null } = this.#options.addresses.leader(context, place).endpoint ?? {}
+      const who =
+        leaderId === null
+          ? 'it currently has no coordinator'
+          : `broker ${leaderId} does, since leader epoch ${leaderEpoch}`
+      throw new StratalogError('NOT_COORDINATOR', `this broker does not coordinate group ${groupId}: ${who}`, {
+        cause: error,
+        leader: { leaderId, leaderEpoch, host, port },
+        metadata,
+      })
+    }
+  }
+}
+
+/** Members know the ids from their assignment. Topics and partitions that no longer exist are harmless. */
+function ownedPartitions({ topicId, partitions }: TopicPartitions): readonly [string, readonly number[]] {
+  if (topicId.length === 16) return [hexOf(topicId), partitions]
+  const text = `topic_id of an owned topic has ${topicId.length} bytes; it must have 16`
+  throw invalidField('owned', text)
+}
+
+function refuse(error: StratalogError | null): void {
+  if (error !== null) throw error
+}

@@ -1,0 +1,64 @@
+/** The peer request that changes a group on its coordinator. Release 0.1.0 does not support it. */
+import * as v from '@badrap/valita'
+import { ERRORS } from '@stratalog/proto'
+import { list } from '../../metadata/metadata-codec.ts'
+import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import type { ResetTarget } from './offset-resets.ts'
+
+export interface GroupChange {
+  readonly kind: 'delete' | 'delete-offsets' | 'reset'
+  readonly groupId: string
+  /** By topic id; none to delete the group. */
+  readonly partitions: ReadonlyArray<readonly [topicId: string, partitions: readonly number[]]>
+  /** Only for `reset`. */
+  readonly to: ResetTarget | null
+  readonly dryRun: boolean
+}
+
+/** Offsets are -1 where there is none. */
+export interface GroupChangeResult {
+  readonly topicId: string
+  readonly partition: number
+  readonly fromOffset: number
+  readonly toOffset: number
+  /** The error that left the partition's offset unchanged. */
+  readonly error: { readonly code: string; readonly text: string } | null
+}
+
+const text = v.string()
+const number = v.number()
+const target: v.Type<ResetTarget> = v.union(
+  v.object({ kind: v.literal('earliest') }),
+  v.object({ kind: v.literal('latest') }),
+  v.object({ kind: v.literal('offset'), offset: number }),
+  v.object({ kind: v.literal('timestamp'), timestampMs: number }),
+  v.object({ kind: v.literal('group'), groupId: text }),
+  v.object({ kind: v.literal('shift'), by: number }),
+)
+/** A later release may have other errors. */
+const code = text.map((name) => (Object.hasOwn(ERRORS, name) ? name : 'UNKNOWN_SERVER_ERROR'))
+
+export const CHANGE_GROUP: PeerRequestType<GroupChange, readonly GroupChangeResult[]> = {
+  kind: 'change-group',
+  timeoutMs: 10_000,
+  request: jsonBody(
+    v.object({
+      kind: v.union(v.literal('delete'), v.literal('delete-offsets'), v.literal('reset')),
+      groupId: text,
+      partitions: list(v.tuple([text, list(number)])),
+      to: target.nullable(),
+      dryRun: v.boolean(),
+    }),
+  ),
+  answer: jsonBody(
+    list(
+      v.object({
+        topicId: text,
+        partition: number,
+        fromOffset: number,
+        toOffset: number,
+        error: v.object({ code, text }).nullable(),
+      }),
+    ),
+  ),
+}

@@ -1,0 +1,199 @@
+/**
+ * Changes groups for clients that may contact any broker, such as browsers. The receiving broker authorizes the caller
+ * and resolves the partitions, and the group's coordinator applies the change.
+ */
+import { type ErrorName, StratalogError } from '@stratalog/proto'
+import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
+import { checkOptionalGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
+import { checkPartition } from '../../coordinator/consumer-groups/topic-catalog.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { GroupAuthorizer } from '../security/group-authorizer.ts'
+import { awaitTopics } from '../topics/known-topics.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import { CHANGE_GROUP, type GroupChange, type GroupChangeResult } from './group-change-request.ts'
+import type { GroupLocator } from './group-locator.ts'
+import { findTopic, hexOf } from './group-topics.ts'
+import type { OffsetResets, ResetTarget } from './offset-resets.ts'
+
+export interface GroupChangesOptions {
+  readonly requests: PeerRequests
+  readonly coordinator: GroupCoordinator
+  readonly locator: GroupLocator
+  readonly resets: OffsetResets
+  readonly rights: GroupAuthorizer
+  readonly lookup: TopicLookup
+}
+
+export interface SelectedTopic {
+  readonly topic: string
+  /** Null = all of them. */
+  readonly partitions: readonly number[] | null
+}
+
+export interface OffsetChange {
+  readonly topic: string
+  readonly partition: number
+  /** Null = none. */
+  readonly fromOffset: number | null
+  readonly toOffset: number | null
+  /** The error that left the partition's offset unchanged. */
+  readonly error: StratalogError | null
+}
+
+type Places = GroupChange['partitions']
+
+export class GroupChanges {
+  readonly #options: GroupChangesOptions
+
+  constructor(options: GroupChangesOptions) {
+    this.#options = options
+    options.requests.serve(CHANGE_GROUP, async (change) => {
+      try {
+        return await this.#make(change)
+      } finally {
+        options.locator.progress.forget()
+      }
+    })
+  }
+
+  /** Errors: GROUP_ID_NOT_FOUND, GROUP_NOT_EMPTY; GROUP_AUTHORIZATION_FAILED; those of the coordinator. */
+  async delete(context: RequestContext, groupId: string): Promise<void> {
+    this.#check(context, 'delete', groupId)
+    await this.#forward({ kind: 'delete', groupId, partitions: [], to: null, dryRun: false })
+  }
+
+  /** Errors: as {@link delete}; UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED, GROUP_SUBSCRIBED_TO_TOPIC. */
+  async deleteOffsets(context: RequestContext, groupId: string, topic: SelectedTopic): Promise<void> {
+    this.#check(context, 'delete', groupId)
+    const partitions = await this.#find(context, [topic])
+    const results = await this.#forward({ kind: 'delete-offsets', groupId, partitions, to: null, dryRun: false })
+    const failed = results.find(({ error }) => error !== null)
+    if (failed !== undefined) throw this.#changeOf(failed).error
+  }
+
+  /**
+   * Errors: as {@link deleteOffsets}; INVALID_REQUEST.
+   * @param topics null = all partitions with a committed offset, also of the group that is named in `to`.
+   */
+  async reset(
+    context: RequestContext,
+    groupId: string,
+    topics: readonly SelectedTopic[] | null,
+    to: ResetTarget,
+    dryRun: boolean,
+  ): Promise<readonly OffsetChange[]> {
+    this.#check(context, 'read', groupId)
+    if (to.kind === 'group') this.#check(context, 'describe', to.groupId)
+    if (topics !== null) {
+      const partitions = await this.#find(context, topics)
+      return (await this.#forward({ kind: 'reset', groupId, partitions, to, dryRun })).map((each) =>
+        this.#changeOf(each),
+      )
+    }
+    const committed = await this.#committed(to.kind === 'group' ? [groupId, to.groupId] : [groupId])
+    const { rights } = this.#options
+    const partitions = committed.filter(([id]) => rights.readRefusal(context, id) === null)
+    const results =
+      partitions.length === 0 ? [] : await this.#forward({ kind: 'reset', groupId, partitions, to, dryRun })
+    const refused = committed.flatMap(([id, list]) => {
+      const refusal = rights.readRefusal(context, id)
+      const isTold = refusal !== null && rights.isVisible(context, { topicId: Buffer.from(id, 'hex') })
+      return isTold ? list.map((partition) => resultOf(id, partition, -1, -1, refusal)) : []
+    })
+    return [...results, ...refused].map((each) => this.#changeOf(each))
+  }
+
+  #check(context: RequestContext, operation: 'read' | 'describe' | 'delete', groupId: string): void {
+    const error = checkOptionalGroupId(groupId)
+    if (error !== null) throw error
+    this.#options.rights.assert(context, operation, groupId)
+  }
+
+  /** Partitions by topic id. */
+  async #find(context: RequestContext, topics: readonly SelectedTopic[]): Promise<Places> {
+    const { coordinator, lookup, rights } = this.#options
+    const named = topics.map(({ topic, partitions }) => ({ topic, topicId: new Uint8Array(), partitions }))
+    rights.assertReadable(context, topics)
+    await awaitTopics(coordinator, lookup, named)
+    return named.map(({ partitions, ...name }) => {
+      const topic = findTopic(coordinator.topics, name)
+      if (topic instanceof StratalogError) throw topic
+      const chosen = partitions ?? Array.from({ length: topic.partitionCount }, (_, partition) => partition)
+      for (const partition of chosen) {
+        const error = checkPartition(topic, partition)
+        if (error !== null) throw error
+      }
+      return [topic.topicId, [...chosen]]
+    })
+  }
+
+  async #committed(groupIds: readonly string[]): Promise<Places> {
+    const byTopic = new Map<string, Set<number>>()
+    for (const groupId of groupIds) {
+      for (const { topicId, partition } of await this.#options.locator.offsetsOf(groupId)) {
+        const id = hexOf(topicId)
+        byTopic.set(id, (byTopic.get(id) ?? new Set()).add(partition))
+      }
+    }
+    return Array.from(byTopic, ([topicId, partitions]) => [topicId, [...partitions]])
+  }
+
+  async #forward(change: GroupChange): Promise<readonly GroupChangeResult[]> {
+    const { locator, requests } = this.#options
+    const coordinatorId = locator.coordinatorOf(change.groupId)
+    try {
+      return await requests.ask(coordinatorId, CHANGE_GROUP, change)
+    } catch (error) {
+      if (!isUnknownRequest(error, CHANGE_GROUP)) throw error
+      const text = `broker ${coordinatorId}, which coordinates group ${change.groupId}, runs an older release that does not accept forwarded changes`
+      const hint = 'Use `stratalog group` until that broker is upgraded.'
+      throw new StratalogError('COORDINATOR_NOT_AVAILABLE', text, { cause: error, hint })
+    }
+  }
+
+  /** Applies a change on the coordinator. */
+  async #make(change: GroupChange): Promise<readonly GroupChangeResult[]> {
+    const { coordinator, resets } = this.#options
+    const { kind, groupId, to, dryRun } = change
+    if (kind === 'delete') {
+      await coordinator.run(groupId, (shard, nowMs) => shard.deleteGroup(groupId, nowMs))
+      return []
+    }
+    if (kind === 'delete-offsets') {
+      const partitions = assignmentOf(change.partitions)
+      const deleted = await coordinator.run(groupId, (shard, nowMs) => shard.offsets.delete(groupId, partitions, nowMs))
+      return deleted.map(({ topicId, partition, error }) => resultOf(topicId, partition, -1, -1, error))
+    }
+    if (to === null) throw new StratalogError('INVALID_REQUEST', 'no target is specified for the offset reset')
+    const partitions = change.partitions.map(([topicId, list]) => {
+      return { topic: '', topicId: Buffer.from(topicId, 'hex'), partitions: [...list] }
+    })
+    const results = await resets.reset({ groupId, partitions, to, dryRun }, () => null)
+    return results.map(({ topicId, partition, fromOffset, toOffset, error }) =>
+      resultOf(hexOf(topicId), partition, fromOffset, toOffset, error),
+    )
+  }
+
+  #changeOf({ topicId, partition, fromOffset, toOffset, error }: GroupChangeResult): OffsetChange {
+    const topic = this.#options.coordinator.topics.byId.get(topicId)?.name ?? topicId
+    return {
+      ...{ topic, partition },
+      fromOffset: fromOffset < 0 ? null : fromOffset,
+      toOffset: toOffset < 0 ? null : toOffset,
+      error: error === null ? null : new StratalogError(error.code as ErrorName, error.text, { topic, partition }),
+    }
+  }
+}
+
+function resultOf(
+  topicId: string,
+  partition: number,
+  fromOffset: number,
+  toOffset: number,
+  error: StratalogError | null,
+): GroupChangeResult {
+  const reason = error === null ? null : { code: error.code, text: error.message }
+  return { topicId, partition, fromOffset, toOffset, error: reason }
+}

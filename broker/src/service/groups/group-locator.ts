@@ -1,0 +1,234 @@
+/**
+ * Finds group coordinators, and lists and describes the groups of the whole cluster from any broker. Requests to other
+ * coordinators time out after 3 s.
+ */
+import { StratalogError } from '@stratalog/proto'
+import type { BrokerContext } from '../../cluster/broker-context.ts'
+import type { PartitionLeader, PartitionLeaders } from '../../cluster/cluster-types.ts'
+import { waitForCluster } from '../../cluster/cluster-wait.ts'
+import type { LogPositions } from '../../cluster/log-positions.ts'
+import type { ControllerClient } from '../../controller/controller-client.ts'
+import type { GroupSummary } from '../../coordinator/consumer-groups/group-types.ts'
+import { type GroupCoordinator, partitionOfGroup } from '../../coordinator/group-coordinator.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
+import { isUnknownRequest, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { DESCRIBE_GROUP, GROUP_OFFSETS, LIST_GROUPS } from '../peer-requests.ts'
+import { type QueueGroups, queueGroupDetails, queueGroupProgress, queueGroupSummary } from '../queues/queue-groups.ts'
+import { CoordinatorSurvey, type Term } from './coordinator-survey.ts'
+import { describeGroup, type GroupDetails, type GroupList } from './group-descriptions.ts'
+import { type GroupProgress, GroupProgressReader } from './group-progress.ts'
+import { GROUP_PROGRESS } from './group-progress-request.ts'
+import { type OffsetResult, offsetResult } from './group-topics.ts'
+
+type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'requests'>
+
+export interface GroupLocatorOptions {
+  /** Available once the broker has opened its metadata replica. */
+  readonly controller: () => ControllerClient
+  readonly cluster: PartitionLeaders
+  readonly coordinator: GroupCoordinator
+  readonly positions: LogPositions
+  /** Available once the queue services exist. */
+  readonly queueGroups: () => QueueGroups
+  /** The partition count with which the offsets topic is created. */
+  readonly partitionCount: number
+}
+
+/** The partition of the offsets topic that stores a group. Its leader is the group's coordinator. */
+export interface CoordinatorPlace extends PartitionLeader {
+  readonly partition: number
+}
+
+export interface GroupProgressList {
+  /** By group id. */
+  readonly groups: readonly GroupProgress[]
+  /** Errors that may have left groups out. */
+  readonly errors: readonly StratalogError[]
+}
+
+/** Maximum time that the first request waits for the leaders of a new offsets topic. */
+const LEADERS_TIMEOUT_MS = 5000
+
+export class GroupLocator {
+  readonly #context: Context
+  readonly #options: GroupLocatorOptions
+  /** The progress of the groups that this broker coordinates. */
+  readonly progress: GroupProgressReader
+  readonly survey: CoordinatorSurvey
+  #creating: Promise<TopicImage> | null = null
+  /** The query of all coordinators that is in flight, shared by concurrent callers. */
+  #allProgress: Promise<GroupProgressList> | null = null
+
+  constructor(context: Context, options: GroupLocatorOptions) {
+    this.#context = context
+    this.#options = options
+    const { requests, clock } = context
+    const { coordinator, positions, queueGroups } = options
+    const queueProgress = async (): Promise<GroupProgress[]> =>
+      queueGroupProgress(await queueGroups().ofAllGroups(), clock.nowMs())
+    this.progress = new GroupProgressReader({ coordinator, positions, queueProgress, clock })
+    const terms = (): readonly Term[] =>
+      coordinator.activePartitions().map((each) => [each, coordinator.activeAt(each).epoch])
+    this.survey = new CoordinatorSurvey({ leaders: () => this.#leaders(), terms, requests, clock })
+    requests.serve(LIST_GROUPS, () => this.#ownGroups())
+    requests.serve(GROUP_PROGRESS, () => this.progress.own())
+    requests.serve(DESCRIBE_GROUP, (groupId) => this.#describe(groupId))
+    requests.serve(GROUP_OFFSETS, async (groupId) => {
+      const { offsets } = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
+      return offsets.map((each) => offsetResult(each, coordinator.topics))
+    })
+  }
+
+  /** Null while the offsets topic does not exist. */
+  placeOf(groupId: string): CoordinatorPlace | null {
+    const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
+    if (topic === undefined) return null
+    const partition = partitionOfGroup(groupId, topic.partitions.length)
+    return { partition, ...this.#options.cluster.leaderOf(topic.topicId, partition) }
+  }
+
+  /** The broker that coordinates the groups of one partition of the offsets topic; null while there is none. */
+  leaderOfPartition(partition: number): number | null {
+    const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
+    return topic === undefined ? null : this.#options.cluster.leaderOf(topic.topicId, partition).leaderId
+  }
+
+  /** Waits until the group has a coordinator. Errors: COORDINATOR_NOT_AVAILABLE; those of creating the offsets topic. */
+  async findCoordinator(groupId: string): Promise<CoordinatorPlace> {
+    if (this.placeOf(groupId) === null) await this.#createOffsetsTopic()
+    const hasCoordinator = (): boolean => (this.placeOf(groupId)?.leaderId ?? null) !== null
+    await waitForCluster(this.#options.cluster, this.#context.clock, hasCoordinator, LEADERS_TIMEOUT_MS)
+    const place = this.placeOf(groupId)
+    if (place === null || place.leaderId === null) throw notAvailable(place?.partition ?? null)
+    return place
+  }
+
+  async list(): Promise<GroupList> {
+    // A coordinator before release 0.3.0 reports the partitions that it is loading only in its response.
+    const loading = new Map<number, readonly StratalogError[]>()
+    const { groups, errors } = await this.survey.groups(async (brokerId) => {
+      const response = await this.#context.requests.ask(brokerId, LIST_GROUPS, null)
+      loading.set(brokerId, response.errors)
+      return response.groups
+    })
+    return { groups, errors: errors.length > 0 ? errors : [...loading.values()].flat() }
+  }
+
+  /** The lag of all groups, as fresh as the results of {@link GroupProgressReader.own}. */
+  listProgress(): Promise<GroupProgressList> {
+    if (this.#allProgress !== null) return this.#allProgress
+    const answer: Promise<GroupProgressList> = this.survey
+      .groups((id) => this.#progressOf(id))
+      .finally(() => {
+        if (this.#allProgress === answer) this.#allProgress = null
+      })
+    this.#allProgress = answer
+    return answer
+  }
+
+  /** Invalidates the cached progress after a group was changed through this broker. */
+  forgetProgress(): void {
+    this.#allProgress = null
+    this.progress.forget()
+  }
+
+  /** Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE; those of the coordinator and of the connection to it. */
+  describe(groupId: string): Promise<GroupDetails> {
+    return this.#atCoordinator(groupId, DESCRIBE_GROUP)
+  }
+
+  /** All offsets that a group has committed. Errors: as {@link describe}. */
+  offsetsOf(groupId: string): Promise<readonly OffsetResult[]> {
+    return this.#atCoordinator(groupId, GROUP_OFFSETS)
+  }
+
+  /** The presumed coordinator of each partition of the offsets topic; null while one of them has none. */
+  coordinatorsByPartition(): readonly number[] | null {
+    const ids = this.#leaders()
+    return ids.includes(null) ? null : (ids as number[])
+  }
+
+  #leaders(): readonly (number | null)[] {
+    const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
+    return (topic?.partitions ?? []).map(({ partition }) => {
+      return this.#options.cluster.leaderOf(topic!.topicId, partition).leaderId
+    })
+  }
+
+  async #progressOf(brokerId: number): Promise<readonly GroupProgress[]> {
+    try {
+      return await this.#context.requests.ask(brokerId, GROUP_PROGRESS, null)
+    } catch (error) {
+      if (!isUnknownRequest(error, GROUP_PROGRESS)) throw error
+      // The broker runs release 0.1.0, which reports only names and members.
+      const { groups } = await this.#context.requests.ask(brokerId, LIST_GROUPS, null)
+      return groups.map((group) => ({ ...UNKNOWN_PROGRESS, ...summaryOf(group) }))
+    }
+  }
+
+  /** Errors: GROUP_ID_NOT_FOUND while there are no groups at all, COORDINATOR_NOT_AVAILABLE. */
+  coordinatorOf(groupId: string): number {
+    const place = this.placeOf(groupId)
+    if (place === null) {
+      throw new StratalogError('GROUP_ID_NOT_FOUND', `there is no group ${JSON.stringify(groupId)}`)
+    }
+    if (place.leaderId === null) throw notAvailable(place.partition)
+    return place.leaderId
+  }
+
+  async #atCoordinator<Answer>(groupId: string, type: PeerRequestType<string, Answer>): Promise<Answer> {
+    return await this.#context.requests.ask(this.coordinatorOf(groupId), type, groupId)
+  }
+
+  #ownGroups(): GroupList {
+    const { coordinator, queueGroups } = this.#options
+    const { brokerId: coordinatorId } = this.#context
+    const workerCounts = queueGroups().workerCounts()
+    const groups = coordinator.list().map((group) => {
+      return group.isForQueues ? queueGroupSummary(group, workerCounts.get(group.groupId) ?? 0) : group
+    })
+    return {
+      groups: groups.map((group) => ({ ...group, coordinatorId })),
+      errors: coordinator.loadingPartitions().map((partition) => {
+        return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', undefined, { topic: OFFSETS_TOPIC, partition })
+      }),
+    }
+  }
+
+  async #describe(groupId: string): Promise<GroupDetails> {
+    const { coordinator, positions, queueGroups } = this.#options
+    const { clock } = this.#context
+    const backlogs = await queueGroups().ofGroup(groupId)
+    if (backlogs.length > 0) return queueGroupDetails(groupId, backlogs, clock.nowMs())
+    return await describeGroup(groupId, coordinator, positions, clock)
+  }
+
+  /** One request to the controller for all callers. */
+  #createOffsetsTopic(): Promise<TopicImage> {
+    const { controller, partitionCount } = this.#options
+    this.#creating ??= controller()
+      .ensureOffsetsTopic(partitionCount)
+      .finally(() => {
+        this.#creating = null
+      })
+    return this.#creating
+  }
+}
+
+const UNKNOWN_PROGRESS = { lagRecords: null, lagMs: null, topics: [], stalls: [], stop: null, emptySinceMs: null }
+
+/** A decoded message has its default values on its prototype, so it cannot be spread. */
+function summaryOf({
+  groupId,
+  state,
+  memberCount,
+}: GroupSummary): Pick<GroupSummary, 'groupId' | 'state' | 'memberCount'> {
+  return { groupId, state, memberCount }
+}
+
+function notAvailable(partition: number | null): StratalogError {
+  if (partition === null) return new StratalogError('COORDINATOR_NOT_AVAILABLE')
+  const text = `${OFFSETS_TOPIC}-${partition}, which stores the group, has no leader at the moment`
+  return new StratalogError('COORDINATOR_NOT_AVAILABLE', text, { topic: OFFSETS_TOPIC, partition })
+}

@@ -1,0 +1,233 @@
+/**
+ * Computes the lag of all groups that this broker coordinates in one pass. Each partition leader is queried once for
+ * its end offsets, and for the timestamps of the next records of lagging groups. A timestamp is cached until the offset
+ * moves.
+ *
+ * Owner: GroupLocator. The metrics exporter also uses it.
+ */
+import type { LogPosition, LogPositions, PositionQuery } from '../../cluster/log-positions.ts'
+import type { GroupOffset, GroupPosition } from '../../coordinator/consumer-groups/group-progress.ts'
+import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { Clock } from '../../runtime/clock.ts'
+
+export interface TopicLag {
+  readonly topic: string
+  /** Null if unknown: no leader responds, or nothing is committed. */
+  readonly lagRecords: number | null
+  /** Age of the oldest unread record; 0 if there is none. */
+  readonly lagMs: number | null
+}
+
+export interface RecordPlace {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** ms since 1970. */
+  readonly sinceAtMs: number
+}
+
+export interface GroupStall extends RecordPlace {
+  readonly memberId: string
+}
+
+export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
+  readonly groupId: string
+  /** Whether it is a queue group, whose members are workers and whose lag is the number of unfinished jobs. */
+  readonly isForQueues?: boolean | undefined
+  readonly state: GroupStateName
+  readonly memberCount: number
+  /** By name. */
+  readonly topics: readonly TopicLag[]
+  /** Records that members have been processing for more than a few seconds, longest first. */
+  readonly stalls: readonly GroupStall[]
+  /** The partition with lag whose committed offset has not moved for the longest time; null if there is no lag. */
+  readonly stop: RecordPlace | null
+  /** The time since which the group has been empty; null if it has members or never had any. */
+  readonly emptySinceMs: number | null
+}
+
+export interface GroupProgressOptions {
+  readonly coordinator: Pick<GroupCoordinator, 'positions' | 'topics' | 'actives'>
+  /** Returns the progress of the queue groups. */
+  readonly queueProgress: () => Promise<readonly GroupProgress[]>
+  readonly positions: Pick<LogPositions, 'ask'>
+  readonly clock: Clock
+}
+
+/** A partition that a group has not read to its end. */
+interface Waiting extends GroupOffset {
+  readonly lagRecords: number
+}
+
+/** Cache lifetime of the result. */
+const VALID_MS = 3000
+/** Maximum stalls reported per group. */
+const STALLS_MAX = 10
+/** Maximum record timestamps read per pass, because each may need a disk read. The rest follow in the next pass. */
+const TIMES_MAX = 5000
+
+export class GroupProgressReader {
+  readonly #options: GroupProgressOptions
+  /** Timestamps of the records that groups read next, by {@link recordKey}. */
+  #recordTimes = new Map<string, number | null>()
+  #answer: Promise<readonly GroupProgress[]> | null = null
+  #askedAtMs = 0
+  /** The coordinator terms that {@link #answer} covers. */
+  #terms: readonly object[] = []
+
+  constructor(options: GroupProgressOptions) {
+    this.#options = options
+  }
+
+  /** Groups that this broker coordinates, by id. May be three seconds old, unless it has gained or lost a partition since. */
+  own(): Promise<readonly GroupProgress[]> {
+    const nowMs = this.#options.clock.monotonicMs()
+    const terms = [...this.#options.coordinator.actives()]
+    const isSame = terms.length === this.#terms.length && terms.every((term, i) => term === this.#terms[i])
+    if (this.#answer === null || !isSame || nowMs - this.#askedAtMs > VALID_MS) {
+      this.#terms = terms
+      this.#askedAtMs = nowMs
+      const answer = this.#read()
+      this.#answer = answer
+      answer.catch(() => this.forget())
+    }
+    return this.#answer
+  }
+
+  /** Invalidates the cached result after an operator has changed a group. */
+  forget(): void {
+    this.#answer = null
+  }
+
+  async #read(): Promise<readonly GroupProgress[]> {
+    const both = await Promise.all([this.#readConsumerGroups(), this.#options.queueProgress()])
+    return both.flat().sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
+  }
+
+  async #readConsumerGroups(): Promise<readonly GroupProgress[]> {
+    const { coordinator, clock } = this.#options
+    const groups = coordinator.positions()
+    const ends = await this.#askEnds(groups)
+    const waiting = new Map(groups.map((group) => [group, waitingOf(group, ends)]))
+    await this.#readTimes([...waiting.values()].flat())
+    const nowMs = clock.nowMs()
+    return groups.map((group) => this.#progressOf(group, ends, waiting.get(group)!, nowMs))
+  }
+
+  async #askEnds(groups: readonly GroupPosition[]): Promise<ReadonlyMap<string, LogPosition | null>> {
+    const queries = new Map<string, PositionQuery>()
+    for (const { offsets } of groups) {
+      for (const { topicId, partition } of offsets) {
+        queries.set(partitionKey({ topicId, partition }), { topicId, partition, offset: null, timestampMs: null })
+      }
+    }
+    const answers = await this.#options.positions.ask([...queries.values()])
+    return new Map([...queries.keys()].map((key, i) => [key, answers[i] ?? null]))
+  }
+
+  async #readTimes(waiting: readonly Waiting[]): Promise<void> {
+    const times = new Map<string, number | null>()
+    const missing = new Map<string, PositionQuery>()
+    for (const each of waiting) {
+      const key = recordKey(each)
+      const known = this.#recordTimes.get(key)
+      if (known !== undefined) times.set(key, known)
+      else if (missing.size < TIMES_MAX) missing.set(key, { ...placeOf(each), timestampMs: null })
+    }
+    const answers = missing.size === 0 ? [] : await this.#options.positions.ask([...missing.values()])
+    for (const [i, key] of [...missing.keys()].entries()) {
+      const answer = answers[i] ?? null
+      if (answer !== null) times.set(key, answer.recordTimestampMs)
+    }
+    this.#recordTimes = times
+  }
+
+  #progressOf(
+    group: GroupPosition,
+    ends: ReadonlyMap<string, LogPosition | null>,
+    waiting: readonly Waiting[],
+    nowMs: number,
+  ): GroupProgress {
+    const { groupId, state, memberCount, emptySinceMs, offsets, topicIds, stalls } = group
+    const nameOf = (topicId: string): string => this.#options.coordinator.topics.byId.get(topicId)?.name ?? topicId
+    const isKnown = (each: GroupOffset): boolean => (ends.get(partitionKey(each)) ?? null) !== null
+    const lagOf = (isOf: (topicId: string) => boolean): Pick<TopicLag, 'lagRecords' | 'lagMs'> => {
+      if (!offsets.some((each) => isOf(each.topicId) && isKnown(each))) return { lagRecords: null, lagMs: null }
+      const late = waiting.filter(({ topicId }) => isOf(topicId))
+      const times = late.flatMap((each) => this.#recordTimes.get(recordKey(each)) ?? [])
+      const lagMs = late.length === 0 ? 0 : times.length === 0 ? null : Math.max(0, nowMs - least(times))
+      return { lagRecords: late.reduce((sum, { lagRecords }) => sum + lagRecords, 0), lagMs }
+    }
+    const place = <Place extends Pick<GroupOffset, 'topicId'>>({ topicId, ...rest }: Place) => {
+      return { topic: nameOf(topicId), ...rest }
+    }
+    return {
+      groupId,
+      state,
+      memberCount,
+      ...lagOf(() => true),
+      topics: Array.from(topicIds, (topicId) => ({ topic: nameOf(topicId), ...lagOf((id) => id === topicId) })).sort(
+        (a, b) => (a.topic < b.topic ? -1 : 1),
+      ),
+      stalls: stalls.slice(0, STALLS_MAX).map(place),
+      stop: this.#stopOf(waiting, nameOf),
+      emptySinceMs,
+    }
+  }
+
+  #stopOf(waiting: readonly Waiting[], nameOf: (topicId: string) => string): RecordPlace | null {
+    let longest: RecordPlace | null = null
+    for (const each of waiting) {
+      const recordAtMs = this.#recordTimes.get(recordKey(each)) ?? null
+      if (recordAtMs === null) continue
+      const sinceAtMs = Math.max(recordAtMs, each.committedAtMs)
+      if (longest !== null && longest.sinceAtMs <= sinceAtMs) continue
+      longest = { topic: nameOf(each.topicId), partition: each.partition, offset: each.offset, sinceAtMs }
+    }
+    return longest
+  }
+}
+
+/** Counts only records that can still be read. */
+function waitingOf({ offsets }: GroupPosition, ends: ReadonlyMap<string, LogPosition | null>): Waiting[] {
+  return offsets.flatMap((each) => {
+    const end = ends.get(partitionKey(each)) ?? null
+    if (end === null || each.offset < 0) return []
+    const lagRecords = end.visibleEnd - Math.max(end.logStartOffset, each.offset)
+    return lagRecords > 0 ? [{ ...each, lagRecords }] : []
+  })
+}
+
+function placeOf({ topicId, partition, offset }: GroupOffset): Pick<PositionQuery, 'topicId' | 'partition' | 'offset'> {
+  return { topicId, partition, offset }
+}
+
+function partitionKey({ topicId, partition }: Pick<GroupOffset, 'topicId' | 'partition'>): string {
+  return `${topicId}-${partition}`
+}
+
+function recordKey(offset: GroupOffset): string {
+  return `${partitionKey(offset)}-${offset.offset}`
+}
+
+/** Avoids spreading into `Math.min`, whose argument count is limited. */
+function least(values: readonly number[]): number {
+  return values.reduce((a, b) => Math.min(a, b))
+}
+
+/** Removes the topics that the caller may not see. */
+export function visiblePart(progress: GroupProgress, isVisible: (topic: string) => boolean): GroupProgress {
+  const topics = progress.topics.filter(({ topic }) => isVisible(topic))
+  if (topics.length === progress.topics.length) return progress
+  const records = topics.flatMap(({ lagRecords }) => lagRecords ?? [])
+  const times = topics.flatMap(({ lagMs }) => lagMs ?? [])
+  return {
+    ...progress,
+    topics,
+    lagRecords: records.length === 0 ? null : records.reduce((a, b) => a + b),
+    lagMs: times.length === 0 ? null : Math.max(...times),
+    stalls: progress.stalls.filter(({ topic }) => isVisible(topic)),
+    stop: progress.stop !== null && isVisible(progress.stop.topic) ? progress.stop : null,
+  }
+}

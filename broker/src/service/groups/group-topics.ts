@@ -1,0 +1,96 @@
+/**
+ * Converts between the clients' partition references (topic name or 16-byte topic id) and the group coordinator's
+ * (topic id).
+ */
+import { StratalogError } from '@stratalog/proto'
+import { type Assignment, assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
+import type { CommittedOffset } from '../../coordinator/consumer-groups/group-types.ts'
+import {
+  checkPartition,
+  type TopicCatalog,
+  type TopicSummary,
+} from '../../coordinator/consumer-groups/topic-catalog.ts'
+import { invalidField } from '../invalid-field.ts'
+
+export interface TopicName {
+  /** Empty in a response if the topic was deleted. */
+  readonly topic: string
+  /** 16 bytes. May be empty in a request, to look up the topic by name. */
+  readonly topicId: Uint8Array
+}
+
+export interface TopicPartitions extends TopicName {
+  readonly partitions: number[]
+}
+
+/** Wraps the partitions in a message, so that the field can be unset. */
+export interface NamedAssignment {
+  readonly partitions: TopicPartitions[]
+}
+
+/** A committed offset or an error. Unknown numbers are -1. */
+export interface OffsetResult extends TopicName, Omit<CommittedOffset, 'topicId'> {}
+
+const TOPIC_ID_BYTES = 16
+
+/** Errors: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_REQUEST. */
+export function findTopic(topics: TopicCatalog, { topic, topicId }: TopicName): TopicSummary | StratalogError {
+  if (topicId.length === 0) {
+    const text = `there is no topic ${JSON.stringify(topic.slice(0, 300))}`
+    return topics.byName.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic })
+  }
+  if (topicId.length !== TOPIC_ID_BYTES) {
+    const text = `topic_id has ${topicId.length} bytes; it must have ${TOPIC_ID_BYTES}, or none`
+    return invalidField('topic_id', text)
+  }
+  const id = hexOf(topicId)
+  return topics.byId.get(id) ?? new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with the id ${id}`)
+}
+
+/** Returns the partitions that exist, and an error result for each that does not. */
+export function findPartitions(
+  topics: TopicCatalog,
+  named: readonly TopicPartitions[],
+): { readonly found: Assignment; readonly unknown: readonly OffsetResult[] } {
+  const found: Array<[string, number[]]> = []
+  const unknown: OffsetResult[] = []
+  for (const each of named) {
+    const topic = findTopic(topics, each)
+    if (topic instanceof StratalogError) {
+      unknown.push(...each.partitions.map((partition) => failedOffset(each, partition, topic)))
+      continue
+    }
+    const name = topicName(topic.topicId, topics)
+    const known: number[] = []
+    for (const partition of each.partitions) {
+      const error = checkPartition(topic, partition)
+      if (error === null) known.push(partition)
+      else unknown.push(failedOffset(name, partition, error))
+    }
+    found.push([topic.topicId, known])
+  }
+  return { found: assignmentOf(found), unknown }
+}
+
+export function failedOffset({ topic, topicId }: TopicName, partition: number, error: StratalogError): OffsetResult {
+  return { topic, topicId, partition, offset: -1, leaderEpoch: -1, metadata: '', committedAtMs: -1, error }
+}
+
+export function offsetResult(committed: CommittedOffset, topics: TopicCatalog): OffsetResult {
+  return { ...committed, ...topicName(committed.topicId, topics) }
+}
+
+export function namedAssignment(assignment: Assignment, topics: TopicCatalog): NamedAssignment {
+  return {
+    partitions: [...assignment].map(([id, partitions]) => ({ ...topicName(id, topics), partitions: [...partitions] })),
+  }
+}
+
+export function topicName(topicId: string, topics: TopicCatalog): TopicName {
+  return { topic: topics.byId.get(topicId)?.name ?? '', topicId: Buffer.from(topicId, 'hex') }
+}
+
+/** Converts a topic id to the coordinator's form: 32 hexadecimal digits. */
+export function hexOf(topicId: Uint8Array): string {
+  return Buffer.from(topicId.buffer, topicId.byteOffset, topicId.byteLength).toString('hex')
+}

@@ -1,0 +1,188 @@
+/**
+ * Resets the committed offsets of an empty group, on its coordinator. A partition that cannot be reset keeps its offset
+ * and gets an error in its result; the others are still reset.
+ */
+import { StratalogError } from '@stratalog/proto'
+import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
+import { type Assignment, assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
+import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { GroupLocator } from './group-locator.ts'
+import { findPartitions, hexOf, type TopicName, type TopicPartitions, topicName } from './group-topics.ts'
+
+export interface ResetOffsets {
+  readonly groupId: string
+  /** Empty = every partition with a committed offset, also of the group that is named in `to`. */
+  readonly partitions: readonly TopicPartitions[]
+  readonly to: ResetTarget
+  /** Reports the result without applying it. */
+  readonly dryRun: boolean
+}
+
+export type ResetTarget =
+  | { readonly kind: 'earliest' }
+  | { readonly kind: 'latest' }
+  | { readonly kind: 'offset'; readonly offset: number }
+  /** The first record at this time or later, ms since 1970; the end of the log when there is none. */
+  | { readonly kind: 'timestamp'; readonly timestampMs: number }
+  /** The offsets of another group. */
+  | { readonly kind: 'group'; readonly groupId: string }
+  /** Moves by this many records, backward if negative, within the bounds of the log. */
+  | { readonly kind: 'shift'; readonly by: number }
+
+export interface OffsetResetResult extends TopicName {
+  readonly partition: number
+  /** -1 = none was committed. */
+  readonly fromOffset: number
+  readonly toOffset: number
+  /** The error that left the partition's offset unchanged. */
+  readonly error: StratalogError | null
+}
+
+interface PartitionId {
+  readonly topicId: string
+  readonly partition: number
+}
+
+interface PlannedReset extends PartitionId {
+  /** -1 = none was committed. */
+  readonly from: number
+  readonly to: number | StratalogError
+}
+
+export class OffsetResets {
+  readonly #coordinator: GroupCoordinator
+  readonly #locator: Pick<GroupLocator, 'offsetsOf'>
+  readonly #positions: Pick<LogPositions, 'ask'>
+
+  constructor(
+    coordinator: GroupCoordinator,
+    locator: Pick<GroupLocator, 'offsetsOf'>,
+    positions: Pick<LogPositions, 'ask'>,
+  ) {
+    this.#coordinator = coordinator
+    this.#locator = locator
+    this.#positions = positions
+  }
+
+  /**
+   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND for the other group; those of the
+   * coordinator.
+   * @param refusalOf returns an error if the caller may not commit offsets for a topic; otherwise null.
+   */
+  async reset(
+    { groupId, partitions: named, to, dryRun }: ResetOffsets,
+    refusalOf: (topicId: string) => StratalogError | null,
+  ): Promise<readonly OffsetResetResult[]> {
+    const current = await this.#coordinator.run(groupId, (shard) => {
+      return shard.offsets.checkResettable(groupId) ?? shard.offsets.fetch(groupId, null, null)
+    })
+    checkTarget(to)
+    const others = to.kind === 'group' ? await this.#offsetsOf(to.groupId) : new Map<string, PartitionOffset>()
+    const { topics } = this.#coordinator
+    const { found, unknown } = findPartitions(topics, named)
+    const chosen = named.length > 0 ? found : partitionsOf([...current, ...others.values()])
+    const partitions = [...chosen].flatMap(([topicId, list]) => list.map((partition) => ({ topicId, partition })))
+    const timestampMs = to.kind === 'timestamp' ? to.timestampMs : null
+    const positions = await this.#positions.ask(partitions.map((each) => ({ ...each, offset: null, timestampMs })))
+    const committed = new Map(current.map((each) => [keyOf(each), each.offset]))
+    const plan = partitions.map((each, i): PlannedReset => {
+      const from = committed.get(keyOf(each)) ?? -1
+      const where = { topic: topics.byId.get(each.topicId)?.name ?? each.topicId, partition: each.partition }
+      const other = others.get(keyOf(each))?.offset ?? -1
+      const refusal = refusalOf(each.topicId)
+      return { ...each, from, to: refusal ?? targetOffset(to, where, from, other, positions[i] ?? null) }
+    })
+    const errors = dryRun ? new Map<string, StratalogError>() : await this.#commit(groupId, plan)
+    const results = plan.map(({ topicId, partition, from, to: offset }): OffsetResetResult => {
+      const outcome =
+        offset instanceof StratalogError
+          ? { toOffset: from, error: offset }
+          : { toOffset: offset, error: errors.get(keyOf({ topicId, partition })) ?? null }
+      return { ...topicName(topicId, topics), partition, fromOffset: from, ...outcome }
+    })
+    return [...results, ...unknown.map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))]
+  }
+
+  /** @returns the errors by partition. */
+  async #commit(groupId: string, plan: readonly PlannedReset[]): Promise<ReadonlyMap<string, StratalogError>> {
+    const commits = plan.flatMap(({ topicId, partition, to }) =>
+      to instanceof StratalogError ? [] : [{ topicId, partition, offset: to, leaderEpoch: -1, metadata: '' }],
+    )
+    if (commits.length === 0) return new Map()
+    const results = await this.#coordinator.run(groupId, (shard, nowMs) => shard.offsets.reset(groupId, commits, nowMs))
+    return new Map(results.flatMap((each) => (each.error === null ? [] : [[keyOf(each), each.error] as const])))
+  }
+
+  async #offsetsOf(groupId: string): Promise<ReadonlyMap<string, PartitionOffset>> {
+    const offsets = await this.#locator.offsetsOf(groupId)
+    return new Map(
+      offsets.map(({ topicId: id, partition, offset }) => {
+        const topicId = hexOf(id)
+        return [keyOf({ topicId, partition }), { topicId, partition, offset }]
+      }),
+    )
+  }
+}
+
+interface PartitionOffset extends PartitionId {
+  readonly offset: number
+}
+
+function partitionsOf(partitions: readonly PartitionId[]): Assignment {
+  return assignmentOf(partitions.map(({ topicId, partition }) => [topicId, [partition]]))
+}
+
+/**
+ * @param from the group's committed offset; -1 = none.
+ * @param other the other group's committed offset; -1 = none.
+ */
+function targetOffset(
+  target: ResetTarget,
+  where: { readonly topic: string; readonly partition: number },
+  from: number,
+  other: number,
+  position: LogPosition | null,
+): number | StratalogError {
+  const name = `${where.topic}-${where.partition}`
+  if (position === null) return new StratalogError('LEADER_NOT_AVAILABLE', `no leader of ${name} answers`, where)
+  const { logStartOffset, visibleEnd } = position
+  const inRange = (offset: number): number | StratalogError => {
+    if (offset >= logStartOffset && offset <= visibleEnd) return offset
+    const text = `offset ${offset} of ${name} is out of range: the partition has ${logStartOffset} to ${visibleEnd}`
+    const metadata = { offset: String(offset), logStartOffset: String(logStartOffset), visibleEnd: String(visibleEnd) }
+    return new StratalogError('OFFSET_OUT_OF_RANGE', text, { ...where, metadata })
+  }
+  switch (target.kind) {
+    case 'earliest':
+      return logStartOffset
+    case 'latest':
+      return visibleEnd
+    case 'offset':
+      return inRange(target.offset)
+    case 'timestamp':
+      return position.offsetForTimestamp ?? visibleEnd
+    case 'group':
+      if (other >= 0) return inRange(other)
+      return new StratalogError('INVALID_REQUEST', `group ${target.groupId} has committed nothing for ${name}`, where)
+    case 'shift':
+      if (from >= 0) return Math.min(visibleEnd, Math.max(logStartOffset, from + target.by))
+      return new StratalogError('INVALID_REQUEST', `nothing is committed for ${name} that could be shifted`, where)
+  }
+}
+
+function checkTarget(target: ResetTarget): void {
+  if (target.kind === 'offset') checkNumber('offset', target.offset, 0)
+  if (target.kind === 'timestamp') checkNumber('timestamp_ms', target.timestampMs, 0)
+  if (target.kind === 'shift') checkNumber('shift', target.by, -Number.MAX_SAFE_INTEGER)
+}
+
+function checkNumber(field: string, value: number, min: number): void {
+  if (Number.isSafeInteger(value) && value >= min) return
+  const text = `${field} is ${value}; it must be ${min} to ${Number.MAX_SAFE_INTEGER}`
+  throw invalidField(field, text)
+}
+
+function keyOf({ topicId, partition }: PartitionId): string {
+  return `${topicId}-${partition}`
+}

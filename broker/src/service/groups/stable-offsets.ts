@@ -1,0 +1,86 @@
+/**
+ * Reads a group's offsets for clients that resume from them. If an open transaction may still change an offset, the
+ * response waits for its outcome; otherwise the records that it processed would be processed again.
+ */
+import { StratalogError, withResolvers } from '@stratalog/proto'
+import type { ShardCommand } from '../../coordinator/active-coordinator.ts'
+import type { CommittedOffset } from '../../coordinator/consumer-groups/group-types.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { RequestContext } from '../request-context.ts'
+
+type Offsets = readonly CommittedOffset[]
+
+/** The fraction of the client's deadline that the response may wait. The rest is left for sending it. */
+const WAIT_SHARE = 0.9
+const WAIT_MS_MAX = 60_000
+/** Polling interval, because there is no notification when the coordinator loses its term. */
+const ASK_AGAIN_MS = 1000
+
+export class StableOffsets {
+  readonly #clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
+  readonly #waiting = new Set<() => void>()
+  #isEnding = false
+
+  constructor(clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>) {
+    this.#clock = clock
+  }
+
+  /**
+   * Offsets that do not become stable in time get the error UNSTABLE_OFFSET_COMMIT. Errors: those of `run`.
+   *
+   * @param fetch the command, which marks unstable offsets with that error.
+   * @param run executes it on the coordinator.
+   */
+  async fetch(
+    context: Pick<RequestContext, 'deadlineMs' | 'signal'>,
+    groupId: string,
+    fetch: ShardCommand<Offsets>,
+    run: (command: ShardCommand<Offsets>) => Promise<Offsets>,
+  ): Promise<Offsets> {
+    const { deadlineMs } = context
+    const askedMs = deadlineMs === null ? WAIT_MS_MAX : (deadlineMs - this.#clock.nowMs()) * WAIT_SHARE
+    const endMs = this.#clock.monotonicMs() + Math.min(WAIT_MS_MAX, askedMs)
+    for (;;) {
+      const end = withResolvers<void>()
+      let stopListening = (): void => undefined
+      const offsets = await run((shard, nowMs) => {
+        const fetched = fetch(shard, nowMs)
+        if (!(fetched instanceof StratalogError) && fetched.response.some(isUnstable)) {
+          stopListening = shard.offsets.onStagedEnd(groupId, end.resolve)
+        }
+        return fetched
+      })
+      const leftMs = endMs - this.#clock.monotonicMs()
+      const isDone = !offsets.some(isUnstable) || leftMs <= 0 || this.#isEnding || context.signal.aborted
+      if (!isDone) await this.#pause(end.promise, Math.ceil(Math.min(leftMs, ASK_AGAIN_MS)), context.signal)
+      stopListening()
+      if (isDone) return offsets
+    }
+  }
+
+  /** Called before the broker stops. Completes waiting requests, and lets no new ones wait. */
+  endWaits(): void {
+    this.#isEnding = true
+    for (const end of [...this.#waiting]) end()
+  }
+
+  /** Until the promise resolves, the time is up, the client is gone or the broker stops. */
+  #pause(until: Promise<void>, ms: number, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        cancelTimer()
+        signal.removeEventListener('abort', end)
+        this.#waiting.delete(end)
+        resolve()
+      }
+      const cancelTimer = this.#clock.schedule(ms, end)
+      signal.addEventListener('abort', end, { once: true })
+      this.#waiting.add(end)
+      until.then(end, end)
+    })
+  }
+}
+
+function isUnstable({ error }: CommittedOffset): boolean {
+  return error?.code === 'UNSTABLE_OFFSET_COMMIT'
+}

@@ -1,0 +1,204 @@
+/**
+ * Appends the batches of one stream or connection, and charges their bytes to its budget until each append completes.
+ *
+ * Invariant: a partition's results are reported in the order in which the partition produced them, even if an error is
+ * delayed until a leader is elected. Clients rely on this order.
+ */
+
+import { StratalogError } from '@stratalog/proto'
+import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-outcome.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { ErrorCallback, LeaderErrorDelay } from '../leader-error-delay.ts'
+import { applyPassedTime } from '../passed-time.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
+import { TopicAuthorizer } from '../security/topic-authorizer.ts'
+
+export { INVALID_RECORDS_MAX, InvalidRecordsError } from '../../partition/invalid-records-error.ts'
+export type {
+  Acks,
+  Durability,
+  ProduceOptions,
+  ProduceOutcome,
+  ProduceSuccess,
+} from '../../partition/produce-outcome.ts'
+
+/** A partition as clients name it. */
+export interface NamedPartition {
+  readonly topic: string
+  readonly partition: number
+  /** The expected topic id (16 bytes), or empty. */
+  readonly topicId: Uint8Array
+}
+
+export interface BatchAppenderOptions {
+  readonly access: AccessControl
+  readonly registry: {
+    get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce'> | StratalogError
+  }
+  readonly errorDelay: Pick<LeaderErrorDelay, 'report'>
+  readonly quotas: Pick<Quotas, 'written'>
+  readonly clock: Pick<Clock, 'schedule' | 'nowMs' | 'aheadMs'>
+  /** Counts rejected batches by error code. */
+  readonly refusals: Map<string, number>
+  readonly produceTimeoutDefaultMs: number
+  readonly produceTimeoutMaxMs: number
+}
+
+/** A partition's delayed errors, and the results that are queued behind them. */
+interface DelayedErrors {
+  count: number
+  readonly later: (() => void)[]
+}
+
+/** Charged per batch in addition to its bytes, for the objects that track it. */
+const BATCH_OVERHEAD_BYTES = 256
+
+export class BatchAppender {
+  readonly #context: RequestContext
+  readonly #options: BatchAppenderOptions
+  readonly #rights: TopicAuthorizer
+  /** By partition. */
+  readonly #delayed = new Map<string, DelayedErrors>()
+  #isDraining = false
+  #throttleMs = 0
+
+  constructor(context: RequestContext, options: BatchAppenderOptions) {
+    this.#context = context
+    this.#options = options
+    this.#rights = new TopicAuthorizer(options.access, context, 'write')
+  }
+
+  /** Whether the client should send no more until {@link whenUnderBudget}. */
+  get isOverBudget(): boolean {
+    return this.#context.connection.produceBudget.isOver
+  }
+
+  /** Calls `listener` once, when half of the budget is free. Only valid while over budget. */
+  whenUnderBudget(listener: () => void): void {
+    this.#context.connection.produceBudget.whenHalf(listener)
+  }
+
+  /** The time in ms for which the client should stop sending because of its quota, as of the last batch. */
+  get throttleMs(): number {
+    return this.#throttleMs
+  }
+
+  /** Calls `listener` when the throttle time has elapsed. */
+  afterThrottle(listener: () => void): void {
+    this.#options.clock.schedule(this.#throttleMs, listener)
+  }
+
+  /** The effective timeout of a batch for a requested `timeoutMs`; 0 = the default. */
+  timeoutMs(timeoutMs: number): number {
+    return timeoutOf(timeoutMs, this.#options)
+  }
+
+  /** Refuses further batches with SHUTTING_DOWN. */
+  drain(): void {
+    this.#isDraining = true
+  }
+
+  /**
+   * Appends one record batch. The partition takes ownership of its bytes.
+   *
+   * @param done called exactly once, synchronously or later. If another broker is the leader, the error includes its
+   * address.
+   */
+  append(
+    target: NamedPartition,
+    batch: Buffer,
+    options: ProduceOptions,
+    done: (outcome: ProduceOutcome) => void,
+  ): void {
+    const { produceBudget } = this.#context.connection
+    const chargedBytes = batch.length + BATCH_OVERHEAD_BYTES
+    produceBudget.take(chargedBytes)
+    const { written } = this.#options.quotas
+    this.#throttleMs = written.isUsed ? written.spend(this.#context, batch.length) : 0
+    const finish = (outcome: ProduceOutcome): void => {
+      done(outcome)
+      produceBudget.give(chargedBytes)
+    }
+    const found = faultOf(target, batch) ?? this.#rights.refusal(target.topic) ?? this.#find(target)
+    if (found instanceof StratalogError) {
+      this.#refuse(target, found, finish)
+      return
+    }
+    const { clock } = this.#options
+    if (clock.aheadMs) applyPassedTime(batch, clock.nowMs(), clock.aheadMs)
+    found.produce(batch, options, (outcome) => {
+      if (outcome.kind === 'error') this.#refuse(target, outcome.error, finish)
+      else if (this.#delayed.size === 0) finish(outcome)
+      else this.#inOrder(target, () => finish(outcome))
+    })
+  }
+
+  #find({ topic, partition, topicId }: NamedPartition): Pick<Partition, 'produce'> | StratalogError {
+    if (this.#isDraining) return new StratalogError('SHUTTING_DOWN', undefined, { topic, partition })
+    return isInternalTopic(topic) ? internalTopic(topic) : this.#options.registry.get(topic, partition, topicId)
+  }
+
+  #refuse(target: NamedPartition, error: StratalogError, finish: (outcome: ProduceOutcome) => void): void {
+    let isDelayed = false
+    let isReported = false
+    const report: ErrorCallback = (shown) => {
+      isReported = true
+      const { refusals } = this.#options
+      refusals.set(shown.code, (refusals.get(shown.code) ?? 0) + 1)
+      const outcome: ProduceOutcome = { kind: 'error', error: shown }
+      if (isDelayed) {
+        finish(outcome)
+        this.#release(keyOf(target))
+      } else {
+        this.#inOrder(target, () => finish(outcome))
+      }
+    }
+    this.#options.errorDelay.report(error, report)
+    if (isReported) return
+    isDelayed = true
+    const delayed = this.#delayed.get(keyOf(target)) ?? { count: 0, later: [] }
+    delayed.count++
+    this.#delayed.set(keyOf(target), delayed)
+  }
+
+  #inOrder(target: NamedPartition, give: () => void): void {
+    const delayed = this.#delayed.get(keyOf(target))
+    if (delayed === undefined) give()
+    else delayed.later.push(give)
+  }
+
+  #release(key: string): void {
+    const delayed = this.#delayed.get(key)
+    if (delayed === undefined || --delayed.count > 0) return
+    this.#delayed.delete(key)
+    for (const give of delayed.later) give()
+  }
+}
+
+/** @param timeoutMs the timeout that the client requested; 0 = the default. */
+export function timeoutOf(
+  timeoutMs: number,
+  {
+    produceTimeoutDefaultMs,
+    produceTimeoutMaxMs,
+  }: Pick<BatchAppenderOptions, 'produceTimeoutDefaultMs' | 'produceTimeoutMaxMs'>,
+): number {
+  return Math.min(timeoutMs === 0 ? produceTimeoutDefaultMs : timeoutMs, produceTimeoutMaxMs)
+}
+
+function faultOf({ topic, topicId }: NamedPartition, batch: Buffer): StratalogError | null {
+  if (topic === '') return invalidField('topic', 'a batch names no topic')
+  if (topicId.length !== 0 && topicId.length !== 16) {
+    return invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
+  }
+  return batch.length === 0 ? invalidField('record_batch', `a batch for ${topic} has no bytes`) : null
+}
+
+function keyOf({ topic, partition }: NamedPartition): string {
+  return `${topic}/${partition}`
+}

@@ -1,0 +1,72 @@
+/** The client write API: whole record batches, or plain records that the broker batches. */
+import { StratalogError } from '@stratalog/proto'
+import type { ControllerClient, ProducerIdentity } from '../../controller/controller-client.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import { CLUSTER, type Right } from '../../security/access-control.ts'
+import { PlainAppender, type PlainAppenderOptions } from '../plain-records/append-records.ts'
+import type { PlainRecords, RecordResult } from '../plain-records/record-types.ts'
+import { totalRecordBytes } from '../record-bytes.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
+import { BatchAppender, type BatchAppenderOptions } from './batch-appender.ts'
+
+export interface ProduceApiOptions
+  extends Omit<PlainAppenderOptions, 'registry'>,
+    Omit<BatchAppenderOptions, 'refusals'> {
+  readonly registry: {
+    get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce' | 'state'> | StratalogError
+  }
+  readonly controller: () => Pick<ControllerClient, 'allocateProducerId' | 'nextProducerEpoch'>
+  readonly quotas: Pick<Quotas, 'written' | 'admitWrite'>
+  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
+}
+
+/** Either permission allows a client to obtain a producer id. */
+export const PRODUCER_RIGHTS: readonly Right[] = [
+  { operation: 'write', type: 'topic', name: null },
+  { operation: 'idempotent-write', type: 'cluster', name: CLUSTER },
+]
+
+export class ProduceApi {
+  /** Batches rejected since startup, by error code. */
+  readonly refusals: Map<string, number> = new Map()
+  readonly #options: ProduceApiOptions & BatchAppenderOptions
+  readonly #records: PlainAppender
+
+  constructor(options: ProduceApiOptions) {
+    this.#options = { ...options, refusals: this.refusals }
+    this.#records = new PlainAppender(options)
+  }
+
+  /** For one stream or connection: the outcomes of a partition keep the order of its batches. */
+  openAppender(context: RequestContext): BatchAppender {
+    return new BatchAppender(context, this.#options)
+  }
+
+  /**
+   * Returns results in record order. Request-level errors: TOPIC_AUTHORIZATION_FAILED, INVALID_TIMESTAMP,
+   * UNKNOWN_TOPIC_OR_PARTITION, OVERLOADED, THROTTLING_QUOTA_EXCEEDED.
+   */
+  async appendRecords(context: RequestContext, request: PlainRecords): Promise<readonly RecordResult[]> {
+    const { produceBudget } = context.connection
+    const { access, quotas } = this.#options
+    access.assert(context, 'write', 'topic', request.topic)
+    if (quotas.written.isUsed) await quotas.admitWrite(context, () => totalRecordBytes(request.records))
+    return await this.#records.append(produceBudget, request)
+  }
+
+  /** A new producer id, or the next epoch of one that the client had. Errors: CLUSTER_AUTHORIZATION_FAILED. */
+  async initProducerId(context: RequestContext, known: ProducerIdentity | null): Promise<ProducerIdentity> {
+    const refusal = this.#options.access.refusalOfAll(context, PRODUCER_RIGHTS)
+    if (refusal !== null) {
+      throw new StratalogError(
+        refusal.code,
+        `${refusal.message}, nor to write any topic: a producer needs Write on its topics`,
+      )
+    }
+    const controller = this.#options.controller()
+    if (known === null) return await controller.allocateProducerId()
+    return await controller.nextProducerEpoch(known.producerId, known.producerEpoch)
+  }
+}

@@ -1,0 +1,61 @@
+/**
+ * Writes the batches of a backup at their original offsets.
+ *
+ * Requires Alter on the cluster, regardless of topic permissions, because such batches can have arbitrary timestamps
+ * and can exhaust a partition's offsets.
+ */
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { StoredRange } from '../../partition/restore-path.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { LeaderErrors } from '../leader-errors.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
+import type { NamedPartition } from './batch-appender.ts'
+
+export interface RestoreApiOptions {
+  readonly access: AccessControl
+  readonly registry: {
+    get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'restore'> | StratalogError
+  }
+  readonly errors: Pick<LeaderErrors, 'of'>
+  readonly quotas: Pick<Quotas, 'admitWrite'>
+}
+
+export class RestoreApi {
+  readonly #options: RestoreApiOptions
+
+  constructor(options: RestoreApiOptions) {
+    this.#options = options
+  }
+
+  /**
+   * See RestorePath.restore; on the leader only.
+   * @returns the end of what was written (exclusive). Errors: CLUSTER_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER, OVERLOADED,
+   * THROTTLING_QUOTA_EXCEEDED.
+   */
+  async restoreBatches(context: RequestContext, target: NamedPartition, range: StoredRange): Promise<number> {
+    const { access, registry, errors, quotas } = this.#options
+    access.assertOnCluster(context, 'alter')
+    const { topic, partition, topicId } = target
+    if (isInternalTopic(topic)) throw internalTopic(topic)
+    const { startOffset, endOffset, batches } = range
+    if (!(startOffset >= 0 && endOffset >= startOffset && Number.isSafeInteger(endOffset))) {
+      throw invalidField('end_offset', `the range is ${startOffset} to ${endOffset}; it must lie in 0 to 2^53-1`)
+    }
+    await quotas.admitWrite(context, () => batches.length)
+    const { produceBudget } = context.connection
+    produceBudget.take(batches.length)
+    try {
+      const found = registry.get(topic, partition, topicId)
+      if (isStratalogError(found)) throw found
+      return await found.restore(range)
+    } catch (error) {
+      throw isStratalogError(error) ? errors.of(error) : error
+    } finally {
+      produceBudget.give(batches.length)
+    }
+  }
+}

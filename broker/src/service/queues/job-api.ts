@@ -1,0 +1,139 @@
+/** Lists, finds and removes single jobs of a queue. Any broker serves these requests; they require feature level 3. */
+import type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { whileAuthorized } from '../../security/call-authorization.ts'
+import { invalidField } from '../invalid-field.ts'
+import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
+import { visibleTo } from './delayed-job-api.ts'
+import type { DelayedJobStatus } from './delayed-job-listing.ts'
+import { FIND_DELAYED_JOB } from './delayed-job-messages.ts'
+import { FIND_JOB, type JobName, LIST_JOBS, positionId, positionOf, REMOVE_JOB } from './job-messages.ts'
+import type { QueueApi } from './queue-api.ts'
+import { assertQueueControls, authorizeQueue, firstWithin, type NamedQueue } from './queue-checks.ts'
+
+export interface JobApiOptions {
+  readonly access: AccessControl
+  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly queues: Pick<QueueApi, 'cancel'>
+  readonly lookup: Pick<TopicLookup, 'topic'>
+  readonly quotas: Pick<Quotas, 'meterRead'>
+  readonly image: () => Pick<MetadataImage, 'featureLevel'>
+}
+
+export interface ListJobs extends NamedQueue {
+  /** Null = any. */
+  readonly state: JobState | null
+  /** 0 = 100. */
+  readonly count: number
+  /** Empty = the first page. */
+  readonly pageToken: string
+}
+
+export interface ListedJobs {
+  readonly jobs: readonly JobStatus[]
+  /** Null on the last page. */
+  readonly nextPageToken: string | null
+}
+
+export interface NamedJob extends NamedQueue {
+  /** `PARTITION@OFFSET`, or the id with which the job was put. */
+  readonly id: string
+}
+
+/** At most one of them is set. */
+export interface FoundJob {
+  readonly job: JobStatus | null
+  readonly delayed: DelayedJobStatus | null
+}
+
+const COUNT = { default: 100, max: 1000 }
+const ID_LENGTH_MAX = 255
+
+export class JobApi {
+  readonly #options: JobApiOptions
+
+  constructor(options: JobApiOptions) {
+    this.#options = options
+  }
+
+  /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of authorization and of the coordinator. */
+  async list(context: RequestContext, request: ListJobs): Promise<ListedJobs> {
+    const { access, coordinators, quotas, image } = this.#options
+    const { state, count, pageToken } = request
+    const name = authorizeQueue(access, context, request)
+    assertQueueControls(image())
+    if (count > COUNT.max) throw invalidField('count', `count is ${count}; at most ${COUNT.max} is allowed`)
+    const after = positionOf(pageToken)
+    if (after === null && pageToken !== '')
+      throw invalidField('page_token', 'page_token is not from a previous response')
+    const list = async (bytesMax: number): Promise<ListedJobs> => {
+      const page = await coordinators.ask(name.groupId, LIST_JOBS, {
+        ...name,
+        state,
+        count: count || COUNT.default,
+        after,
+      })
+      const jobs = firstWithin(page.jobs, Math.max(1, bytesMax), ({ job }) => job.content)
+      const next = jobs.length < page.jobs.length ? jobs.at(-1)!.job : page.next
+      return { jobs, nextPageToken: next && positionId(next) }
+    }
+    return await whileAuthorized(context, quotas.meterRead(context, list, listedBytes))
+  }
+
+  /** Errors: as {@link list}. */
+  async get(context: RequestContext, request: NamedJob): Promise<FoundJob> {
+    const { access, coordinators, quotas } = this.#options
+    const name = await this.#jobName(context, request)
+    const find = async (): Promise<FoundJob> => {
+      // In the order in which a job moves, so that one that becomes due meanwhile is found.
+      const delayed = await this.#findDelayed(name)
+      if (delayed !== null) return { job: null, delayed: visibleTo(access, context, delayed) }
+      return { job: await coordinators.ask(name.groupId, FIND_JOB, name), delayed: null }
+    }
+    return await whileAuthorized(context, quotas.meterRead(context, find, foundBytes))
+  }
+
+  /**
+   * Cancels a delayed job or a schedule, which requires Write on the topic; otherwise finishes the job for the group.
+   * @returns false for a job that is finished or unknown. Errors: as {@link list}; NETWORK_EXCEPTION if it may have been removed.
+   */
+  async remove(context: RequestContext, request: NamedJob): Promise<boolean> {
+    const { coordinators, queues } = this.#options
+    const name = await this.#jobName(context, request)
+    if ((await this.#findDelayed(name)) !== null && (await queues.cancel(context, name.queue, name.jobId))) return true
+    // A retry could remove another job with the same put id.
+    return await coordinators.ask(name.groupId, REMOVE_JOB, name, { isRepeatable: false })
+  }
+
+  async #jobName(context: RequestContext, request: NamedJob): Promise<JobName> {
+    const { access, image, lookup } = this.#options
+    const { id } = request
+    const name = authorizeQueue(access, context, request)
+    assertQueueControls(image())
+    if (id === '' || id.length > ID_LENGTH_MAX) {
+      throw invalidField('id', `id has ${id.length} characters; it must have 1 to ${ID_LENGTH_MAX}`)
+    }
+    await lookup.topic(name.queue)
+    return { ...name, jobId: id }
+  }
+
+  /** An id that has the form of a position always names that position. */
+  async #findDelayed({ queue, jobId }: JobName): Promise<DelayedJobStatus | null> {
+    if (positionOf(jobId) !== null) return null
+    return await this.#options.coordinators.ask(queue, FIND_DELAYED_JOB, { queue, jobId })
+  }
+}
+
+export function listedBytes({ jobs }: ListedJobs): number {
+  return totalRecordBytes(jobs.map(({ job }) => job.content))
+}
+
+export function foundBytes({ job, delayed }: FoundJob): number {
+  const content = job?.job.content ?? delayed
+  return content === null ? 0 : recordBytes(content)
+}

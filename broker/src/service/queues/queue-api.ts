@@ -1,0 +1,258 @@
+/**
+ * Work queues: a topic whose records are jobs, and a group whose workers share them.
+ *
+ * A worker that holds a stream is served by the group's coordinator. Other requests are forwarded to it.
+ */
+import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
+import { PRIORITIES } from '../../coordinator/queues/priorities.ts'
+import type { Delivery, DeliveryBudget, JobResult, WorkerOptions } from '../../coordinator/queues/queue-types.ts'
+import type { Worker } from '../../coordinator/queues/waiting-workers.ts'
+import type { PeerRequestType } from '../../peer/peer-requests.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { whileAuthorized } from '../../security/call-authorization.ts'
+import { ReadLimit } from '../fetch/read-limit.ts'
+import type { GroupApi } from '../groups/group-api.ts'
+import { invalidField } from '../invalid-field.ts'
+import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
+import type { DeadLetterAccess } from './dead-letter-access.ts'
+import { isDeadLetterQueue } from './dead-letters.ts'
+import type { DelayedJobApi } from './delayed-job-api.ts'
+import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
+import type { JobAnswers, JobRequest } from './job-answers.ts'
+import { pollJobs } from './polled-takes.ts'
+import type { Queue } from './queue.ts'
+import { assertQueueControls, authorizeQueue, firstWithin } from './queue-checks.ts'
+import type { QueueHost } from './queue-host.ts'
+import {
+  COUNT_DELAYED_JOBS,
+  DESCRIBE_QUEUE,
+  PEEK_JOBS,
+  PURGE_QUEUE,
+  type QueueName,
+  type QueueState,
+  SETTLE_JOBS,
+} from './queue-messages.ts'
+import type { QueueTopics } from './queue-topics.ts'
+import type { TakeSender } from './take-cancellation.ts'
+
+export interface QueueApiOptions extends TakeSender {
+  readonly access: AccessControl
+  readonly groups: GroupApi
+  readonly queueTopics: QueueTopics
+  readonly host: QueueHost
+  readonly answers: JobAnswers
+  readonly lookup: TopicLookup
+  readonly coordinators: CoordinatorRequests
+  readonly deadLetterAccess: DeadLetterAccess
+  readonly delayedJobs: DelayedJobApi
+  readonly quotas: Pick<Quotas, 'read' | 'admitWrite' | 'meterRead'>
+  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
+}
+
+/** By name: partitions of queues that have them. */
+export { PRIORITIES } from '../../coordinator/queues/priorities.ts'
+
+/** A worker's start options. Null and 0 select the defaults. */
+export interface WorkStart {
+  readonly queue: string
+  readonly group: string
+  readonly lockMs: number
+  /** Whether a queue that does not exist is an error instead of being created. */
+  readonly existingOnly?: boolean
+}
+
+export interface QueueDescription extends QueueState {
+  /** The number of delayed jobs. */
+  readonly scheduled: number
+  /** The number of dead letters; null for a queue that has no dead-letter topic. */
+  readonly dead: number | null
+}
+
+export interface TakenJobs {
+  readonly deliveries: readonly Delivery[]
+  /** Guarantees that the queue cannot give. */
+  readonly warnings: string[]
+}
+
+/** A connected worker's session. */
+export interface WorkSession {
+  readonly queue: Queue
+  readonly worker: Worker
+}
+
+const LOCK_MS = { default: 30_000, min: 1000, max: 12 * 3_600_000 }
+const COUNT_MAX = 1000
+const PEEK_COUNT = 10
+const WAIT_MS_MAX = 300_000
+
+export class QueueApi {
+  readonly #options: QueueApiOptions
+  /** Request-reply for jobs whose callers wait for a response. */
+  readonly answers: JobAnswers
+  readonly topics: QueueTopics
+
+  constructor(options: QueueApiOptions) {
+    this.#options = options
+    this.answers = options.answers
+    this.topics = options.queueTopics
+  }
+
+  /** The date from which delays count. */
+  nowMs(): number {
+    return this.#options.clock.nowMs()
+  }
+
+  /** Errors: those of {@link JobAnswers.request}; UNKNOWN_TOPIC_OR_PARTITION. */
+  async request(context: RequestContext, request: JobRequest): Promise<Buffer | null> {
+    const { access, quotas } = this.#options
+    access.assert(context, 'write', 'topic', request.queue)
+    const topic = await this.topics.find(request.queue)
+    const partition = topic?.configs.get('queue.priorities') === 'yes' ? PRIORITIES.normal : null
+    const call = (): Promise<Buffer | null> =>
+      whileAuthorized(context, this.answers.request(context, request, partition)).catch(markInFlight)
+    return await quotas.meterRead(context, call, (response) => response?.length ?? 0)
+  }
+
+  /** On the group's coordinator. Errors: NOT_COORDINATOR with its address; INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}. */
+  async join(
+    context: RequestContext,
+    start: WorkStart,
+    handlers: Omit<WorkerOptions, 'lockMs' | 'isBound' | 'mayDeadLetter' | 'budget'>,
+  ): Promise<WorkSession> {
+    const name = authorizeQueue(this.#options.access, context, start)
+    const lockMs = lockOf(start)
+    await this.topics.ensureToWork(context, name.queue, start.existingOnly)
+    const queue = await this.#options.groups.withCoordinator(context, name.groupId, this.#options.host.openToWork(name))
+    const mayDeadLetter = (): boolean => this.#options.deadLetterAccess.authorize(context, name.queue)
+    const budget = this.#readBudget(context, queue)
+    return { queue, worker: queue.join({ lockMs, isBound: true, mayDeadLetter, budget, ...handlers }) }
+  }
+
+  /** Holds back jobs from a worker that is over its read quota. */
+  #readBudget(context: RequestContext, queue: Queue): DeliveryBudget {
+    const { quotas, clock } = this.#options
+    const limit = new ReadLimit(context, quotas.read, clock)
+    const resume = (): void => queue.resume()
+    return {
+      hasCapacity: () => limit.mayRead(resume),
+      charge: (content) => {
+        if (quotas.read.isUsed) limit.spend(recordBytes(content))
+      },
+    }
+  }
+
+  /** Errors: INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}. */
+  async take(context: RequestContext, start: WorkStart, count: number, waitMs: number): Promise<TakenJobs> {
+    const name = authorizeQueue(this.#options.access, context, start)
+    checkTake(count, waitMs)
+    const { deadLetterAccess, quotas } = this.#options
+    const lockMs = lockOf(start)
+    const { warnings } = await this.topics.ensureToWork(context, name.queue, start.existingOnly)
+    const take = (bytesMax: number): Promise<readonly Delivery[]> => {
+      const mayDeadLetter = deadLetterAccess.allows(context, name.queue)
+      const request = { ...name, lockMs, count: count || 1, waitMs, mayDeadLetter, bytesMax }
+      return pollJobs(this.#options, context, request)
+    }
+    return { deliveries: await quotas.meterRead(context, take, sizeOf), warnings }
+  }
+
+  /** One for each result: null, LOCK_LOST, INVALID_REQUEST. */
+  async settle(
+    context: RequestContext,
+    queue: string,
+    group: string,
+    results: readonly JobResult[],
+  ): Promise<readonly (StratalogError | null)[]> {
+    const name = authorizeQueue(this.#options.access, context, { queue, group })
+    if (results.some(({ outcome }) => outcome.kind === 'progress')) assertQueueControls(this.#options.image())
+    const mayDeadLetter = this.#options.deadLetterAccess.allowsResults(context, queue, results)
+    return await this.#ask(SETTLE_JOBS, { ...name, results, mayDeadLetter })
+  }
+
+  /** See {@link DelayedJobApi.put}. */
+  delay(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[], requestId = ''): Promise<AddedJobs> {
+    return this.#options.delayedJobs.put(context, { queue, jobs, requestId })
+  }
+
+  /** See {@link DelayedJobApi.cancel}. */
+  cancel(context: RequestContext, queue: string, jobId: string): Promise<boolean> {
+    return this.#options.delayedJobs.cancel(context, queue, jobId)
+  }
+
+  async describe(context: RequestContext, queue: string, group: string): Promise<QueueDescription> {
+    const name = authorizeQueue(this.#options.access, context, { queue, group }, 'describe')
+    await this.#options.lookup.topic(queue)
+    // Count in the order in which jobs move, so that a job that moves meanwhile may be counted twice but is never
+    // missed.
+    const scheduled = await this.#ask(COUNT_DELAYED_JOBS, { queue, groupId: queue })
+    const stats = await this.#ask(DESCRIBE_QUEUE, name)
+    return { ...stats, scheduled, dead: await this.#deadCount(context, queue) }
+  }
+
+  async #deadCount(context: RequestContext, queue: string): Promise<number | null> {
+    const name = queue + DEAD_SUFFIX
+    const { access, deadLetterAccess } = this.#options
+    if (!deadLetterAccess.isQueue(queue) && !access.allows(context, 'describe', 'topic', name)) return null
+    if (isDeadLetterQueue(queue) || (await this.topics.find(name)) === null) return null
+    const { ready, taken, delayed } = await this.#ask(DESCRIBE_QUEUE, { queue: name, groupId: name })
+    return ready + taken + delayed
+  }
+
+  /** @param count 0 = 10. */
+  async peek(context: RequestContext, queue: string, group: string, count: number): Promise<readonly Delivery[]> {
+    checkTake(count, 0)
+    const request = { ...authorizeQueue(this.#options.access, context, { queue, group }), count: count || PEEK_COUNT }
+    const peek = async (bytesMax: number): Promise<readonly Delivery[]> =>
+      firstWithin(await this.#ask(PEEK_JOBS, request), bytesMax, ({ content }) => content)
+    return await this.#options.quotas.meterRead(context, peek, sizeOf)
+  }
+
+  async purge(context: RequestContext, queue: string, group: string): Promise<void> {
+    this.#options.access.assert(context, 'delete', 'topic', queue)
+    await this.#ask(PURGE_QUEUE, authorizeQueue(this.#options.access, context, { queue, group }))
+  }
+
+  /** Called when the broker stops. Workers receive SHUTTING_DOWN and reconnect to the next coordinator. */
+  endWork(): void {
+    this.#options.host.close()
+  }
+
+  async #ask<Request extends QueueName, Answer>(
+    type: PeerRequestType<Request, Answer>,
+    request: Request,
+    options?: Parameters<CoordinatorRequests['ask']>[3],
+  ): Promise<Answer> {
+    return await this.#options.coordinators.ask(request.groupId, type, request, options)
+  }
+}
+
+/** Errors: INVALID_REQUEST. */
+export function checkTake(count: number, waitMs: number): void {
+  if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
+  if (waitMs > WAIT_MS_MAX) throw invalidField('wait_ms', `wait_ms is ${waitMs}; at most ${WAIT_MS_MAX} is allowed`)
+}
+
+/** Clients repeat a call after SESSION_ENDED, which here would put the job twice. */
+function markInFlight(error: unknown): never {
+  if (!isStratalogError(error, 'SESSION_ENDED')) throw error
+  const hint = 'The job may still be processed, but its response is lost. Authenticate again for further requests.'
+  throw new StratalogError(error.code, error.message, { hint, metadata: { inFlight: 'true' } })
+}
+
+function sizeOf(deliveries: readonly Delivery[]): number {
+  return totalRecordBytes(deliveries.map(({ content }) => content))
+}
+
+function lockOf({ lockMs }: WorkStart): number {
+  if (lockMs === 0) return LOCK_MS.default
+  if (lockMs >= LOCK_MS.min && lockMs <= LOCK_MS.max) return lockMs
+  throw invalidField(
+    'lock_ms',
+    `lock_ms is ${lockMs}; it must be ${LOCK_MS.min} to ${LOCK_MS.max}, or 0 for ${LOCK_MS.default}`,
+  )
+}

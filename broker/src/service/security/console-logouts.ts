@@ -1,0 +1,123 @@
+/**
+ * The console sessions that were ended by a logout and have not expired. They are kept in memory only.
+ *
+ * A logout is sent to all brokers. A broker that missed it, because it was down or unreachable, fetches the others' lists when it verifies
+ * a session: before the first one, and then in the background every {@link REFRESH_MS}.
+ */
+import * as v from '@badrap/valita'
+import { isStratalogError } from '@stratalog/proto'
+import { featureGate } from '../../config/feature-levels.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import type { Clock } from '../../runtime/clock.ts'
+
+export interface SessionId {
+  readonly user: string
+  readonly id: string
+  readonly expiresAtMs: number
+}
+
+const SESSION_ID: v.Type<SessionId> = v.object({ user: v.string(), id: v.string(), expiresAtMs: v.number() })
+const TIMEOUT_MS = 2_000
+const REFRESH_MS = 30_000
+/** When a user has this many logouts, the user's sessions that expire before all of them end too, so no logout is forgotten. */
+export const USER_LOGOUTS_MAX = 100
+
+const END_SESSION: PeerRequestType<SessionId, null> = {
+  kind: 'end-console-session',
+  timeoutMs: TIMEOUT_MS,
+  request: jsonBody(SESSION_ID),
+  answer: EMPTY_BODY,
+}
+
+const LIST_LOGOUTS: PeerRequestType<null, SessionId[]> = {
+  kind: 'console-logouts',
+  timeoutMs: TIMEOUT_MS,
+  request: EMPTY_BODY,
+  answer: jsonBody(v.array(SESSION_ID)),
+}
+
+export interface ConsoleLogoutsOptions {
+  readonly brokerId: number
+  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly image: () => Pick<MetadataImage, 'brokers' | 'featureLevel'>
+  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
+}
+
+export class ConsoleLogouts {
+  readonly #options: ConsoleLogoutsOptions
+  readonly #onLogout: () => void
+  /** By user, in order of expiry. */
+  readonly #logouts = new Map<string, readonly SessionId[]>()
+  #firstFetch: Promise<void> | null = null
+  #fetchedAtMs = Number.NEGATIVE_INFINITY
+
+  /** @param onLogout is called after new logouts have been recorded. */
+  constructor(options: ConsoleLogoutsOptions, onLogout: () => void) {
+    this.#options = options
+    this.#onLogout = onLogout
+    options.requests.serve(END_SESSION, (session) => {
+      this.#merge([session])
+      return null
+    })
+    options.requests.serve(LIST_LOGOUTS, () => [...this.#logouts.values()].flat())
+  }
+
+  has({ user, id, expiresAtMs }: SessionId): boolean {
+    const logouts = this.#logouts.get(user) ?? []
+    if (logouts.length === USER_LOGOUTS_MAX && expiresAtMs <= logouts[0]!.expiresAtMs) return true
+    return logouts.some((each) => each.id === id)
+  }
+
+  /** Resolves when every other broker has recorded the logout or failed to respond. */
+  async add(session: SessionId): Promise<void> {
+    if (this.has(session)) return
+    this.#merge([session])
+    await this.#askOthers(END_SESSION, session)
+  }
+
+  /** Resolves when the other brokers' lists have been fetched at least once. */
+  async synchronized(): Promise<void> {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs - this.#fetchedAtMs >= REFRESH_MS) {
+      this.#fetchedAtMs = nowMs
+      const fetch = this.#askOthers(LIST_LOGOUTS, null).then((lists) => this.#merge(lists.flat()))
+      this.#firstFetch ??= fetch
+    }
+    await this.#firstFetch
+  }
+
+  /** Also drops the logouts of expired sessions. */
+  #merge(sessions: readonly SessionId[]): void {
+    let hasNew = false
+    for (const session of sessions) {
+      if (this.has(session)) continue
+      hasNew = true
+      const logouts = [...(this.#logouts.get(session.user) ?? []), session]
+      this.#logouts.set(session.user, logouts.sort((a, b) => a.expiresAtMs - b.expiresAtMs).slice(-USER_LOGOUTS_MAX))
+    }
+    const nowMs = this.#options.clock.nowMs()
+    for (const [user, logouts] of this.#logouts) {
+      const unexpired = logouts.filter(({ expiresAtMs }) => expiresAtMs > nowMs)
+      if (unexpired.length === 0) this.#logouts.delete(user)
+      else this.#logouts.set(user, unexpired)
+    }
+    if (hasNew) this.#onLogout()
+  }
+
+  /** @returns the responses of the brokers that responded. */
+  async #askOthers<Request, Response>(type: PeerRequestType<Request, Response>, request: Request): Promise<Response[]> {
+    const { brokerId, requests, image } = this.#options
+    if (!featureGate(() => image().featureLevel).allows('console-logouts')) return []
+    const others = [...image().brokers.keys()].filter((each) => each !== brokerId)
+    const responses = others.map(async (other): Promise<Response[]> => {
+      try {
+        return [await requests.ask(other, type, request)]
+      } catch (error) {
+        if (isStratalogError(error)) return []
+        throw error
+      }
+    })
+    return (await Promise.all(responses)).flat()
+  }
+}

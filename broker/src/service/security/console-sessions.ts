@@ -1,0 +1,97 @@
+/**
+ * Sessions of the console, which are valid at every broker of the cluster without being stored.
+ *
+ * A session token is signed with a key derived from the cluster's secret and the user's credential. Both are replicated, so any broker can
+ * verify it, and it becomes invalid when the password changes or the user is removed.
+ */
+import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
+import * as v from '@badrap/valita'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { type Credential, credentialKey } from '../../metadata/security-image.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import { ConsoleLogouts, type ConsoleLogoutsOptions } from './console-logouts.ts'
+import type { LoginApi } from './login-api.ts'
+import type { Session } from './session.ts'
+
+const SESSION_MS_MAX = 12 * 3_600_000
+const ID_BYTES = 16
+
+const CLAIMS = v.object({
+  user: v.string(),
+  mechanism: v.union(v.literal('SCRAM-SHA-256'), v.literal('SCRAM-SHA-512')),
+  id: v.string(),
+  expiresAtMs: v.number(),
+})
+type Claims = v.Infer<typeof CLAIMS>
+
+export interface ConsoleSessionsOptions extends ConsoleLogoutsOptions {
+  readonly login: Pick<LoginApi, 'resume' | 'isOff' | 'reauthorizer'>
+  readonly image: () => Pick<MetadataImage, 'security' | 'brokers' | 'featureLevel'>
+  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
+}
+
+export class ConsoleSessions {
+  readonly #options: ConsoleSessionsOptions
+  readonly #logouts: ConsoleLogouts
+
+  constructor(options: ConsoleSessionsOptions) {
+    this.#options = options
+    this.#logouts = new ConsoleLogouts(options, () => options.login.reauthorizer.recheck())
+  }
+
+  /** @param credential the one that the user's password matched. @param endsAtMs null for the longest lifetime. */
+  issue(credential: Credential, endsAtMs: number | null): { readonly token: string; readonly lifetimeMs: number } {
+    const { user, mechanism } = credential
+    const nowMs = this.#options.clock.nowMs()
+    const expiresAtMs = Math.min(nowMs + SESSION_MS_MAX, endsAtMs ?? Number.POSITIVE_INFINITY)
+    const claims: Claims = { user, mechanism, expiresAtMs, id: randomBytes(ID_BYTES).toString('base64url') }
+    const payload = Buffer.from(JSON.stringify(claims)).toString('base64url')
+    return { token: `${payload}.${this.#sign(payload, credential)}`, lifetimeMs: expiresAtMs - nowMs }
+  }
+
+  /** @returns null if the token is invalid or its session has ended. */
+  async resume(token: string): Promise<Session | null> {
+    const verified = this.#verify(token)
+    if (verified === null) return null
+    const { claims, credential } = verified
+    await this.#logouts.synchronized()
+    const login = { user: claims.user, mechanism: 'PLAIN', expiresAtMs: claims.expiresAtMs, credential } as const
+    const session = this.#options.login.resume(login, () => this.#logouts.has(claims))
+    return session.isOver ? null : session
+  }
+
+  /** Ends the session at all reachable brokers. An invalid token is ignored. */
+  async end(token: string): Promise<void> {
+    const verified = this.#verify(token)
+    if (verified === null) return
+    const { user, id, expiresAtMs } = verified.claims
+    await this.#logouts.add({ user, id, expiresAtMs })
+  }
+
+  #verify(token: string): { readonly claims: Claims; readonly credential: Credential } | null {
+    const [payload = '', signature = ''] = token.split('.')
+    const claims = claimsOf(payload)
+    if (claims === null || this.#options.login.isOff) return null
+    const credential = this.#options.image().security.credentials.get(credentialKey(claims))
+    // Also computed for an unknown user, so that the time does not reveal which users exist.
+    const expected = Buffer.from(this.#sign(payload, credential))
+    const given = Buffer.from(signature)
+    const isSigned = given.length === expected.length && timingSafeEqual(given, expected)
+    return isSigned && credential !== undefined ? { claims, credential } : null
+  }
+
+  #sign(payload: string, credential: Credential | undefined): string {
+    const key = createHmac('sha256', this.#options.image().security.secret ?? '')
+      .update(`console-session ${credential?.salt} ${credential?.serverKey}`)
+      .digest()
+    return createHmac('sha256', key).update(payload).digest('base64url')
+  }
+}
+
+function claimsOf(payload: string): Claims | null {
+  try {
+    return CLAIMS.parse(JSON.parse(Buffer.from(payload, 'base64url').toString()), { mode: 'strip' })
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * Enforces the cluster's quotas on client writes, reads and partition changes.
+ *
+ * Each broker meters independently. Data that a client has already sent is always accepted, and the client is throttled
+ * afterwards in a protocol-specific way.
+ */
+import { StratalogError } from '@stratalog/proto'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import { whileAuthorized } from '../../security/call-authorization.ts'
+import { QuotaMeters, type QuotaUser } from '../../security/quota-meters.ts'
+import type { RequestContext } from '../request-context.ts'
+
+export interface QuotasOptions {
+  readonly image: () => Pick<MetadataImage, 'security'>
+  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
+}
+
+/** Bounded because throttled calls are held in memory. */
+const CALL_WAIT_MS_MAX = 30_000
+/** Maximum delay for a new connection. Clients time out after 10 s. */
+const CONNECTION_WAIT_MS_MAX = 5_000
+
+export class Quotas {
+  /** Bytes of batches and records. */
+  readonly written: QuotaMeters
+  readonly read: QuotaMeters
+  /** Partitions that are created and deleted. */
+  readonly #changed: QuotaMeters
+  readonly #connected: QuotaMeters
+  readonly #clock: QuotasOptions['clock']
+
+  constructor({ image, clock }: QuotasOptions) {
+    const options = { quotas: () => image().security.quotas, clock }
+    this.written = new QuotaMeters('producer_byte_rate', options)
+    this.read = new QuotaMeters('consumer_byte_rate', options)
+    this.#changed = new QuotaMeters('controller_mutation_rate', options)
+    this.#connected = new QuotaMeters('connection_creation_rate', options)
+    this.#clock = clock
+  }
+
+  all(): readonly QuotaMeters[] {
+    return [this.written, this.read, this.#changed, this.#connected]
+  }
+
+  /**
+   * For unary calls: resolves when the client is within its quota. Errors: THROTTLING_QUOTA_EXCEEDED if that would take
+   * longer than the client waits.
+   */
+  async whenWithin(meters: QuotaMeters, context: RequestContext): Promise<void> {
+    const { deadlineMs, signal } = context
+    const startMs = this.#clock.monotonicMs()
+    for (let waitMs = meters.waitMs(context); waitMs > 0 && !signal.aborted; waitMs = meters.waitMs(context)) {
+      const leftMs = Math.min(
+        startMs + CALL_WAIT_MS_MAX - this.#clock.monotonicMs(),
+        deadlineMs === null ? Number.POSITIVE_INFINITY : deadlineMs - this.#clock.nowMs(),
+      )
+      if (waitMs >= leftMs) throw quotaExceeded(waitMs)
+      await whileAuthorized(context, pauseOn(this.#clock, waitMs))
+    }
+  }
+
+  /**
+   * For calls with one response that write records: waits for the quota, then counts their bytes. The waiting request is charged to its
+   * connection's memory. Errors: THROTTLING_QUOTA_EXCEEDED, OVERLOADED, CANCELLED.
+   * @param sizeOf is called only if a quota exists.
+   */
+  async admitWrite(context: RequestContext, sizeOf: () => number): Promise<void> {
+    const { written } = this
+    if (!written.isUsed) return
+    const bytes = sizeOf()
+    const { produceBudget } = context.connection
+    // Without an await between the check and the charge, concurrent calls cannot all pass on the same allowance.
+    while (written.waitMs(context) > 0) {
+      if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
+      produceBudget.take(bytes)
+      await this.whenWithin(written, context).finally(() => produceBudget.give(bytes))
+      if (context.signal.aborted) throw cancellation(context.signal)
+    }
+    written.spend(context, bytes)
+  }
+
+  /**
+   * For calls with one response that return records: waits for the quota, reads, and counts the result.
+   * Errors: THROTTLING_QUOTA_EXCEEDED, CANCELLED; those of `read`.
+   * @param read receives the size at which its response should end; Infinity without a quota.
+   */
+  async meterRead<Result>(
+    context: RequestContext,
+    read: (bytesMax: number) => Promise<Result>,
+    sizeOf: (result: Result) => number,
+  ): Promise<Result> {
+    const meters = this.read
+    if (meters.waitMs(context) > 0) {
+      await this.whenWithin(meters, context)
+      if (context.signal.aborted) throw cancellation(context.signal)
+    }
+    const result = await read(Math.ceil(meters.freeMax(context)))
+    if (meters.isUsed) meters.spend(context, sizeOf(result))
+    return result
+  }
+
+  /**
+   * Runs a change that creates or deletes partitions. Depending on its protocol, a client that is over its quota is
+   * delayed before or after the change, or rejected. Errors: THROTTLING_QUOTA_EXCEEDED; those of the change.
+   */
+  async change<Result>(
+    context: RequestContext,
+    partitionCount: number,
+    change: () => Promise<Result>,
+  ): Promise<Result> {
+    const meters = this.#changed
+    if (!meters.isUsed) return await change()
+    if (context.throttle === undefined) {
+      await this.whenWithin(meters, context)
+    } else if (context.takesQuotaErrors) {
+      const waitMs = meters.waitMs(context)
+      context.throttle(waitMs)
+      if (waitMs > 0) throw quotaExceeded(waitMs)
+    }
+    const waitMs = meters.spend(context, partitionCount)
+    if (!context.takesQuotaErrors) context.throttle?.(waitMs)
+    try {
+      return await change()
+    } catch (error) {
+      meters.spend(context, -partitionCount)
+      throw error
+    }
+  }
+
+  /**
+   * The delay in ms before a new connection is served; null if it must be refused.
+   * @param address without a port.
+   */
+  connectionWaitMs(address: string): number | null {
+    const meters = this.#connected
+    if (!meters.isUsed) return 0
+    const client: QuotaUser = { principal: { kind: 'User', name: address }, clientId: '' }
+    if (meters.waitMs(client) > CONNECTION_WAIT_MS_MAX) return null
+    return meters.spend(client, 1)
+  }
+}
+
+function cancellation({ reason }: AbortSignal): StratalogError {
+  return reason instanceof StratalogError ? reason : new StratalogError('CANCELLED')
+}
+
+function quotaExceeded(waitMs: number): StratalogError {
+  const text = `the quota is used up; try again in ${waitMs} ms`
+  return new StratalogError('THROTTLING_QUOTA_EXCEEDED', text, { metadata: { throttleMs: String(waitMs) } })
+}

@@ -1,0 +1,21 @@
+/**
+ * The admin API for users, ACLs and quotas. Creating them does not by itself enable authentication or authorization.
+ */
+import type { EventLog } from '../../runtime/event-log.ts'
+import { AclApi } from './acl-api.ts'
+import { QuotaApi } from './quota-api.ts'
+import { SecurityChanges, type SecurityChangesOptions } from './security-changes.ts'
+import { UserApi } from './user-api.ts'
+
+export class SecurityApi {
+  readonly acls: AclApi
+  readonly users: UserApi
+  readonly quotas: QuotaApi
+
+  constructor(options: SecurityChangesOptions & { readonly logger: EventLog }) {
+    const changes = new SecurityChanges(options)
+    this.acls = new AclApi(changes, options.logger)
+    this.users = new UserApi(changes)
+    this.quotas = new QuotaApi(changes)
+  }
+}

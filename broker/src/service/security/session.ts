@@ -1,0 +1,75 @@
+/** The authenticated identity of a connection, call or stream, and its expiry. */
+import type { Credential } from '../../metadata/security-image.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { Mechanism } from '../../security/login-exchange.ts'
+import type { UserPasswords } from '../../security/user-passwords.ts'
+import type { Principal } from '../request-context.ts'
+
+export interface SessionFacts {
+  readonly principal: Principal
+  /** Null = not authenticated. */
+  readonly mechanism: Mechanism | 'certificate' | null
+  /** ms since 1970; null = as long as the connection. */
+  readonly endsAtMs: number | null
+  /** The credential that authenticated the user. The session ends when it changes. */
+  readonly credential: Credential | null
+  /** Only console sessions have a logout. */
+  readonly isLoggedOut?: () => boolean
+  /** `endsAtMs` of a session that begins now with the same credentials. Absent where that would be no later. */
+  readonly renewedEndMs?: () => number
+}
+
+export class Session {
+  readonly principal: Principal
+  readonly mechanism: Mechanism | 'certificate' | null
+  readonly endsAtMs: number | null
+  readonly credential: Credential | null
+  readonly #isLoggedOut: (() => boolean) | null
+  readonly #facts: SessionFacts
+  readonly #passwords: UserPasswords
+  readonly #clock: Pick<Clock, 'nowMs'>
+  /** The version of the credentials against which the user's credential was last checked. */
+  #checkedVersion: object | null = null
+
+  constructor(facts: SessionFacts, passwords: UserPasswords, clock: Pick<Clock, 'nowMs'>) {
+    this.principal = facts.principal
+    this.mechanism = facts.mechanism
+    this.endsAtMs = facts.endsAtMs
+    this.credential = facts.credential
+    this.#isLoggedOut = facts.isLoggedOut ?? null
+    this.#facts = facts
+    this.#passwords = passwords
+    this.#clock = clock
+  }
+
+  /**
+   * The session of a request that has just presented these credentials. Sessions are cached, so without this a request that arrives just
+   * before `connections.max.reauth.ms` has passed would be revoked although its credentials are valid.
+   */
+  forRequest(): Session {
+    const { renewedEndMs } = this.#facts
+    if (renewedEndMs === undefined) return this
+    return new Session({ ...this.#facts, endsAtMs: renewedEndMs() }, this.#passwords, this.#clock)
+  }
+
+  /** The time until the session expires; null for no limit. */
+  get remainingMs(): number | null {
+    return this.endsAtMs === null ? null : Math.max(0, this.endsAtMs - this.#clock.nowMs())
+  }
+
+  /** Cheap enough to check on every request. */
+  get isOver(): boolean {
+    return (this.endsAtMs !== null && this.#clock.nowMs() >= this.endsAtMs) || this.isRevoked
+  }
+
+  /** Whether its password was changed, its user removed, or it was logged out. Unlike an expiry, a client cannot anticipate that. */
+  get isRevoked(): boolean {
+    if (this.#isLoggedOut?.()) return true
+    if (this.credential === null) return false
+    const { version } = this.#passwords
+    if (version === this.#checkedVersion) return false
+    if (!this.#passwords.isCurrent(this.credential)) return true
+    this.#checkedVersion = version
+    return false
+  }
+}

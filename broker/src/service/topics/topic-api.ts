@@ -1,0 +1,472 @@
+/** Creates, alters, deletes and describes topics. Any broker serves these requests for all topics. */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { waitForCluster } from '../../cluster/cluster-wait.ts'
+import { featureGate } from '../../config/feature-levels.ts'
+import { describeTopicConfig, type TopicConfigEntry, type TopicDefaults } from '../../config/topic-config.ts'
+import { type StorableChange, storableChange } from '../../config/topic-config-levels.ts'
+import { type Assignments, findTopic, quorumOf } from '../../controller/commands.ts'
+import type { ControllerClient } from '../../controller/controller-client.ts'
+import { takesReplicas } from '../../controller/placement.ts'
+import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
+import type { Partition } from '../../partition/partition.ts'
+import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import { current, type Live } from '../../runtime/live.ts'
+import { type AccessControl, creationRights } from '../../security/access-control.ts'
+import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from '../cluster/broker-addresses.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { LeaderErrors } from '../leader-errors.ts'
+import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
+import { TopicAuthorizer } from '../security/topic-authorizer.ts'
+import { userOf } from '../user-of.ts'
+import type { TopicLookup } from './topic-lookup.ts'
+import { refusalById } from './topic-names.ts'
+
+export interface CreateTopic {
+  readonly name: string
+  /** Null = the broker's default, or as assigned. */
+  readonly partitionCount: number | null
+  /** Null = the broker's default, or as assigned. */
+  readonly replicationFactor: number | null
+  readonly configs: Readonly<Record<string, string>>
+  /** Without it the controller places the replicas. */
+  readonly assignments?: Assignments
+  readonly validateOnly: boolean
+  /** An idempotency key from clients that may retry; empty = none. */
+  readonly commandId: string
+}
+
+export interface AddPartitions extends Pick<CreateTopic, 'name' | 'validateOnly' | 'commandId'> {
+  /** The new total. */
+  readonly partitionCount: number
+  /** Replica assignments for the new partitions. */
+  readonly assignments?: Assignments
+}
+
+export interface AlterTopicConfig extends Pick<CreateTopic, 'name' | 'validateOnly' | 'commandId'> {
+  readonly set: Readonly<Record<string, string>>
+  /** Keys that go back to the broker's default. */
+  readonly unset: readonly string[]
+}
+
+export interface DeleteTopic extends Pick<CreateTopic, 'name' | 'validateOnly' | 'commandId'> {
+  /** The expected topic id (16 bytes), or empty. Protects a topic that was re-created with the same name. */
+  readonly topicId: Uint8Array
+}
+
+export interface TopicFilter {
+  /** Names; empty = all topics. */
+  readonly topics: readonly string[]
+  /** Whether "all" includes the system's own topics. */
+  readonly includeInternal: boolean
+  /** The partitions to describe; empty = all. */
+  readonly partitions?: readonly number[]
+}
+
+export interface TopicDescription {
+  readonly name: string
+  readonly topicId: Buffer
+  /** Why the topic cannot be described; the other fields are empty then. */
+  readonly error: StratalogError | null
+  readonly partitions: readonly PartitionDescription[]
+  /** The topic's own overrides. Without DescribeConfigs, only the setting that producers need. */
+  readonly configs: Record<string, string>
+  readonly replicationFactor: number
+  readonly internal: boolean
+}
+
+/** A partition. Offsets are -1 and sizes 0 when this broker holds no replica. */
+export interface PartitionDescription {
+  readonly partition: number
+  readonly leader: LeaderEndpoint
+  /** Brokers that hold it, the preferred leader first. */
+  readonly replicas: number[]
+  readonly liveReplicas: number[]
+  /** The target replicas of the move in progress; empty if there is none. */
+  readonly targetReplicas: number[]
+  /** Why no broker serves it. */
+  readonly error: StratalogError | null
+  readonly logStartOffset: number
+  readonly visibleEnd: number
+  readonly highWatermark: number
+  readonly logBytes: number
+  readonly segmentCount: number
+}
+
+export interface TopicsDescription {
+  readonly topics: readonly TopicDescription[]
+  readonly brokers: BrokerEndpoint[]
+  readonly clusterId: string
+  readonly metadataOffset: number
+}
+
+export interface TopicApiOptions {
+  readonly access: AccessControl
+  readonly brokerId: number
+  /** Available once the broker has opened its metadata replica. */
+  readonly controller: () => ControllerClient
+  readonly cluster: ClusterView
+  readonly registry: ReplicaRegistry
+  readonly lookup: TopicLookup
+  readonly addresses: BrokerAddresses
+  readonly errors: LeaderErrors
+  readonly quotas: Pick<Quotas, 'change'>
+  readonly deadLetterAccess: Pick<DeadLetterAccess, 'assertConfigurable'>
+  readonly clock: Clock
+  readonly defaultPartitionCount: Live<number>
+  /** 0 = by the number of brokers. */
+  readonly defaultReplicationFactor: Live<number>
+  /** Topic defaults from the broker's settings. */
+  readonly topicDefaults: TopicDefaults
+}
+
+/** The setting that is visible without DescribeConfigs, because producers need the batch size limit. */
+const OPEN_CONFIG = 'max.message.bytes'
+/** With three replicas a partition keeps its majority when any one broker is lost. */
+const DEFAULT_REPLICATION_FACTOR_MAX = 3
+/** Maximum time that a response waits for the leaders of new partitions; longer than an election takes. */
+const LEADERS_TIMEOUT_MS = 5000
+const LEADERSHIP_CHECK_MS = 1000
+/** Describing them for one watcher then takes a tenth of the time at most. */
+const PARTITIONS_TOLD_PER_MS = 40
+
+export class TopicApi {
+  readonly #options: TopicApiOptions
+  readonly #watchers = new Set<() => void>()
+  #stopWatching: ReadonlyArray<() => void> = []
+  #isNotifying = false
+  #lastLeadership = 0
+  /** When watchers were last notified, as `Clock.monotonicMs`. */
+  #notifiedMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: TopicApiOptions) {
+    this.#options = options
+  }
+
+  /** Responds once the new partitions have leaders, so that the client can immediately write through any broker. */
+  async create(context: RequestContext, request: CreateTopic): Promise<TopicDescription> {
+    const { controller, access, defaultPartitionCount, quotas } = this.#options
+    const { name, assignments, validateOnly, commandId } = request
+    const refusal = access.refusalOfAll(context, creationRights(name))
+    if (refusal !== null) throw refusal
+    const replicationFactor = request.replicationFactor ?? assignments?.[0]?.length ?? this.defaultReplicationFactor()
+    const command = {
+      name,
+      partitionCount: request.partitionCount ?? assignments?.length ?? current(defaultPartitionCount),
+      replicationFactor,
+      configs: this.#storable({ set: request.configs, unset: [] }, replicationFactor).set,
+      assignments,
+    }
+    this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
+    const newCount = validateOnly ? 0 : command.partitionCount
+    const create = (): Promise<TopicImage> =>
+      this.#changeAs(context, () => controller().createTopic(command, validateOnly, commandId))
+    const topic = await quotas.change(context, newCount, create)
+    if (!validateOnly) await this.#waitForLeaders(topic)
+    return this.#describeTopic(context, topic)
+  }
+
+  /** Creates a topic for the broker's own use, unless it exists. Errors: those of the controller. */
+  async ensure(name: string, partitionCount: number, configs: ReadonlyMap<string, string>): Promise<void> {
+    const replicationFactor = this.defaultReplicationFactor()
+    const command = { name, partitionCount, replicationFactor, configs }
+    try {
+      await this.#waitForLeaders(await this.#options.controller().createTopic(command))
+    } catch (error) {
+      if (!isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
+    }
+  }
+
+  async addPartitions(context: RequestContext, request: AddPartitions): Promise<TopicDescription> {
+    const { name, partitionCount, validateOnly, commandId, assignments } = request
+    const { controller, access, quotas } = this.#options
+    access.assert(context, 'alter', 'topic', name)
+    const newCount = validateOnly ? 0 : Math.max(0, partitionCount - this.#partitionCount(name))
+    const add = (): Promise<TopicImage> =>
+      this.#changeAs(context, () =>
+        controller().addPartitions(name, partitionCount, validateOnly, commandId, assignments),
+      )
+    const topic = await quotas.change(context, newCount, add)
+    if (!validateOnly) await this.#waitForLeaders(topic)
+    return this.#describeTopic(context, topic)
+  }
+
+  /** Errors: UNKNOWN_TOPIC_ID when the topic has another id by now; TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
+  async delete(context: RequestContext, request: DeleteTopic): Promise<{ readonly topicId: Buffer }> {
+    const { controller, quotas } = this.#options
+    const { name, commandId, validateOnly } = request
+    await this.#assertDeletable(context, name)
+    const expectedId = idOf(request)
+    const known = controller().image.topicsByName.get(name)
+    // A controller of release 0.1.0 does not compare ids.
+    if (known !== undefined && expectedId !== undefined && known.topicId !== expectedId) {
+      throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} has another id by now`, { topic: name })
+    }
+    const remove = () =>
+      this.#changeAs(context, () => controller().deleteTopic(name, commandId, expectedId, validateOnly))
+    const { topicId } = await quotas.change(context, validateOnly ? 0 : this.#partitionCount(name), remove)
+    return { topicId: Buffer.from(topicId, 'hex') }
+  }
+
+  /**
+   * Errors: UNKNOWN_TOPIC_ID; TOPIC_AUTHORIZATION_FAILED, which includes the name if the caller may describe the topic.
+   * @param topicId 32 hexadecimal digits.
+   */
+  async deleteById(context: RequestContext, topicId: string): Promise<{ readonly name: string }> {
+    const { access, lookup, controller, quotas } = this.#options
+    const { name, partitions } = await lookup.topicOfId(topicId)
+    if (access.allows(context, 'describe', 'topic', name)) access.assert(context, 'delete', 'topic', name)
+    const refusal = refusalById(access, context, 'delete', { name, topicId })
+    if (refusal !== null) throw refusal
+    const remove = () => this.#changeAs(context, () => controller().deleteTopic(name, '', topicId))
+    await quotas.change(context, partitions.length, remove)
+    return { name }
+  }
+
+  async alterConfig(context: RequestContext, request: AlterTopicConfig): Promise<TopicDescription> {
+    const { name, validateOnly, commandId } = request
+    const { access, lookup } = this.#options
+    access.assert(context, 'alter-configs', 'topic', name)
+    const { partitions } = await lookup.topic(name)
+    const command = { name, ...this.#storable(request, partitions[0]!.replicas.length) }
+    this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
+    const { controller } = this.#options
+    const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)
+    const topic = await this.#changeAs(context, alter)
+    const description = this.#describeTopic(context, topic)
+    return access.allows(context, 'describe', 'topic', name) ? description : { ...description, partitions: [] }
+  }
+
+  #storable(change: Pick<AlterTopicConfig, 'set' | 'unset'>, replicationFactor: number): StorableChange {
+    const gate = featureGate(() => this.#options.controller().image.featureLevel)
+    return storableChange(change, gate, quorumOf(replicationFactor))
+  }
+
+  async describeConfig(context: RequestContext, name: string): Promise<readonly TopicConfigEntry[]> {
+    this.#options.access.assert(context, 'describe-configs', 'topic', name)
+    const { configs } = await this.#options.lookup.topic(name)
+    return describeTopicConfig(configs, this.#options.topicDefaults)
+  }
+
+  async describe(context: RequestContext, filter: TopicFilter): Promise<TopicsDescription> {
+    const { controller, lookup, access } = this.#options
+    const isMissing = (name: string): boolean =>
+      !controller().image.topicsByName.has(name) && access.allows(context, 'describe', 'topic', name)
+    if (filter.topics.some(isMissing)) await lookup.catchUp()
+    return this.#describeKnown(context, filter, new TopicAuthorizer(access, context, 'describe'))
+  }
+
+  /**
+   * For repeated descriptions; see {@link watch}.
+   * @returns a function that describes the topics from this broker's current metadata: those of the filter in order, or
+   * all by name.
+   */
+  describer(context: RequestContext, filter: TopicFilter): () => TopicsDescription {
+    const rights = new TopicAuthorizer(this.#options.access, context, 'describe')
+    return () => this.#describeKnown(context, filter, rights)
+  }
+
+  #describeKnown(
+    context: RequestContext,
+    { topics: names, includeInternal, partitions = [] }: TopicFilter,
+    rights: TopicAuthorizer,
+  ): TopicsDescription {
+    const { controller, addresses, access } = this.#options
+    const { image } = controller()
+    const isShown = (name: string): boolean =>
+      (includeInternal || !isInternalTopic(name)) && access.allows(context, 'describe', 'topic', name)
+    const all = (): readonly string[] => [...image.topicsByName.keys()].filter(isShown).sort()
+    const wanted = partitions.length === 0 ? null : new Set(partitions)
+    const describe = (name: string): TopicDescription => {
+      const topic = findTopic(image, name)
+      return topic instanceof StratalogError ? unknownTopic(name, topic) : this.#describeTopic(context, topic, wanted)
+    }
+    return {
+      topics:
+        names.length === 0
+          ? all().map(describe)
+          : names.map((name) => {
+              const refusal = rights.refusal(name)
+              return refusal === null ? describe(name) : unknownTopic(name, refusal)
+            }),
+      brokers: addresses.endpoints(context),
+      clusterId: image.clusterId ?? '',
+      metadataOffset: image.metadataOffset,
+    }
+  }
+
+  /**
+   * Calls `onChange` once for all changes of one turn of the event loop, and less often in a cluster with thousands of partitions,
+   * where a description takes long. @returns how to stop it.
+   */
+  watch(onChange: () => void): () => void {
+    if (this.#watchers.size === 0) {
+      const { controller, cluster, registry, clock } = this.#options
+      const notify = (): void => this.#notify()
+      this.#stopWatching = [
+        ...[controller(), cluster, registry].map((source) => source.onChange(notify)),
+        clock.every(LEADERSHIP_CHECK_MS, () => this.#checkLeadership()),
+      ]
+    }
+    this.#watchers.add(onChange)
+    return () => {
+      if (this.#watchers.delete(onChange) && this.#watchers.size === 0) for (const stop of this.#stopWatching) stop()
+    }
+  }
+
+  #notify(): void {
+    if (this.#isNotifying) return
+    this.#isNotifying = true
+    const { clock } = this.#options
+    const notify = (): void => {
+      this.#isNotifying = false
+      this.#notifiedMs = clock.monotonicMs()
+      for (const onChange of this.#watchers) onChange()
+    }
+    const waitMs = this.#notifiedMs + this.#notificationPauseMs() - clock.monotonicMs()
+    if (waitMs < 1) setImmediate(notify)
+    else clock.schedule(waitMs, notify)
+  }
+
+  #notificationPauseMs(): number {
+    let count = 0
+    for (const { partitions } of this.#options.controller().image.topicsById.values()) count += partitions.length
+    return count / PARTITIONS_TOLD_PER_MS
+  }
+
+  /** Polls, as partitions report a new leader by the same event as every commit: work for each watcher would slow commits. */
+  #checkLeadership(): void {
+    let leadership = 0
+    for (const partition of this.#options.registry.all()) {
+      const { leaderId, leaderEpoch } = partition.inspection
+      const isServing = partition.isServing ? 1 : 0
+      for (const value of [leaderId ?? -1, leaderEpoch, isServing]) leadership = (Math.imul(leadership, 31) + value) | 0
+    }
+    if (leadership !== this.#lastLeadership) this.#notify()
+    this.#lastLeadership = leadership
+  }
+
+  #changeAs<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
+    return this.#options.controller().changeAs(userOf(context), change)
+  }
+
+  /** As this broker knows it now: 0 for a topic that it does not know. */
+  #partitionCount(name: string): number {
+    return this.#options.controller().image.topicsByName.get(name)?.partitions.length ?? 0
+  }
+
+  async #waitForLeaders({ topicId, partitions }: TopicImage): Promise<void> {
+    const { cluster, clock } = this.#options
+    let ledCount = 0
+    // Called on every change, and resumes at the partition where it stopped.
+    const haveLeaders = (): boolean => {
+      const isLed = ({ partition }: PartitionImage): boolean => cluster.leaderOf(topicId, partition).leaderId !== null
+      while (ledCount < partitions.length && isLed(partitions[ledCount]!)) ledCount++
+      return ledCount === partitions.length
+    }
+    await waitForCluster(cluster, clock, haveLeaders, LEADERS_TIMEOUT_MS)
+  }
+
+  /** The replication factor of a topic that is created without one. */
+  defaultReplicationFactor(): number {
+    const { defaultReplicationFactor, cluster } = this.#options
+    const configured = current(defaultReplicationFactor)
+    if (configured > 0) return configured
+    const eligible = [...cluster.liveness().values()].filter((broker) => broker.isUp && takesReplicas(broker))
+    return Math.max(1, Math.min(DEFAULT_REPLICATION_FACTOR_MAX, eligible.length))
+  }
+
+  /** Reveals that a topic does not exist only to a caller with Describe on it. */
+  async #assertDeletable(context: RequestContext, name: string): Promise<void> {
+    const { access, lookup } = this.#options
+    const refusal = access.refusal(context, 'delete', 'topic', name)
+    if (!access.allows(context, 'describe', 'topic', name)) {
+      throw refusal ?? access.refusal(context, 'describe', 'topic', name)!
+    }
+    if (refusal === null) return
+    await lookup.topic(name)
+    throw refusal
+  }
+
+  /** @param wanted partitions; null = all. */
+  #describeTopic(
+    context: RequestContext,
+    topic: TopicImage,
+    wanted: ReadonlySet<number> | null = null,
+  ): TopicDescription {
+    const { name, topicId, partitions, configs } = topic
+    const described = wanted === null ? partitions : partitions.filter(({ partition }) => wanted.has(partition))
+    const { cluster, access } = this.#options
+    const liveness = cluster.liveness()
+    const isOpen = access.allows(context, 'describe-configs', 'topic', name)
+    return {
+      name,
+      topicId: Buffer.from(topicId, 'hex'),
+      error: null,
+      partitions: described.map((partition) => this.#describePartition(context, topic, partition, liveness)),
+      configs: Object.fromEntries(isOpen ? configs : [...configs].filter(([key]) => key === OPEN_CONFIG)),
+      replicationFactor: partitions[0]?.replicas.length ?? 0,
+      internal: isInternalTopic(name),
+    }
+  }
+
+  #describePartition(
+    context: RequestContext,
+    topic: TopicImage,
+    image: PartitionImage,
+    liveness: ReadonlyMap<number, BrokerLiveness>,
+  ): PartitionDescription {
+    const { cluster, registry, addresses } = this.#options
+    const { partition } = image
+    const leader = cluster.contactOf(topic.topicId, image)
+    const replicas = image.replicas.map(({ brokerId }) => brokerId)
+    const replica = registry.get(topic.name, partition)
+    return {
+      partition,
+      leader: addresses.leader(context, leader),
+      replicas,
+      liveReplicas: replicas.filter((brokerId) => liveness.get(brokerId)?.isUp),
+      targetReplicas: (image.target ?? []).map(({ brokerId }) => brokerId),
+      error: this.#servingError(leader, replica),
+      ...(replica instanceof StratalogError ? NO_LOG : logOf(replica)),
+    }
+  }
+
+  /** Null while another broker leads the partition: then it does not matter that this one does not serve it. */
+  #servingError({ leaderId }: PartitionLeader, replica: Partition | StratalogError): StratalogError | null {
+    const { brokerId, errors } = this.#options
+    if (leaderId !== null && leaderId !== brokerId) return null
+    if (replica instanceof StratalogError) return errors.of(replica)
+    if (replica.inspection.isDormant) return null
+    const state = replica.state()
+    return state.kind === 'serving' ? null : errors.of(state.error)
+  }
+}
+
+function idOf({ topicId }: DeleteTopic): string | undefined {
+  if (topicId.length === 0) return undefined
+  if (topicId.length === 16) return Buffer.from(topicId).toString('hex')
+  throw invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
+}
+
+type LogDescription = Pick<
+  PartitionDescription,
+  'logStartOffset' | 'visibleEnd' | 'highWatermark' | 'logBytes' | 'segmentCount'
+>
+
+const NO_LOG: LogDescription = { logStartOffset: -1, visibleEnd: -1, highWatermark: -1, logBytes: 0, segmentCount: 0 }
+
+function logOf(partition: Partition): LogDescription {
+  const { logStartOffset, visibleEnd, highWatermark } = partition.bounds()
+  const { logBytes, inspection } = partition
+  return { logStartOffset, visibleEnd, highWatermark, logBytes, segmentCount: inspection.segmentCount }
+}
+
+function unknownTopic(name: string, error: StratalogError): TopicDescription {
+  return { name, topicId: Buffer.alloc(0), error, partitions: [], configs: {}, replicationFactor: 0, internal: false }
+}

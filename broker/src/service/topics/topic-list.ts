@@ -1,0 +1,188 @@
+/**
+ * Lists topics for operators, with search, sorting and paging. Each topic comes with its rate, size and consumer
+ * groups.
+ *
+ * One request to each broker and one to each coordinator cover all topics, and both are cached for a few seconds, so
+ * that 10,000 topics take no longer than a few.
+ */
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import type { GroupApi } from '../groups/group-api.ts'
+import { isStuck } from '../health/group-problems.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Statistics, TopicFigures } from '../statistics/statistics.ts'
+import type { TopicDescription } from './topic-api.ts'
+import type { TopicLookup } from './topic-lookup.ts'
+
+export type TopicOrder = 'name' | 'partitions' | 'rate' | 'size' | 'retention' | 'lag'
+
+export interface TopicQuery {
+  /** The name must contain each of its words, whatever their case. */
+  readonly words: string
+  readonly order: TopicOrder
+  /** Topics that are left out before the first. */
+  readonly offset: number
+  readonly limit: number
+  /** Whether the system's own topics are among them. */
+  readonly includeInternal: boolean
+}
+
+export interface TopicReader {
+  readonly group: string
+  readonly lagMs: number | null
+  readonly lagRecords: number | null
+  readonly isStuck: boolean
+}
+
+export interface ListedTopic extends TopicFigures {
+  readonly name: string
+  readonly topicId: string
+  readonly isInternal: boolean
+  readonly partitionCount: number
+  readonly replicationFactor: number
+  /** Null = unlimited. */
+  readonly retentionMs: number | null
+  /** Empty if the caller lacks DescribeConfigs, in which case `retentionMs` is null. */
+  readonly cleanupPolicy: string
+  /** By name. */
+  readonly groups: readonly TopicReader[]
+}
+
+export interface TopicPage {
+  /** Topics that the caller may see. */
+  readonly total: number
+  /** The number of those that match the search. */
+  readonly matching: number
+  readonly topics: readonly ListedTopic[]
+}
+
+export interface TopicListOptions {
+  readonly access: AccessControl
+  readonly lookup: TopicLookup
+  readonly statistics: Pick<Statistics, 'topics'>
+  readonly groups: Pick<GroupApi, 'listProgress'>
+  readonly image: () => { readonly topicsByName: ReadonlyMap<string, TopicImage> }
+  readonly clock: { nowMs(): number }
+  /** Topic defaults from the broker's settings. */
+  readonly topicDefaults: TopicDefaults
+}
+
+interface KnownTopic extends Pick<TopicImage, 'name' | 'topicId' | 'configs'> {
+  readonly partitions: ReadonlyArray<{ readonly replicas: readonly unknown[] }>
+}
+
+/** A topic's place in any order but that by name; null comes last. */
+type SortKey = (topic: ListedTopic) => number | null
+
+const SORT_KEYS: Readonly<Record<Exclude<TopicOrder, 'name'>, SortKey>> = {
+  partitions: ({ partitionCount }) => partitionCount,
+  rate: ({ rates }) => rates?.bytesIn ?? null,
+  size: ({ logBytes }) => logBytes,
+  retention: ({ retentionMs, cleanupPolicy }) =>
+    cleanupPolicy === '' ? null : (retentionMs ?? Number.POSITIVE_INFINITY),
+  lag: ({ groups }) => largest(groups.map(({ lagMs }) => lagMs)),
+}
+
+export class TopicList {
+  readonly #options: TopicListOptions
+
+  constructor(options: TopicListOptions) {
+    this.#options = options
+  }
+
+  /** Topics that the caller may not describe are left out. All orders but that by name begin with the most. */
+  async list(context: RequestContext, query: TopicQuery): Promise<TopicPage> {
+    const { access, image } = this.#options
+    const { words, order, offset, limit, includeInternal } = query
+    const describe = await this.#describer(context)
+    const visible = [...image().topicsByName.values()].filter(
+      ({ name }) => (includeInternal || !isInternalTopic(name)) && access.allows(context, 'describe', 'topic', name),
+    )
+    const wanted = words.toLowerCase().split(/\s+/)
+    const matching = visible
+      .filter(({ name }) => wanted.every((word) => name.toLowerCase().includes(word)))
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
+    const page = <Item>(items: readonly Item[]): readonly Item[] => items.slice(offset, offset + limit)
+    const topics =
+      order === 'name' ? page(matching).map(describe) : page(sorted(matching.map(describe), SORT_KEYS[order]))
+    return { total: visible.length, matching: matching.length, topics }
+  }
+
+  /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
+  async one(context: RequestContext, name: string): Promise<ListedTopic> {
+    const { access, lookup } = this.#options
+    access.assert(context, 'describe', 'topic', name)
+    const topic = await lookup.topic(name)
+    return (await this.#describer(context))(topic)
+  }
+
+  /** Describes a topic that the caller has just created or changed, possibly in a dry run. */
+  async changed(context: RequestContext, topic: TopicDescription): Promise<ListedTopic> {
+    const { name, topicId, partitions, configs, replicationFactor } = topic
+    const settings = new Map(Object.entries(configs))
+    const replicas = Array.from({ length: replicationFactor })
+    const placed = partitions.map(() => ({ replicas }))
+    return (await this.#describer(context))({
+      name,
+      topicId: topicId.toString('hex'),
+      partitions: placed,
+      configs: settings,
+    })
+  }
+
+  async #describer(context: RequestContext): Promise<(topic: KnownTopic) => ListedTopic> {
+    const { access, statistics, topicDefaults } = this.#options
+    const [figures, readers] = await Promise.all([statistics.topics(), this.#readers(context)])
+    return ({ name, topicId, partitions, configs }) => {
+      const { retentionMs, cleanupPolicy } = resolveTopicConfig(configs, topicDefaults)
+      const hasRetention = retentionMs >= 0 && retentionMs < Number.MAX_SAFE_INTEGER
+      const isOpen = access.allows(context, 'describe-configs', 'topic', name)
+      return {
+        name,
+        topicId,
+        isInternal: isInternalTopic(name),
+        partitionCount: partitions.length,
+        replicationFactor: partitions[0]?.replicas.length ?? 0,
+        retentionMs: isOpen && hasRetention ? retentionMs : null,
+        cleanupPolicy: isOpen ? cleanupPolicy : '',
+        groups: readers.get(name) ?? [],
+        ...figures(topicId, partitions.length),
+      }
+    }
+  }
+
+  /** By topic, those groups that the caller may see. */
+  async #readers(context: RequestContext): Promise<ReadonlyMap<string, readonly TopicReader[]>> {
+    const { groups } = await this.#options.groups.listProgress(context)
+    const nowMs = this.#options.clock.nowMs()
+    const readers = new Map<string, TopicReader[]>()
+    for (const progress of groups) {
+      const { groupId: group, topics, stalls } = progress
+      const isGroupStuck = isStuck(progress, nowMs)
+      for (const { topic, lagMs, lagRecords } of topics) {
+        const reader = {
+          group,
+          lagMs,
+          lagRecords,
+          isStuck: isGroupStuck && stalls.some((stall) => stall.topic === topic),
+        }
+        const known = readers.get(topic)
+        if (known === undefined) readers.set(topic, [reader])
+        else known.push(reader)
+      }
+    }
+    return readers
+  }
+}
+
+/** The most first; equal ones stay in their order. */
+export function sorted<Item>(items: readonly Item[], keyOf: (item: Item) => number | null): readonly Item[] {
+  const keyed = items.map((item) => ({ item, key: keyOf(item) ?? Number.NEGATIVE_INFINITY }))
+  return keyed.sort((a, b) => (a.key === b.key ? 0 : b.key - a.key)).map(({ item }) => item)
+}
+
+export function largest(values: readonly (number | null)[]): number | null {
+  return values.reduce((a, b) => (a === null || (b !== null && b > a) ? b : a), null)
+}

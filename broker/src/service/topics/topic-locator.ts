@@ -1,0 +1,242 @@
+/**
+ * Locates partitions and brokers for clients that are about to read or write.
+ *
+ * A missing topic is auto-created on first use if the client requests that and the broker's settings allow it.
+ */
+import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { waitForCluster } from '../../cluster/cluster-wait.ts'
+import type { ControllerClient } from '../../controller/controller-client.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { checkTopicName, isInternalTopic } from '../../metadata/topic-name.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
+import { current, type Live } from '../../runtime/live.ts'
+import { type AccessControl, creationRights } from '../../security/access-control.ts'
+import type { BrokerAddresses, BrokerEndpoint } from '../cluster/broker-addresses.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicApi } from './topic-api.ts'
+import { type TopicLookup, unknownTopicId } from './topic-lookup.ts'
+import { refusalById } from './topic-names.ts'
+
+export interface LocatedPartition extends PartitionLeader {
+  readonly partition: number
+  /** Brokers that hold it, the preferred leader first. */
+  readonly replicas: readonly number[]
+  readonly liveReplicas: readonly number[]
+}
+
+export interface LocatedTopic {
+  readonly name: string
+  /** 32 hexadecimal digits. */
+  readonly topicId: string
+  readonly isInternal: boolean
+  readonly partitions: readonly LocatedPartition[]
+}
+
+/** A topic by its name, or by its id of 32 hexadecimal digits. */
+export type TopicReference = { readonly name: string } | { readonly topicId: string }
+
+/** As metadata.proto has it. */
+export interface LeaderWait {
+  readonly topic: string
+  readonly partition: number
+  readonly leaderEpoch: number
+  readonly maxMs: number
+}
+
+export interface ClusterMembers {
+  readonly clusterId: string
+  /** A broker that accepts admin requests. Any broker does, because it forwards them to the controller. */
+  readonly controllerId: number
+  readonly brokers: readonly ClusterMember[]
+}
+
+export interface ClusterMember extends BrokerEndpoint {
+  readonly isUp: boolean
+}
+
+export interface TopicLocatorOptions {
+  readonly access: AccessControl
+  readonly brokerId: number
+  /** Available once the broker has opened its metadata replica. */
+  readonly controller: () => ControllerClient
+  readonly cluster: ClusterView
+  readonly lookup: TopicLookup
+  readonly addresses: BrokerAddresses
+  readonly topics: TopicApi
+  readonly clock: Clock
+  readonly logger: EventLog
+  /** Whether topics are created at their first use. */
+  readonly createsTopics: Live<boolean>
+}
+
+/** Maximum time that a response waits for new topics. Slower ones appear when the client retries. */
+const CREATION_WAIT_MS = 2000
+/** Maximum time that a response waits for a leader. */
+const LEADER_WAIT_MS_MAX = 1000
+
+export class TopicLocator {
+  readonly #options: TopicLocatorOptions
+  /** Topics that are being created, by name. */
+  readonly #creating = new Map<string, Promise<void>>()
+
+  constructor(options: TopicLocatorOptions) {
+    this.#options = options
+  }
+
+  /** All brokers by id, as this one knows them now. */
+  members(context: RequestContext): ClusterMembers {
+    const { brokerId, cluster, addresses } = this.#options
+    const liveness = cluster.liveness()
+    return {
+      clusterId: this.#image.clusterId ?? '',
+      controllerId: cluster.controllerId() ?? brokerId,
+      brokers: addresses.endpoints(context).map((endpoint) => {
+        return { ...endpoint, isUp: liveness.get(endpoint.brokerId)?.isUp === true }
+      }),
+    }
+  }
+
+  /** All topics by name that the caller may describe, the system's own too. */
+  all(context: RequestContext): LocatedTopic[] {
+    const { access, cluster } = this.#options
+    const liveness = cluster.liveness()
+    const topics = [...this.#image.topicsByName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+    const shown = topics.filter(({ name }) => access.allows(context, 'describe', 'topic', name))
+    return shown.map((topic) => this.#locate(topic, liveness))
+  }
+
+  /**
+   * In the order of the references. Errors of a topic: TOPIC_AUTHORIZATION_FAILED, whether it exists or not;
+   * UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_TOPIC; those of its creation.
+   * @param mayCreate whether the client wants topics that do not exist to be created.
+   */
+  async find(
+    context: RequestContext,
+    references: readonly TopicReference[],
+    mayCreate: boolean,
+  ): Promise<(LocatedTopic | StratalogError)[]> {
+    const { access, lookup, createsTopics, cluster } = this.#options
+    const refusals = references.map((reference) =>
+      'name' in reference ? access.refusal(context, 'describe', 'topic', reference.name) : null,
+    )
+    const allowed = references.filter((_, place) => refusals[place] === null)
+    if (allowed.some((reference) => this.#topic(reference) instanceof StratalogError)) await lookup.catchUp()
+    const failures = mayCreate && current(createsTopics) ? await this.#createMissing(context, allowed) : null
+    const liveness = cluster.liveness()
+    return references.map((reference, place) => {
+      const refusal = refusals[place]!
+      if (refusal !== null) return refusal
+      const topic = this.#topic(reference)
+      if (!(topic instanceof StratalogError)) {
+        const refusalOfId = 'name' in reference ? null : refusalById(access, context, 'describe', topic)
+        return refusalOfId ?? this.#locate(topic, liveness)
+      }
+      return ('name' in reference ? failures?.get(reference.name) : null) ?? topic
+    })
+  }
+
+  /**
+   * Resolves when a newer leader than the one that the client knows serves the partition, or on timeout. Resolves
+   * immediately if the topic does not exist or the client may not describe it.
+   */
+  async nextLeader(context: RequestContext, { topic, partition, leaderEpoch, maxMs }: LeaderWait): Promise<void> {
+    const { access, cluster, clock } = this.#options
+    const isVisible = access.allows(context, 'describe', 'topic', topic)
+    const topicId = isVisible ? this.#image.topicsByName.get(topic)?.topicId : undefined
+    if (topicId === undefined) return
+    const isThere = (): boolean => {
+      const next = cluster.servingLeaderOf(topicId, partition)
+      return next.leaderId !== null && next.leaderEpoch > leaderEpoch
+    }
+    await waitForCluster(cluster, clock, isThere, Math.min(maxMs, LEADER_WAIT_MS_MAX))
+  }
+
+  get #image(): MetadataImage {
+    return this.#options.controller().image
+  }
+
+  #topic(reference: TopicReference): TopicImage | StratalogError {
+    const { topicsById, topicsByName } = this.#image
+    if ('topicId' in reference) return topicsById.get(reference.topicId) ?? unknownTopicId(reference.topicId)
+    const { name } = reference
+    const unknown = (): StratalogError =>
+      checkTopicName(name) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name })
+    return topicsByName.get(name) ?? unknown()
+  }
+
+  #locate({ name, topicId, partitions }: TopicImage, liveness: ReadonlyMap<number, BrokerLiveness>): LocatedTopic {
+    const isUp = (brokerId: number): boolean => liveness.get(brokerId)?.isUp === true
+    return {
+      name,
+      topicId,
+      isInternal: isInternalTopic(name),
+      partitions: partitions.map((placed) => {
+        const { partition, replicas } = placed
+        const { leaderId, leaderEpoch } = this.#options.cluster.contactOf(topicId, placed)
+        const ids = replicas.map(({ brokerId }) => brokerId)
+        return { partition, leaderId, leaderEpoch, replicas: ids, liveReplicas: ids.filter(isUp) }
+      }),
+    }
+  }
+
+  /** @param references that the caller may describe. @returns why topics could not be created, by name. */
+  async #createMissing(
+    context: RequestContext,
+    references: readonly TopicReference[],
+  ): Promise<ReadonlyMap<string, StratalogError>> {
+    const failures = new Map<string, StratalogError>()
+    const missing = references.flatMap((reference) => {
+      if (!('name' in reference) || isInternalTopic(reference.name)) return []
+      const topic = this.#topic(reference)
+      return topic instanceof StratalogError && topic.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? [reference.name] : []
+    })
+    if (missing.length === 0) return failures
+    const { access, clock } = this.#options
+    const { promise: isTimeUp, resolve } = withResolvers<void>()
+    const cancel = clock.schedule(CREATION_WAIT_MS, resolve)
+    const creations = missing.map(async (name) => {
+      try {
+        // Authorize each caller, because it may join a creation that another caller started.
+        const refusal = access.refusalOfAll(context, creationRights(name))
+        if (refusal !== null) throw refusal
+        await this.#create(context, name)
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        failures.set(name, error)
+      }
+    })
+    try {
+      await Promise.race([isTimeUp, Promise.all(creations)])
+    } finally {
+      cancel()
+    }
+    return failures
+  }
+
+  /** Creates a topic. Concurrent callers share one request. */
+  #create(context: RequestContext, name: string): Promise<void> {
+    const present = this.#creating.get(name)
+    if (present !== undefined) return present
+    const creation = this.#createNow(context, name).finally(() => this.#creating.delete(name))
+    this.#creating.set(name, creation)
+    return creation
+  }
+
+  async #createNow(context: RequestContext, name: string): Promise<void> {
+    const { topics, logger } = this.#options
+    const defaults = { partitionCount: null, replicationFactor: null, configs: {}, validateOnly: false, commandId: '' }
+    try {
+      const { partitions, replicationFactor } = await topics.create(context, { name, ...defaults })
+      const { clientId, connection } = context
+      const { clientAddress } = connection
+      const fields = { topic: name, partitions: partitions.length, replicationFactor, clientId, clientAddress }
+      logger.info(fields, 'created a topic at its first use')
+    } catch (error) {
+      // Another broker, or a person, was faster.
+      if (!isStratalogError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    }
+  }
+}

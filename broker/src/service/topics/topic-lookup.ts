@@ -1,0 +1,51 @@
+/** Finds topics by name, also those that were created through another broker a moment ago. */
+import { StratalogError } from '@stratalog/proto'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { findPartition, findTopic } from '../../controller/commands.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { CoalescedTask } from '../../runtime/coalesced-task.ts'
+
+export class TopicLookup {
+  readonly #image: () => MetadataImage
+  readonly #catchUps: CoalescedTask
+
+  constructor(image: () => MetadataImage, cluster: Pick<ClusterView, 'catchUp'>) {
+    this.#image = image
+    this.#catchUps = new CoalescedTask(() => cluster.catchUp())
+  }
+
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  async topic(name: string): Promise<TopicImage> {
+    if (!this.#image().topicsByName.has(name)) await this.catchUp()
+    return found(findTopic(this.#image(), name))
+  }
+
+  /** Errors: UNKNOWN_TOPIC_ID. @param topicId 32 hexadecimal digits. */
+  async topicOfId(topicId: string): Promise<TopicImage> {
+    if (!this.#image().topicsById.has(topicId)) await this.catchUp()
+    return found(this.#image().topicsById.get(topicId) ?? unknownTopicId(topicId))
+  }
+
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  async partition(name: string, partition: number): Promise<PartitionImage & { readonly topicId: string }> {
+    const topic = await this.topic(name)
+    return { ...found(findPartition(topic, partition)), topicId: topic.topicId }
+  }
+
+  /**
+   * Applies the metadata that was committed before the call, or gives up after about a second. Concurrent calls are
+   * coalesced: at most one controller request is in flight and one is queued.
+   */
+  catchUp(): Promise<void> {
+    return this.#catchUps.run()
+  }
+}
+
+export function unknownTopicId(topicId: string): StratalogError {
+  return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
+}
+
+function found<Value>(value: Value | StratalogError): Value {
+  if (value instanceof StratalogError) throw value
+  return value
+}

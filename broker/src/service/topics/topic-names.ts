@@ -1,0 +1,50 @@
+/** The names of topics, for clients that know them by their ids. */
+import { StratalogError } from '@stratalog/proto'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { principalText } from '../../security/principal.ts'
+import type { RequestContext } from '../request-context.ts'
+import { unknownTopicId } from './topic-lookup.ts'
+
+/** The operations that can refer to a topic by id. */
+export type TopicOperation = 'read' | 'write' | 'describe' | 'delete'
+
+export class TopicNames {
+  readonly #image: () => MetadataImage
+  readonly #access: AccessControl
+
+  constructor(image: () => MetadataImage, access: AccessControl) {
+    this.#image = image
+    this.#access = access
+  }
+
+  /**
+   * Returns the name or an error: UNKNOWN_TOPIC_ID, because this broker may not know the topic yet;
+   * TOPIC_AUTHORIZATION_FAILED, which does not reveal the name.
+   * @param topicId 32 hexadecimal digits.
+   */
+  of(context: RequestContext, operation: TopicOperation, topicId: string): string | StratalogError {
+    const name = this.#image().topicsById.get(topicId)?.name
+    if (name === undefined) return unknownTopicId(topicId)
+    return refusalById(this.#access, context, operation, { name, topicId }) ?? name
+  }
+
+  /** For the broker's own cleanup; the client may no longer be allowed to see it. Null for an unknown id. */
+  unchecked(topicId: string): string | null {
+    return this.#image().topicsById.get(topicId)?.name ?? null
+  }
+}
+
+/** Returns an error if the caller may not perform the operation on a topic that it identified by id; otherwise null. */
+export function refusalById(
+  access: AccessControl,
+  context: RequestContext,
+  operation: TopicOperation,
+  { name, topicId }: { readonly name: string; readonly topicId: string },
+): StratalogError | null {
+  // An allowed request is authorized again by name, and the mode `log` records it then.
+  if (access.allows(context, operation, 'topic', name)) return null
+  access.refusal(context, operation, 'topic', name)
+  const text = `${principalText(context.principal)} has no right to ${operation} the topic with id ${topicId}`
+  return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text)
+}

@@ -1,0 +1,102 @@
+/** Describes and changes a topic's settings for operators, and estimates the data that a change would delete. */
+
+import {
+  describeTopicConfig,
+  normalizeTopicConfigs,
+  type TopicConfigKey,
+  type TopicConfigSource,
+  type TopicDefaults,
+  topicConfigKey,
+} from '../../config/topic-config.ts'
+import { withNote } from '../../config/topic-settings.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Statistics } from '../statistics/statistics.ts'
+import type { AlterTopicConfig, TopicApi } from './topic-api.ts'
+import type { TopicLookup } from './topic-lookup.ts'
+
+export interface TopicSetting {
+  readonly name: string
+  readonly value: string
+  readonly source: TopicConfigSource
+  /** The value that applies unless the topic overrides it. */
+  readonly inherited: string
+  readonly text: string
+  readonly type: TopicConfigKey['type']['kind']
+  /** Null for none. */
+  readonly unit: 'ms' | 'bytes' | null
+  /** In words. */
+  readonly allowed: string
+  /** Empty unless it is a choice. */
+  readonly choices: readonly string[]
+}
+
+export interface SettingsChange {
+  readonly settings: readonly TopicSetting[]
+  /**
+   * The estimated additional bytes that retention deletes from all replicas with the new settings; null if a broker
+   * does not respond.
+   */
+  readonly deletedBytes: number | null
+}
+
+export interface TopicSettingsOptions {
+  readonly access: AccessControl
+  readonly lookup: TopicLookup
+  readonly topics: Pick<TopicApi, 'alterConfig'>
+  readonly statistics: Pick<Statistics, 'expiringBytes'>
+  /** Topic defaults from the broker's settings. */
+  readonly topicDefaults: TopicDefaults
+}
+
+/** The settings that affect retention. */
+const RETENTION_SETTINGS: ReadonlySet<string> = new Set(['cleanup.policy', 'retention.ms', 'retention.bytes'])
+
+export class TopicSettings {
+  readonly #options: TopicSettingsOptions
+
+  constructor(options: TopicSettingsOptions) {
+    this.#options = options
+  }
+
+  /** Those that were set on the topic first. Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
+  async describe(context: RequestContext, name: string): Promise<readonly TopicSetting[]> {
+    const { access, lookup, topicDefaults } = this.#options
+    access.assert(context, 'describe-configs', 'topic', name)
+    return settingsOf((await lookup.topic(name)).configs, topicDefaults)
+  }
+
+  /** Errors: those of TopicApi.alterConfig. */
+  async change(context: RequestContext, change: AlterTopicConfig): Promise<SettingsChange> {
+    const { access, lookup, topics, statistics, topicDefaults } = this.#options
+    const { name, set, unset } = change
+    access.assert(context, 'alter-configs', 'topic', name)
+    const topic = await lookup.topic(name)
+    const configs = new Map([...topic.configs, ...normalizeTopicConfigs(set)])
+    for (const key of unset) configs.delete(key)
+    const concernsRetention = [...Object.keys(set), ...unset].some((key) => RETENTION_SETTINGS.has(key))
+    // Before the change: retention may begin right after it.
+    const deletedBytes = concernsRetention ? await statistics.expiringBytes(topic, configs) : 0
+    await topics.alterConfig(context, change)
+    return { settings: settingsOf(configs, topicDefaults), deletedBytes }
+  }
+}
+
+export function settingsOf(configs: ReadonlyMap<string, string>, topicDefaults: TopicDefaults): TopicSetting[] {
+  const settings = describeTopicConfig(configs, topicDefaults).map(({ key, value, source, documentation, note }) => {
+    const { type, field, default: fallback } = topicConfigKey(key)!
+    return {
+      name: key,
+      value,
+      source,
+      inherited: topicDefaults.get(key) ?? fallback,
+      text: field === null ? documentation : withNote(documentation, note),
+      type: type.kind,
+      unit: key.endsWith('.ms') ? ('ms' as const) : key.endsWith('.bytes') ? ('bytes' as const) : null,
+      allowed: type.allowed,
+      choices: type.choices,
+    }
+  })
+  const isOwn = ({ source }: TopicSetting): boolean => source === 'topic'
+  return [...settings.filter(isOwn), ...settings.filter((setting) => !isOwn(setting))]
+}
