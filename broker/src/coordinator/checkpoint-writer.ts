@@ -14,7 +14,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { AppliedPosition } from './applied-position.ts'
 import type { CoordinatorRecord, DelayedRecord } from './consumer-groups/group-records.ts'
 import type { GroupShard } from './consumer-groups/group-shard.ts'
-import type { GroupRecordStore } from './group-record-store.ts'
+import type { GroupRecordStore } from './group-host/group-record-store.ts'
 
 export interface CheckpointWriterOptions {
   readonly shard: GroupShard

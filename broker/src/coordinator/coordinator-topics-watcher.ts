@@ -14,9 +14,9 @@ import type { Partition } from '../partition/partition.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
-import type { GroupCoordinator, Hosting } from './group-coordinator.ts'
+import type { GroupCoordinator, Hosting } from './group-host/group-coordinator.ts'
 import { TopicCatalogBuilder } from './topic-catalog-builder.ts'
-import type { TransactionCoordinator } from './transaction-coordinator.ts'
+import type { TransactionCoordinator } from './transaction-host/transaction-coordinator.ts'
 
 export interface CoordinatorTopicsWatcherOptions {
   readonly brokerId: number

@@ -4,8 +4,8 @@ import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { current, type Live } from '../runtime/live.ts'
 import { CoordinatorTopicsWatcher, type CoordinatorTopicsWatcherOptions } from './coordinator-topics-watcher.ts'
-import { GroupCoordinator, type GroupCoordinatorOptions } from './group-coordinator.ts'
-import { TransactionCoordinator } from './transaction-coordinator.ts'
+import { GroupCoordinator, type GroupCoordinatorOptions } from './group-host/group-coordinator.ts'
+import { TransactionCoordinator } from './transaction-host/transaction-coordinator.ts'
 import type { TransactionConfig } from './transactions/transaction-requests.ts'
 
 export interface CoordinatorsOptions extends Omit<GroupCoordinatorOptions, 'catchUpMetadata'> {

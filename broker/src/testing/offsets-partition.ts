@@ -1,14 +1,14 @@
 /** A replica of a partition of the offsets topic in memory, and members that send heartbeats to it. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { ActiveCoordinator } from '../coordinator/active-coordinator.ts'
 import type {
   CommittedOffset,
   HeartbeatRequest,
   HeartbeatResponse,
 } from '../coordinator/consumer-groups/group-types.ts'
 import { type TopicCatalog, topicsOf } from '../coordinator/consumer-groups/topic-catalog.ts'
-import { CoordinatorPartition } from '../coordinator/coordinator-partition.ts'
-import { GroupRecordStore } from '../coordinator/group-record-store.ts'
+import type { ActiveCoordinator } from '../coordinator/group-host/active-coordinator.ts'
+import { CoordinatorPartition } from '../coordinator/group-host/coordinator-partition.ts'
+import { GroupRecordStore } from '../coordinator/group-host/group-record-store.ts'
 import { TEST_GROUPS } from './group-settings.ts'
 import { ManualClock, settled } from './manual-clock.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from './memory-replicated-log.ts'

@@ -1,8 +1,9 @@
 /** The coordinator's side of backup and restore: serves the requests that BackupApi forwards. */
-import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
+
 import type { GroupStatePage } from '../../coordinator/consumer-groups/group-backup.ts'
 import type { StagedListing } from '../../coordinator/consumer-groups/group-types.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
 import type { DelayedJobs } from '../queues/delayed-jobs.ts'

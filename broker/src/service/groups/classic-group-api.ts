@@ -25,7 +25,7 @@ import type {
   MemberIdentity,
 } from '../../coordinator/consumer-groups/group-types.ts'
 import { answer } from '../../coordinator/consumer-groups/offsets.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import { resultOrError } from '../result-or-error.ts'

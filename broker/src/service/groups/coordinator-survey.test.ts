@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { partitionOfGroup } from '../../coordinator/group-coordinator.ts'
+import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import { CoordinatorSurvey, type CoordinatorSurveyOptions, type Term } from './coordinator-survey.ts'
 
 /** One group for each of the two partitions. */

@@ -8,7 +8,7 @@
  */
 import * as v from '@badrap/valita'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { partitionOfGroup } from '../../coordinator/group-coordinator.ts'
+import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import {
   EMPTY_BODY,

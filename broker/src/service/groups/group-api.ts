@@ -8,7 +8,6 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import { LogPositions } from '../../cluster/log-positions.ts'
-import type { ShardCommand } from '../../coordinator/active-coordinator.ts'
 import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
 import { checkGroupId, checkOptionalGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type {
@@ -19,6 +18,7 @@ import type {
   MemberIdentity,
   Stall,
 } from '../../coordinator/consumer-groups/group-types.ts'
+import type { ShardCommand } from '../../coordinator/group-host/active-coordinator.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { invalidField } from '../invalid-field.ts'

@@ -14,7 +14,7 @@ import type {
   Subscription,
 } from '../../coordinator/consumer-groups/group-types.ts'
 import type { TopicCatalog } from '../../coordinator/consumer-groups/topic-catalog.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { type NamedAssignment, namedAssignment, type TopicName } from './group-topics.ts'

@@ -8,7 +8,7 @@
 import type { LogPosition, LogPositions, PositionQuery } from '../../cluster/log-positions.ts'
 import type { GroupOffset, GroupPosition } from '../../coordinator/consumer-groups/group-progress.ts'
 import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
 export interface TopicLag {

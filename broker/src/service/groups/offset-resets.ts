@@ -5,7 +5,7 @@
 import { StratalogError } from '@stratalog/proto'
 import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
 import { type Assignment, assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { GroupLocator } from './group-locator.ts'
 import { findPartitions, hexOf, type TopicName, type TopicPartitions, topicName } from './group-topics.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { CommittedOffset } from '../../coordinator/consumer-groups/group-types.ts'
-import type { CoordinatorPartition } from '../../coordinator/coordinator-partition.ts'
+import type { CoordinatorPartition } from '../../coordinator/group-host/coordinator-partition.ts'
 import type { Outcome } from '../../coordinator/transactions/transaction-types.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'

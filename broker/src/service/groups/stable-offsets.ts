@@ -3,8 +3,8 @@
  * response waits for its outcome; otherwise the records that it processed would be processed again.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
-import type { ShardCommand } from '../../coordinator/active-coordinator.ts'
 import type { CommittedOffset } from '../../coordinator/consumer-groups/group-types.ts'
+import type { ShardCommand } from '../../coordinator/group-host/active-coordinator.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { RequestContext } from '../request-context.ts'
 

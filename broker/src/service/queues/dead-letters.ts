@@ -3,7 +3,7 @@
  * queue, or with the first dead letter if a group consumes an ordinary topic.
  */
 import { DEAD_SUFFIX, isStratalogError, JOB_HEADERS, jobPlacement, StratalogError } from '@stratalog/proto'
-import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'

@@ -4,7 +4,7 @@
  * An import records its progress as one more stored id (the marker), which expires like the id of an enqueued job. Without it, a retried
  * import would bring back jobs that have run or were cancelled since.
  */
-import type { DueJob, GroupRecordStore } from '../../coordinator/group-record-store.ts'
+import type { DueJob, GroupRecordStore } from '../../coordinator/group-host/group-record-store.ts'
 import { invalidField } from '../invalid-field.ts'
 import { storedBytes } from './delayed-job-check.ts'
 import { importMarkerId, isMarkerId } from './delayed-job-ids.ts'

@@ -1,7 +1,7 @@
 /** Selects the due jobs to enqueue as one batch, and converts them to queue records. */
 import { JOB_HEADERS, jobPlacement, partitionForKey } from '@stratalog/proto'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
-import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { DEAD_HEADERS, isDeadLetterQueue } from './dead-letter-format.ts'
 import { type JobRecord, storedBytes, withHeader } from './delayed-job-check.ts'
 import { publicId } from './delayed-job-ids.ts'

@@ -10,7 +10,7 @@
  * been no other term since.
  */
 import { StratalogError } from '@stratalog/proto'
-import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { TOPIC_MARKER_ID } from './delayed-job-ids.ts'
 import type { DelayedJobTable, RemovedJob } from './delayed-job-table.ts'
 import { DUE_MS_MAX, ID_ONLY } from './job-times.ts'

@@ -9,7 +9,7 @@
 import { randomBytes } from 'node:crypto'
 import { withResolvers } from '@stratalog/proto'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
-import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { TopicBinding } from './delayed-job-binding.ts'
 import { assertStorable, storedBytes } from './delayed-job-check.ts'

@@ -1,5 +1,5 @@
 /** Finds and lists a queue's delayed jobs and schedules as clients see them. Changes nothing. */
-import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { type JobRecord, storedBytes } from './delayed-job-check.ts'
 import { immediateId, publicId } from './delayed-job-ids.ts'
 import type { DelayedJobTable } from './delayed-job-table.ts'

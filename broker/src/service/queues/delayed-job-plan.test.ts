@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
-import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { JobPlan } from './delayed-job-plan.ts'
 import { ID_ONLY } from './job-times.ts'
 

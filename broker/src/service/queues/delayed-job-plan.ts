@@ -1,6 +1,6 @@
 /** Decides how new jobs affect stored jobs with the same ids: deduplication, replacement, and redeclared schedules. */
 import { isDeepStrictEqual } from 'node:util'
-import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { immediateId } from './delayed-job-ids.ts'
 import type { Change } from './delayed-job-table.ts'
 import { isSchedule, nextRunMs } from './job-times.ts'

@@ -10,7 +10,7 @@
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
 import type { JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
-import type { DueJob } from '../../coordinator/group-record-store.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
 import type { BatchAppend } from './batch-append.ts'
 import { type JobBatch, nextBatch, withPriority, withPutId } from './delayed-job-batch.ts'

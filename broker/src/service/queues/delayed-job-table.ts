@@ -4,10 +4,10 @@
  * The store lags behind the log, so queries hide jobs whose removal is committed but not applied.
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
-import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import type { DelayedJob, DelayedRecord, JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
-import type { DueJob } from '../../coordinator/group-record-store.ts'
-import type { DelayedJobTime } from '../../coordinator/group-rows.ts'
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
+import type { DelayedJobTime } from '../../coordinator/group-host/group-rows.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { JobCount } from './job-count.ts'
 

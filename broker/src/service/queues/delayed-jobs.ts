@@ -3,8 +3,8 @@
  * enqueues them when they are due (delayed-queue.ts). Until then they take no memory and keep no log from being trimmed.
  */
 import { isStratalogError } from '@stratalog/proto'
-import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { DelayedJobImport, DelayedJobPage, ImportProgress } from './delayed-job-backup.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delayed-job-listing.ts'

@@ -6,7 +6,7 @@
  */
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
-import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import {
   type DelayedJobImport,
   type DelayedJobPage,

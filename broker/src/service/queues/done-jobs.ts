@@ -7,7 +7,7 @@
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'

@@ -1,7 +1,7 @@
 /** The queues that are open on this broker. Keeps them in step with changes to the records of their groups. */
 import { StratalogError } from '@stratalog/proto'
-import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import type { GroupRecord } from '../../coordinator/consumer-groups/group-records.ts'
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import { NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
 import type { Queue } from './queue.ts'
 

@@ -1,6 +1,6 @@
 /** The services with which operators observe and control queues, and their periodic work. */
 import { isStratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { DetailedBacklog } from './backlog.ts'
 import { FreshJobs, type FreshJobsOptions } from './fresh-jobs.ts'

@@ -6,9 +6,9 @@
  */
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
-import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import { START_POSITION } from '../../coordinator/consumer-groups/queue-positions.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { NO_CONTROLS, type OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'

@@ -7,7 +7,7 @@
 import { featureGate, featureRefusal } from '../../config/feature-levels.ts'
 import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'

@@ -6,7 +6,7 @@
  */
 import { isStratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'

@@ -15,8 +15,8 @@
 import { setMaxListeners } from 'node:events'
 import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
-import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import { partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type {

@@ -1,7 +1,7 @@
 /** Keeps a dead letter whose group no longer works on the queue: all other groups would skip its job, and it would then be deleted. */
 import * as v from '@badrap/valita'
 import { JOB_HEADERS, StratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isUnknownRequest, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'

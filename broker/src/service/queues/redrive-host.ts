@@ -9,7 +9,7 @@
 import * as v from '@badrap/valita'
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Delivery, JobPlace } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'

@@ -3,7 +3,7 @@
  * then the groups drop the transaction.
  */
 import { StratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
 import type { Queue } from './queue.ts'
 import type { QueueHost } from './queue-host.ts'

@@ -4,7 +4,7 @@
  * Unauthorized topics are rejected before their existence is checked.
  */
 import { StratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import {
   failedOffset,

@@ -11,7 +11,7 @@ import {
 } from '../../config/group-settings.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import {
   EMPTY_BODY,

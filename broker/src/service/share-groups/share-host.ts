@@ -7,10 +7,10 @@
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type GroupStart, shareGroupConfig } from '../../config/group-settings.ts'
-import type { ActiveCoordinator } from '../../coordinator/active-coordinator.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import { JOIN_EPOCH } from '../../coordinator/consumer-groups/group-types.ts'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
 import {
   type AssignedTopic,

@@ -1,6 +1,6 @@
 /** Waits for the metadata when a request names topics that are unknown here: another broker may have created them a moment ago. */
 import { StratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { findTopic, type TopicName } from '../groups/group-topics.ts'
 import type { TopicLookup } from './topic-lookup.ts'
 

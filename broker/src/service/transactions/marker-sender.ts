@@ -10,7 +10,7 @@
  * while, because participants query the outcome themselves.
  */
 import { isStratalogError } from '@stratalog/proto'
-import type { ActiveTransactions } from '../../coordinator/active-transactions.ts'
+import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
 import { TOPIC_DELETED_AFTER_MS } from '../../metadata/metadata-image.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'

@@ -5,7 +5,7 @@
  * There is no cost without transactions: a partition is tracked only from its first transactional batch.
  */
 import { isStratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Question } from '../../coordinator/transactions/transaction-requests.ts'
 import { type Participant, participantKey } from '../../coordinator/transactions/transaction-types.ts'
 import type { Partition } from '../../partition/partition.ts'

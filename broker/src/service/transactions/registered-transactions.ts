@@ -3,8 +3,8 @@
  * these requests; any other broker throws NOT_COORDINATOR, and the client then finds the coordinator again.
  */
 import { StratalogError } from '@stratalog/proto'
-import type { ActiveTransactions } from '../../coordinator/active-transactions.ts'
-import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
+import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'
+import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { EndAnswer } from '../../coordinator/transactions/transaction-requests.ts'
 import type { Outcome, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'

@@ -3,8 +3,8 @@
  * together.
  */
 import type { StratalogError } from '@stratalog/proto'
-import type { ActiveTransactions } from '../../coordinator/active-transactions.ts'
-import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
+import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'
+import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { resultOrError } from '../result-or-error.ts'
 import type { Results } from './peer-requests.ts'

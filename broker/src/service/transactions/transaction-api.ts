@@ -3,7 +3,7 @@
  * necessary.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
+import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type {
   EndAnswer,
   EndRequest,

@@ -1,6 +1,6 @@
 /** Describes the transactions of clients with a `transactional.id` for Kafka's admin tools. Runs on the coordinator. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
+import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { RegisteredSummary } from '../../coordinator/transactions/transaction-requests.ts'
 import type { OpenTransaction } from '../../log/log-transactions.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'

@@ -1,7 +1,10 @@
 /** Locates the coordinators and the participants of transactions. */
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
-import { partitionOfProducer, partitionOfTransactionalId } from '../../coordinator/transaction-coordinator.ts'
+import {
+  partitionOfProducer,
+  partitionOfTransactionalId,
+} from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Participant } from '../../coordinator/transactions/transaction-types.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'

@@ -1,5 +1,5 @@
 /** Assembles the broker's transaction services. */
-import type { GroupCoordinator } from '../../coordinator/group-coordinator.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { Clock } from '../../runtime/clock.ts'

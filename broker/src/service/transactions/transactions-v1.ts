@@ -3,8 +3,8 @@
  * transactions. As in RegisteredTransactions, the coordinator serves these requests.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { TransactionCommand } from '../../coordinator/active-transactions.ts'
-import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
+import type { TransactionCommand } from '../../coordinator/transaction-host/active-transactions.ts'
+import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Outcome, Participant, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'

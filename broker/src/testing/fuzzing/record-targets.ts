@@ -2,7 +2,7 @@
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { decodeRecord, encodeRecord } from '../../coordinator/consumer-groups/record-codec.ts'
 import { GroupRecordError } from '../../coordinator/consumer-groups/record-error.ts'
-import { decodeRow, encodeRow } from '../../coordinator/group-rows.ts'
+import { decodeRow, encodeRow } from '../../coordinator/group-host/group-rows.ts'
 import {
   decodeTransactionRecord,
   encodeTransactionRecord,

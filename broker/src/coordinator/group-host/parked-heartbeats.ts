@@ -3,7 +3,7 @@
  * deadline when there was none.
  */
 import { invariant } from '@stratalog/proto'
-import { DeadlineQueue } from './consumer-groups/deadline-queue.ts'
+import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
 
 export interface Parked {
   readonly groupId: string

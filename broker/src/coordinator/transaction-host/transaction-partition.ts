@@ -12,12 +12,12 @@
  */
 
 import { InvariantError, StratalogError } from '@stratalog/proto'
-import { type DecodedBatch, LogFollower, type ReplicatedState } from '../replication/log-follower.ts'
-import { IN_PROCESS_USER } from '../runtime/in-process-client.ts'
+import { type DecodedBatch, LogFollower, type ReplicatedState } from '../../replication/log-follower.ts'
+import { IN_PROCESS_USER } from '../../runtime/in-process-client.ts'
+import { decodeTransactionRecord } from '../transactions/transaction-codec.ts'
+import type { TransactionConfig } from '../transactions/transaction-requests.ts'
+import { TransactionShard } from '../transactions/transaction-shard.ts'
 import { ActiveTransactions, type ActiveTransactionsOptions } from './active-transactions.ts'
-import { decodeTransactionRecord } from './transactions/transaction-codec.ts'
-import type { TransactionConfig } from './transactions/transaction-requests.ts'
-import { TransactionShard } from './transactions/transaction-shard.ts'
 
 export interface TransactionPartitionOptions extends Omit<ActiveTransactionsOptions, 'shard' | 'onFailed'> {
   readonly topic: string

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { settled } from '../testing/manual-clock.ts'
+import { settled } from '../../testing/manual-clock.ts'
 import {
   active,
   join,
@@ -12,8 +12,8 @@ import {
   TOPICS,
   Waiting,
   withWaiting,
-} from '../testing/offsets-partition.ts'
-import { topicsDelta, topicsOf } from './consumer-groups/topic-catalog.ts'
+} from '../../testing/offsets-partition.ts'
+import { topicsDelta, topicsOf } from '../consumer-groups/topic-catalog.ts'
 
 test('a heartbeat that changes nothing waits for the interval, unless its sender wants no waiting, or less', async () => {
   const { clock, partition, request, memberEpoch, waiting } = await withWaiting()

@@ -22,7 +22,7 @@
  * value`.
  */
 import { invariant } from '@stratalog/proto'
-import type { DelayedJob, GroupRecord } from './consumer-groups/group-records.ts'
+import type { DelayedJob, GroupRecord } from '../consumer-groups/group-records.ts'
 
 export const GROUPS_PREFIX = 'groups/'
 const KEY_LENGTH_BYTES = 4

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { MemoryLogCluster } from '../testing/memory-replicated-log.ts'
-import { active, codeOf, openReplica } from '../testing/offsets-partition.ts'
-import type { ClassicJoin, JoinAnswer } from './classic-groups/classic-types.ts'
+import { ManualClock, settled } from '../../testing/manual-clock.ts'
+import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
+import { active, codeOf, openReplica } from '../../testing/offsets-partition.ts'
+import type { ClassicJoin, JoinAnswer } from '../classic-groups/classic-types.ts'
 import type { CoordinatorPartition } from './coordinator-partition.ts'
 
 class Joining {

@@ -14,16 +14,22 @@
  */
 
 import { type ErrorName, StratalogError, withResolvers } from '@stratalog/proto'
-import type { ReplicatedLog } from '../replication/replicated-log.ts'
-import { type Clock, MonotonicTime } from '../runtime/clock.ts'
-import type { EventLog } from '../runtime/event-log.ts'
-import { IN_PROCESS_ADDRESS } from '../runtime/in-process-client.ts'
-import type { AppliedPosition } from './applied-position.ts'
-import { CheckpointWriter } from './checkpoint-writer.ts'
-import type { ClassicAnswer, ClassicJoin, ClassicSync, JoinAnswer, SyncAnswer } from './classic-groups/classic-types.ts'
-import type { GroupPosition } from './consumer-groups/group-progress.ts'
-import type { CoordinatorRecord, GroupRecord } from './consumer-groups/group-records.ts'
-import type { GroupShard } from './consumer-groups/group-shard.ts'
+import type { ReplicatedLog } from '../../replication/replicated-log.ts'
+import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
+import { IN_PROCESS_ADDRESS } from '../../runtime/in-process-client.ts'
+import type { AppliedPosition } from '../applied-position.ts'
+import { CheckpointWriter } from '../checkpoint-writer.ts'
+import type {
+  ClassicAnswer,
+  ClassicJoin,
+  ClassicSync,
+  JoinAnswer,
+  SyncAnswer,
+} from '../classic-groups/classic-types.ts'
+import type { GroupPosition } from '../consumer-groups/group-progress.ts'
+import type { CoordinatorRecord, GroupRecord } from '../consumer-groups/group-records.ts'
+import type { GroupShard } from '../consumer-groups/group-shard.ts'
 import type {
   GroupChange,
   GroupSummary,
@@ -31,16 +37,16 @@ import type {
   HeartbeatResponse,
   Result,
   StagedListing,
-} from './consumer-groups/group-types.ts'
-import type { QueuePosition } from './consumer-groups/queue-positions.ts'
-import { encodeRecord } from './consumer-groups/record-codec.ts'
-import type { StagedJobRequests } from './consumer-groups/staged-job-requests.ts'
-import type { TopicCatalog, TopicsDelta } from './consumer-groups/topic-catalog.ts'
+} from '../consumer-groups/group-types.ts'
+import type { QueuePosition } from '../consumer-groups/queue-positions.ts'
+import { encodeRecord } from '../consumer-groups/record-codec.ts'
+import type { StagedJobRequests } from '../consumer-groups/staged-job-requests.ts'
+import type { TopicCatalog, TopicsDelta } from '../consumer-groups/topic-catalog.ts'
+import type { GroupControls } from '../queues/queue-types.ts'
+import { RecordAppender } from '../record-appender.ts'
+import { WaitingRequests } from '../waiting-requests.ts'
 import type { GroupRecordStore } from './group-record-store.ts'
 import { type Parked, ParkedHeartbeats } from './parked-heartbeats.ts'
-import type { GroupControls } from './queues/queue-types.ts'
-import { RecordAppender } from './record-appender.ts'
-import { WaitingRequests } from './waiting-requests.ts'
 
 /** A request to the groups. It must be synchronous. */
 export type ShardCommand<Response> = (shard: GroupShard, nowMs: number) => Result<Response>

@@ -5,9 +5,9 @@
  * where the log begins now: the checkpoint lies there, and by its end the rows are complete.
  */
 import { StratalogError } from '@stratalog/proto'
-import type { DecodedBatch, ReplicatedState } from '../replication/log-follower.ts'
-import { type AppliedPosition, appliedFrom, batchApplied, isMark, markSeen } from './applied-position.ts'
-import { decodeRecord } from './consumer-groups/record-codec.ts'
+import type { DecodedBatch, ReplicatedState } from '../../replication/log-follower.ts'
+import { type AppliedPosition, appliedFrom, batchApplied, isMark, markSeen } from '../applied-position.ts'
+import { decodeRecord } from '../consumer-groups/record-codec.ts'
 import type { AppliedRecord, GroupRecordStore } from './group-record-store.ts'
 
 /** See the file's header. Owner: the coordinator partition. */

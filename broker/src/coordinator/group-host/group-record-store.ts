@@ -6,11 +6,11 @@
  * have kept a later write and lost an earlier one, {@link resetAppliedPositions} must be called first. One call at a time.
  */
 import { invariant } from '@stratalog/proto'
-import type { KeyValueStore, StoreOperation } from '../storage/key-value-store.ts'
-import { keysWithPrefix } from '../storage/key-value-store.ts'
-import { type AppliedPosition, decodeAppliedPosition, encodeAppliedPosition, isMark } from './applied-position.ts'
-import type { DelayedJob, DelayedRecord, GroupRecord, JobDispatch } from './consumer-groups/group-records.ts'
-import { decodeRecord, type EncodedRecord } from './consumer-groups/record-codec.ts'
+import type { KeyValueStore, StoreOperation } from '../../storage/key-value-store.ts'
+import { keysWithPrefix } from '../../storage/key-value-store.ts'
+import { type AppliedPosition, decodeAppliedPosition, encodeAppliedPosition, isMark } from '../applied-position.ts'
+import type { DelayedJob, DelayedRecord, GroupRecord, JobDispatch } from '../consumer-groups/group-records.ts'
+import { decodeRecord, type EncodedRecord } from '../consumer-groups/record-codec.ts'
 import {
   type DelayedJobEntry,
   type DelayedJobName,

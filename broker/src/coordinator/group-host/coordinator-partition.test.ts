@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { RecordBatchBuilder, readBatchHeader, recordCountOf } from '@stratalog/proto/records'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { MemoryLogCluster } from '../testing/memory-replicated-log.ts'
+import { ManualClock, settled } from '../../testing/manual-clock.ts'
+import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
 import {
   active,
   CHECKPOINT_BYTES,
@@ -16,8 +16,8 @@ import {
   rowsOf,
   TOPIC_ID,
   TOPICS,
-} from '../testing/offsets-partition.ts'
-import { NO_TOPICS, topicsDelta } from './consumer-groups/topic-catalog.ts'
+} from '../../testing/offsets-partition.ts'
+import { NO_TOPICS, topicsDelta } from '../consumer-groups/topic-catalog.ts'
 import { GroupRecordStore, resetAppliedPositions } from './group-record-store.ts'
 
 test('a follower answers nothing; the leader answers once records are committed, reads included', async () => {

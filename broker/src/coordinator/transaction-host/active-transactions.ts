@@ -9,15 +9,15 @@
  * its request wrote none. If a batch fails, the owner discards the whole state (`onFailed`).
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
-import type { ReplicatedLog } from '../replication/replicated-log.ts'
-import { type Clock, MonotonicTime } from '../runtime/clock.ts'
-import type { EventLog } from '../runtime/event-log.ts'
-import { RecordAppender } from './record-appender.ts'
-import { encodeTransactionRecord } from './transactions/transaction-codec.ts'
-import type { TransactionRecord } from './transactions/transaction-records.ts'
-import type { Result } from './transactions/transaction-requests.ts'
-import type { TransactionShard } from './transactions/transaction-shard.ts'
-import type { Marker } from './transactions/transaction-types.ts'
+import type { ReplicatedLog } from '../../replication/replicated-log.ts'
+import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
+import { RecordAppender } from '../record-appender.ts'
+import { encodeTransactionRecord } from '../transactions/transaction-codec.ts'
+import type { TransactionRecord } from '../transactions/transaction-records.ts'
+import type { Result } from '../transactions/transaction-requests.ts'
+import type { TransactionShard } from '../transactions/transaction-shard.ts'
+import type { Marker } from '../transactions/transaction-types.ts'
 
 /** A request to the transactions. It must be synchronous. */
 export type TransactionCommand<Response> = (shard: TransactionShard, nowMs: number) => Result<Response>

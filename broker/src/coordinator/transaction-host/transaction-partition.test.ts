@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { ManualClock } from '../testing/manual-clock.ts'
-import { MemoryLogCluster, type MemoryReplicatedLog } from '../testing/memory-replicated-log.ts'
+import { ManualClock } from '../../testing/manual-clock.ts'
+import { MemoryLogCluster, type MemoryReplicatedLog } from '../../testing/memory-replicated-log.ts'
+import { CONFIG } from '../transactions/test/shard-fixture.ts'
 import type { ActiveTransactions } from './active-transactions.ts'
 import { TransactionPartition } from './transaction-partition.ts'
-import { CONFIG } from './transactions/test/shard-fixture.ts'
 
 function open(log: MemoryReplicatedLog, clock: ManualClock, warnings: string[]): TransactionPartition {
   const tell = (_: object, text: string): number => warnings.push(text)

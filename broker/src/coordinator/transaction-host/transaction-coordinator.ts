@@ -4,15 +4,15 @@
  * the partition that this hashes to.
  */
 import { partitionForKey, StratalogError } from '@stratalog/proto'
-import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
-import type { Partition } from '../partition/partition.ts'
-import { PartitionReplicatedLog } from '../partition/partition-replicated-log.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { EventLog } from '../runtime/event-log.ts'
+import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
+import type { Partition } from '../../partition/partition.ts'
+import { PartitionReplicatedLog } from '../../partition/partition-replicated-log.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
+import type { Hosting } from '../group-host/group-coordinator.ts'
+import type { TransactionConfig } from '../transactions/transaction-requests.ts'
 import type { ActiveTransactions, ActiveTransactionsOptions } from './active-transactions.ts'
-import type { Hosting } from './group-coordinator.ts'
 import { TransactionPartition } from './transaction-partition.ts'
-import type { TransactionConfig } from './transactions/transaction-requests.ts'
 
 export interface TransactionCoordinatorOptions extends Pick<ActiveTransactionsOptions, 'logBytesMin'> {
   readonly config: TransactionConfig

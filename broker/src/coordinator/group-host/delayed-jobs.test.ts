@@ -1,11 +1,11 @@
 /** Jobs that are to be put later, on the replicas of the groups' log: through checkpoints, trimming and changes meanwhile. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { MemoryLogCluster } from '../testing/memory-replicated-log.ts'
-import type { MemoryStore } from '../testing/memory-store.ts'
-import { active, CHECKPOINT_BYTES, OFFSETS_TOPIC_ID, openReplica } from '../testing/offsets-partition.ts'
-import type { DelayedRecord } from './consumer-groups/group-records.ts'
+import { ManualClock, settled } from '../../testing/manual-clock.ts'
+import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
+import type { MemoryStore } from '../../testing/memory-store.ts'
+import { active, CHECKPOINT_BYTES, OFFSETS_TOPIC_ID, openReplica } from '../../testing/offsets-partition.ts'
+import type { DelayedRecord } from '../consumer-groups/group-records.ts'
 import { GroupRecordStore } from './group-record-store.ts'
 
 const QUEUE = 'emails'
