@@ -4,7 +4,7 @@ import { toOffset } from '@stratalog/proto'
 import { keyedBatch } from '../testing/batches.ts'
 import { COMPACTION_CONFIG } from '../testing/compacted-log.ts'
 import { appendBatches, bench, code, LOG_FILE, settle } from '../testing/test-log.ts'
-import { InlineCompactionEngine } from './compaction-work.ts'
+import { InlineCompactionEngine } from './compaction/compaction-work.ts'
 
 test('flushes that are requested during a sync share the next write and sync', async () => {
   const { fileSystem, open } = await bench()

@@ -4,7 +4,7 @@
  * compacted.
  */
 import { InvariantError, StratalogError } from '@stratalog/proto'
-import type { CompactionEngine } from '../log/compaction-work.ts'
+import type { CompactionEngine } from '../log/compaction/compaction-work.ts'
 import { LogClosedError, LogCompactionOvertakenError } from '../log/log-errors.ts'
 import type { PartitionCompaction } from '../partition/partition-compaction.ts'
 import { type Clock, pauseOn } from '../runtime/clock.ts'

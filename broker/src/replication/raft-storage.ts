@@ -7,7 +7,7 @@
  * The boundaries of old batches are not in memory. Those that a message needs are looked up before the core handles it
  * ({@link RaftStorage.learn}); for any other old position the result is the start of its leader epoch.
  *
- * Compaction merges empty batches (log/compaction-merge.ts), and another replica's log may end within one: it has
+ * Compaction merges empty batches (log/compaction/compaction-merge.ts), and another replica's log may end within one: it has
  * copied those before from another leader. Logs that match up to there have a boundary there, so the merged batch is
  * split:
  * ```

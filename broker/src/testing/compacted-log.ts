@@ -1,9 +1,9 @@
 /** A log on a fake disk with a {@link CompactedModel}, for tests of compaction. */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { patchProducer, type TransactionMarker } from '@stratalog/proto/records'
-import type { CompactionReport } from '../log/compaction.ts'
-import type { CompactionConfig } from '../log/compaction-plan.ts'
-import { type CompactionEngine, InlineCompactionEngine } from '../log/compaction-work.ts'
+import type { CompactionReport } from '../log/compaction/compaction.ts'
+import type { CompactionConfig } from '../log/compaction/compaction-plan.ts'
+import { type CompactionEngine, InlineCompactionEngine } from '../log/compaction/compaction-work.ts'
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../log/log-config.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { PartitionLog } from '../log/partition-log.ts'

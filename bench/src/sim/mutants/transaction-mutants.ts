@@ -78,7 +78,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   plant(
     'merges-markers-that-a-replica-lacks',
     'this project (compaction.ts)',
-    'log/compaction.ts',
+    'log/compaction/compaction.ts',
     'remembered !== null ? removableEnd : 0',
     'remembered !== null ? Math.max(0, lastRecord) : 0',
     COMPACTED,
@@ -86,7 +86,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   plant(
     'merges-the-first-entries-of-leaders',
     'this project (compaction-merge.ts)',
-    'log/compaction-merge.ts',
+    'log/compaction/compaction-merge.ts',
     `this.#isRemovable(bytes, at)
     const run = this.#run
     if (isRemovable && run !== null && run.epoch === leaderEpochOf(bytes, at)) {`,
@@ -98,7 +98,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   plant(
     'removes-markers-before-what-they-end',
     'KAFKA-8351, KAFKA-13727',
-    'log/compaction-merge.ts',
+    'log/compaction/compaction-merge.ts',
     ' && !this.#open.has(producerIdOf(bytes, at)!)',
     '',
     COMPACTED,

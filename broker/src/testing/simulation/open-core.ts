@@ -2,7 +2,7 @@
 import { BrokerCore } from '../../broker-core.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions } from '../../broker-core-options.ts'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
-import { InlineCompactionEngine } from '../../log/compaction-work.ts'
+import { InlineCompactionEngine } from '../../log/compaction/compaction-work.ts'
 import type { PeerIdentity } from '../../peer/peer-port.ts'
 import { newIncarnation } from '../../storage/incarnations.ts'
 import { TEST_GROUPS, testClients } from '../group-settings.ts'

@@ -5,12 +5,12 @@
  */
 import { invariant } from '@stratalog/proto'
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
-import { type FileHandle, shortageOf, TEMPORARY_SUFFIX } from '../storage/file-system.ts'
-import type { Checkpointer } from './checkpointer.ts'
-import type { LogCore } from './log-core.ts'
-import { LogCompactionError, LogDiskFullError } from './log-errors.ts'
-import { removeIndexes } from './log-truncation.ts'
-import { Segment } from './segment.ts'
+import { type FileHandle, shortageOf, TEMPORARY_SUFFIX } from '../../storage/file-system.ts'
+import type { Checkpointer } from '../checkpointer.ts'
+import type { LogCore } from '../log-core.ts'
+import { LogCompactionError, LogDiskFullError } from '../log-errors.ts'
+import { removeIndexes } from '../log-truncation.ts'
+import { Segment } from '../segment.ts'
 
 export class CompactionOutput {
   readonly path: string

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { iterateBatches } from '@stratalog/proto/records'
 import { fixedSeeds } from '@stratalog/test-support'
-import { CompactedLog, type RoundOptions } from '../testing/compacted-log.ts'
-import { seededRandom } from '../testing/fake-disk.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
-import { readAll } from '../testing/log-model.ts'
-import { LogTransactions } from './log-transactions.ts'
+import { CompactedLog, type RoundOptions } from '../../testing/compacted-log.ts'
+import { seededRandom } from '../../testing/fake-disk.ts'
+import { FakeFileSystem } from '../../testing/fake-file-system.ts'
+import { readAll } from '../../testing/log-model.ts'
+import { LogTransactions } from '../log-transactions.ts'
 
 /** Closes the active segment after a record that stays, and compacts. */
 async function round(subject: CompactedLog, options: RoundOptions = {}, epoch = 1): Promise<void> {

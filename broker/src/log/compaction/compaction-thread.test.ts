@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { iterateBatches } from '@stratalog/proto/records'
-import { COMPACTED_DIRECTORY, CompactedLog } from '../testing/compacted-log.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
-import { readAll } from '../testing/log-model.ts'
+import { COMPACTED_DIRECTORY, CompactedLog } from '../../testing/compacted-log.ts'
+import { FakeFileSystem } from '../../testing/fake-file-system.ts'
+import { readAll } from '../../testing/log-model.ts'
 import { CompactionThread } from './compaction-thread.ts'
 
 async function filled(disk: FakeFileSystem): Promise<CompactedLog> {

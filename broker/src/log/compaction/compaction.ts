@@ -24,18 +24,18 @@
  */
 import { invariant, type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf } from '@stratalog/proto/records'
-import { type FileHandle, fileErrorCode, shortageOf } from '../storage/file-system.ts'
-import { type BatchChunk, scanChunks } from './batch-scan.ts'
-import type { Checkpointer } from './checkpointer.ts'
+import { type FileHandle, fileErrorCode, shortageOf } from '../../storage/file-system.ts'
+import { type BatchChunk, scanChunks } from '../batch-scan.ts'
+import type { Checkpointer } from '../checkpointer.ts'
+import type { LogCore } from '../log-core.ts'
+import { LogClosedError, LogCompactionError, LogCompactionOvertakenError, LogDiskFullError } from '../log-errors.ts'
+import type { LogReader } from '../log-reader.ts'
+import type { LogWriter } from '../log-writer.ts'
+import type { Segment } from '../segment.ts'
+import { TransactionReads } from '../transaction-reads.ts'
 import { CompactionOutput, replaceSegment } from './compaction-output.ts'
 import { type CompactionConfig, type CompactionPlan, planCompaction, tombstonesAreDue } from './compaction-plan.ts'
 import { ChunkFault, type CompactionChunk, type CompactionEngine } from './compaction-work.ts'
-import type { LogCore } from './log-core.ts'
-import { LogClosedError, LogCompactionError, LogCompactionOvertakenError, LogDiskFullError } from './log-errors.ts'
-import type { LogReader } from './log-reader.ts'
-import type { LogWriter } from './log-writer.ts'
-import type { Segment } from './segment.ts'
-import { TransactionReads } from './transaction-reads.ts'
 
 export interface CompactionRound {
   readonly engine: CompactionEngine

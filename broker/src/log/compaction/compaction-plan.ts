@@ -9,8 +9,8 @@
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import type { CleanedSegment } from '@stratalog/proto/segment-files'
-import type { PartitionConfig } from '../config/partition-config.ts'
-import type { RetentionSegment } from './retention.ts'
+import type { PartitionConfig } from '../../config/partition-config.ts'
+import type { RetentionSegment } from '../retention.ts'
 
 export type CompactionConfig = Pick<
   PartitionConfig,
