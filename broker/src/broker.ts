@@ -11,19 +11,17 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type InvariantError, invariant, isStratalogError, type StratalogError, VERSION } from '@stratalog/proto'
 import { BrokerCore } from './broker-core.ts'
-import type { BrokerCoreOptions } from './broker-core-options.ts'
-import {
-  type ClientAddresses,
-  createBrokerServer,
-  createClientPort,
-  listenForClients,
-  parseAdvertised,
-} from './client-server.ts'
-import { openClientTls } from './client-tls.ts'
+import { type ClientAddresses, createBrokerServer, createClientPort, listenForClients } from './client-server.ts'
 import type { ProcessInfo } from './cluster/broker-report.ts'
 import { DynamicSettings } from './config/dynamic-settings.ts'
 import { FEATURE_LEVEL_MAX, FEATURES } from './config/feature-levels.ts'
-import { type HostPort, parseBrokerAddresses, parseHostPort, parseHostPorts } from './config/host-port.ts'
+import {
+  type HostPort,
+  parseAdvertised,
+  parseBrokerAddresses,
+  parseHostPort,
+  parseHostPorts,
+} from './config/host-port.ts'
 import type { BrokerConfig } from './config/load-config.ts'
 import { openPortNotice } from './config/open-ports.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
@@ -31,17 +29,13 @@ import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-cert
 import { isAccessControlled, STALENESS_MS_MIN } from './config/security-settings.ts'
 import type { Settings } from './config/settings.ts'
 import { resetAppliedPositions } from './coordinator/group-host/group-record-store.ts'
-import { clientSettings, coreSettings } from './core-settings.ts'
-import { createInitialTopics, type InitialTopic } from './initial-topics.ts'
 import { CompactionThread } from './log/compaction/compaction-thread.ts'
 import { type CompactionEngine, InlineCompactionEngine } from './log/compaction/compaction-work.ts'
-import { prepareLogins, storesLogins } from './login-rules.ts'
 import type { SecurityRecord } from './metadata/security-image.ts'
 import { ListenerAddresses } from './peer/listener-addresses.ts'
 import { noPeers } from './peer/no-peers.ts'
 import type { PeerIdentity, PeerNetwork } from './peer/peer-port.ts'
 import { TcpPeers, type TcpPeersOptions } from './peer/tcp/tcp-peers.ts'
-import { openPeerTls } from './peer-tls.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
 import { type CertificateIdentity, identityOf } from './runtime/certificate-identity.ts'
 import { type Clock, SYSTEM_CLOCK } from './runtime/clock.ts'
@@ -54,6 +48,12 @@ import type { BrokerServer } from './server/broker-server.ts'
 import type { LocalChannel } from './server/grpc/local-channel.ts'
 import { lateClientNotices } from './server/port/late-clients.ts'
 import type { ClientSettings } from './service/client-services.ts'
+import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
+import { openClientTls } from './startup/client-tls.ts'
+import { clientSettings, coreSettings } from './startup/core-settings.ts'
+import { createInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
+import { prepareLogins, storesLogins } from './startup/login-rules.ts'
+import { openPeerTls } from './startup/peer-tls.ts'
 import { DataDirectory } from './storage/data-directory.ts'
 import type { DropPages, FileSystem } from './storage/file-system.ts'
 import { newIncarnation } from './storage/incarnations.ts'

@@ -1,7 +1,7 @@
 /** Assembles the client port and the server for each protocol. */
 import type { InvariantError } from '@stratalog/proto'
 import type { BrokerCore } from './broker-core.ts'
-import { type HostPort, parseHostPort, parseListeners } from './config/host-port.ts'
+import { type HostPort, parseAdvertised, parseHostPort, parseListeners } from './config/host-port.ts'
 import { parseOrigins, parseTrustedProxies } from './config/http-settings.ts'
 import type { BrokerConfig } from './config/load-config.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
@@ -52,11 +52,6 @@ export async function listenForClients(
     listeners.set(name, listener.advertised)
   }
   return { address, listeners }
-}
-
-/** @param text empty for none. */
-export function parseAdvertised(text: string): HostPort | null {
-  return text === '' ? null : parseHostPort(text)
 }
 
 /** Creates the port. Its connections wait until {@link createBrokerServer} serves them. */

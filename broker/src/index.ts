@@ -20,7 +20,6 @@ export {
   revocationId,
 } from './config/revoked-certificates.ts'
 export type { Settings } from './config/settings.ts'
-export { checkInitialTopics, type InitialTopic } from './initial-topics.ts'
 export {
   dumpSegment,
   NotASegmentError,
@@ -52,5 +51,6 @@ export {
   issueBrokerCertificate,
   issueClientCertificate,
 } from './security/certificates/identities.ts'
+export { checkInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
 export { StoreError, type StoreErrorCode } from './storage/key-value-store.ts'
 export { verifyStore } from './storage/store-check.ts'

@@ -52,6 +52,11 @@ export function parseBrokerAddresses(text: string): Map<number, HostPort> {
   return new Map(pairs.map(([id = '', address = '']) => [Number(id), parseHostPort(address)]))
 }
 
+/** @param text empty for none. */
+export function parseAdvertised(text: string): HostPort | null {
+  return text === '' ? null : parseHostPort(text)
+}
+
 /** The inverse of {@link parseHostPort}. */
 export function formatHostPort({ host, port }: HostPort): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`

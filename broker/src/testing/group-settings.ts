@@ -1,8 +1,9 @@
 /** Default settings for tests and simulations. */
-import type { GroupSettings } from '../broker-core-options.ts'
+
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { ClientSettings } from '../service/client-services.ts'
+import type { GroupSettings } from '../startup/broker-core-options.ts'
 import { NO_LOGINS } from './logins.ts'
 
 /** Small, so that what takes long in production happens. */

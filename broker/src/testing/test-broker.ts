@@ -9,8 +9,8 @@ import { join } from 'node:path'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import { Broker, type BrokerDependencies } from '../broker.ts'
 import { loadConfig } from '../config/load-config.ts'
-import { checkInitialTopics, type InitialTopic } from '../initial-topics.ts'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
+import { checkInitialTopics, type InitialTopic } from '../startup/initial-topics.ts'
 import { ShiftedClock } from './shifted-clock.ts'
 
 /** Options for a test broker. */

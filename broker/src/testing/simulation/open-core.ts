@@ -1,9 +1,9 @@
 /** Starts the real core of a broker on what the simulation gives it. */
 import { BrokerCore } from '../../broker-core.ts'
-import type { BrokerCoreLimits, BrokerCoreOptions } from '../../broker-core-options.ts'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
 import { InlineCompactionEngine } from '../../log/compaction/compaction-work.ts'
 import type { PeerIdentity } from '../../peer/peer-port.ts'
+import type { BrokerCoreLimits, BrokerCoreOptions } from '../../startup/broker-core-options.ts'
 import { newIncarnation } from '../../storage/incarnations.ts'
 import { TEST_GROUPS, testClients } from '../group-settings.ts'
 import type { BrokerSimOptions } from './options.ts'

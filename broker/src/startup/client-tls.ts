@@ -1,14 +1,13 @@
 /**
  * Sets up client TLS from the settings: the certificate files, and the mapping of client certificates to principals.
  */
-import { parseAdvertised } from './client-server.ts'
-import { parseListeners } from './config/host-port.ts'
-import type { BrokerConfig } from './config/load-config.ts'
-import { CertificateFiles, type FileSetting } from './runtime/certificate-files.ts'
-import type { Clock } from './runtime/clock.ts'
-import type { EventLog } from './runtime/event-log.ts'
-import { CertificateNames } from './security/certificate-names.ts'
-import type { ClientTls } from './server/port/tls-handshakes.ts'
+import { parseAdvertised, parseListeners } from '../config/host-port.ts'
+import type { BrokerConfig } from '../config/load-config.ts'
+import { CertificateFiles, type FileSetting } from '../runtime/certificate-files.ts'
+import type { Clock } from '../runtime/clock.ts'
+import type { EventLog } from '../runtime/event-log.ts'
+import { CertificateNames } from '../security/certificate-names.ts'
+import type { ClientTls } from '../server/port/tls-handshakes.ts'
 
 /** @returns null when TLS is off. Errors: StartupError CERTIFICATE_UNUSABLE. */
 export async function openClientTls(

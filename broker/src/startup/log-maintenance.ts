@@ -1,10 +1,11 @@
 /** Starts background log maintenance: the corruption scan and compaction. */
+
+import { type CompactedPartition, Compactor } from '../replicas/compactor.ts'
+import { type ScrubbedReplica, Scrubber } from '../replicas/scrubber.ts'
+import { current } from '../runtime/live.ts'
+import type { Teardown } from '../runtime/teardown.ts'
+import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { BrokerCoreOptions } from './broker-core-options.ts'
-import { type CompactedPartition, Compactor } from './replicas/compactor.ts'
-import { type ScrubbedReplica, Scrubber } from './replicas/scrubber.ts'
-import { current } from './runtime/live.ts'
-import type { Teardown } from './runtime/teardown.ts'
-import { TokenBucket } from './runtime/token-bucket.ts'
 
 export interface MaintainedLogs {
   /** Open replicas, including the metadata log. */

@@ -1,14 +1,14 @@
 /** Sets up authentication at startup: the rules from the settings, and the first super user's password. */
 import { readFile } from 'node:fs/promises'
 import { messageOf } from '@stratalog/proto'
-import { FEATURES } from './config/feature-levels.ts'
-import type { SecuritySettings } from './config/security-settings.ts'
-import type { SecurityImage, SecurityRecord } from './metadata/security-image.ts'
-import { StartupError } from './runtime/startup-error.ts'
-import type { Mechanism } from './security/login-exchange.ts'
-import { newCredential } from './security/new-credential.ts'
-import { readTokenKeySource } from './security/token-key-source.ts'
-import type { LoginRules } from './service/security/login-api.ts'
+import { FEATURES } from '../config/feature-levels.ts'
+import type { SecuritySettings } from '../config/security-settings.ts'
+import type { SecurityImage, SecurityRecord } from '../metadata/security-image.ts'
+import { StartupError } from '../runtime/startup-error.ts'
+import type { Mechanism } from '../security/login-exchange.ts'
+import { newCredential } from '../security/new-credential.ts'
+import { readTokenKeySource } from '../security/token-key-source.ts'
+import type { LoginRules } from '../service/security/login-api.ts'
 
 /** Errors: StartupError CONFIG_INVALID. */
 export function loginRules(settings: SecuritySettings): LoginRules {

@@ -3,15 +3,16 @@
  *
  * Dynamic settings are passed as functions or getters; the others are copied.
  */
+
+import type { BalanceLimits } from '../cluster/balance/cluster-balancer.ts'
+import type { DynamicSettings } from '../config/dynamic-settings.ts'
+import { ByteBudget } from '../runtime/byte-budget.ts'
+import { FetchMemory } from '../runtime/fetch-memory.ts'
+import { OWN_PROGRAM, principalText } from '../security/principal.ts'
+import type { ClientSettings } from '../service/client-services.ts'
+import { openFilesLimit } from '../storage/open-files-limit.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions, GroupSettings } from './broker-core-options.ts'
-import type { BalanceLimits } from './cluster/balance/cluster-balancer.ts'
-import type { DynamicSettings } from './config/dynamic-settings.ts'
 import { loginRules } from './login-rules.ts'
-import { ByteBudget } from './runtime/byte-budget.ts'
-import { FetchMemory } from './runtime/fetch-memory.ts'
-import { OWN_PROGRAM, principalText } from './security/principal.ts'
-import type { ClientSettings } from './service/client-services.ts'
-import { openFilesLimit } from './storage/open-files-limit.ts'
 
 export function coreSettings(
   settings: DynamicSettings,

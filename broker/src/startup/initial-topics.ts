@@ -1,7 +1,7 @@
 /** Creates the topics that an embedding program declares. */
 import { checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
-import { type ClientConnection, OWN_PROGRAM, type RequestContext } from './service/request-context.ts'
-import type { TopicApi } from './service/topics/topic-api.ts'
+import { type ClientConnection, OWN_PROGRAM, type RequestContext } from '../service/request-context.ts'
+import type { TopicApi } from '../service/topics/topic-api.ts'
 
 export interface InitialTopic {
   /** 1..249 of the characters a-z A-Z 0-9 . _ - */

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { loadConfig } from './config/load-config.ts'
-import { peerTlsNotices } from './config/peer-tls-settings.ts'
-import { RevokedCertificates } from './config/revoked-certificates.ts'
+import { loadConfig } from '../config/load-config.ts'
+import { peerTlsNotices } from '../config/peer-tls-settings.ts'
+import { RevokedCertificates } from '../config/revoked-certificates.ts'
+import { SYSTEM_CLOCK } from '../runtime/clock.ts'
+import { createLogger } from '../runtime/logger.ts'
+import { createClusterAuthority, issueBrokerCertificate } from '../security/certificates/identities.ts'
+import { CertificateFolder } from '../testing/certificates.ts'
 import { openPeerTls, type PeerTls } from './peer-tls.ts'
-import { SYSTEM_CLOCK } from './runtime/clock.ts'
-import { createLogger } from './runtime/logger.ts'
-import { createClusterAuthority, issueBrokerCertificate } from './security/certificates/identities.ts'
-import { CertificateFolder } from './testing/certificates.ts'
 
 const logger = createLogger({ level: 'silent', brokerId: 1 })
 const authority = createClusterAuthority('c')

@@ -1,16 +1,16 @@
 /** Sets up TLS between brokers from the settings: the certificate files, and the identity that they must prove. */
 import type { X509Certificate } from 'node:crypto'
-import type { BrokerConfig } from './config/load-config.ts'
-import { peerName } from './config/peer-name.ts'
-import type { RevokedCertificates } from './config/revoked-certificates.ts'
-import type { Settings } from './config/settings.ts'
-import { peerCertificate } from './peer/peer-certificate.ts'
-import type { SocketFactory } from './peer/tcp/socket-factory.ts'
-import { TlsSockets } from './peer/tcp/tls-sockets.ts'
-import { CertificateFiles, type FileSetting } from './runtime/certificate-files.ts'
-import type { Clock } from './runtime/clock.ts'
-import type { EventLog } from './runtime/event-log.ts'
-import { StartupError } from './runtime/startup-error.ts'
+import type { BrokerConfig } from '../config/load-config.ts'
+import { peerName } from '../config/peer-name.ts'
+import type { RevokedCertificates } from '../config/revoked-certificates.ts'
+import type { Settings } from '../config/settings.ts'
+import { peerCertificate } from '../peer/peer-certificate.ts'
+import type { SocketFactory } from '../peer/tcp/socket-factory.ts'
+import { TlsSockets } from '../peer/tcp/tls-sockets.ts'
+import { CertificateFiles, type FileSetting } from '../runtime/certificate-files.ts'
+import type { Clock } from '../runtime/clock.ts'
+import type { EventLog } from '../runtime/event-log.ts'
+import { StartupError } from '../runtime/startup-error.ts'
 
 export interface PeerTls {
   readonly sockets: SocketFactory
